@@ -19,7 +19,6 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY cmd cmd
 COPY internal internal
-COPY test/planted test/planted
 RUN CGO_ENABLED=0 go build -trimpath -ldflags '-s -w' -o /brolga ./cmd/brolga
 
 FROM ${BASE}

@@ -3,11 +3,11 @@
 GO ?= go
 # What stands in test/ is of two kinds: what runs in the test's own process, and what starts
 # bin/brolga beside real clients. test/docker needs an engine and has a target of its own.
-IN_PROCESS = $(patsubst %,test/%/,planted simulator testcluster tidy torture)
+IN_PROCESS = $(patsubst %,test/%/,mutation simulator testcluster tidy torture)
 ROOMS = $(patsubst %,./%...,bench/ cmd/ internal/ $(IN_PROCESS))
 PEERS = $(patsubst %,./%...,$(filter-out test/docker/ $(IN_PROCESS),$(sort $(dir $(wildcard test/*/*.go)))))
 
-.PHONY: run build console test test-rooms test-peers test-apps peers lab-docker dist check race generate bench bench-kafka bench-guard bench-controller bench-rooms churn soak torture torture-long simulate planted crash-points fuzz clean
+.PHONY: run build console test test-rooms test-peers test-apps peers lab-docker dist check race generate bench bench-kafka bench-guard bench-controller bench-rooms churn soak torture torture-long simulate mutants crash-points fuzz clean
 
 ## run: build and start one broker on localhost:9092, data in ./brolga-data
 run: build
@@ -123,9 +123,9 @@ simulate:
 	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) \
 	  $(GO) test -count 1 -timeout 120m -run '^TestSeeds$$' -v ./test/simulator
 
-## planted: puts each bug of test/planted into the code and wants its test to notice; SEARCH=1 looks for one in all tests, BUGS="name…" for some
-planted:
-	$(GO) run ./test/planted/catch $(if $(SEARCH),-search) $(BUGS)
+## mutants: apply each bug in test/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
+mutants:
+	$(GO) run ./test/mutation $(MUTANTS)
 
 ## crash-points: a log and a data directory killed at every file operation of SCRIPTS (20) random scripts
 crash-points:

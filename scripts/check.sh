@@ -24,5 +24,5 @@ fi
 GOOS=darwin GOARCH=arm64 CGO_ENABLED=0 go vet ./cmd/... # what make dist also builds for
 scripts/console.sh check
 go test ./test/tidy/...
-rooms=$(go list ./cmd/... ./internal/... ./test/{planted,simulator,testcluster}/...)
+rooms=$(go list ./cmd/... ./internal/... ./test/{simulator,testcluster}/...)
 go test -json -race -short -timeout 10m $rooms | go run ./test/tidy/summary -again "-race -short -timeout 5m"

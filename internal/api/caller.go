@@ -4,12 +4,11 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // principal returns the principal of the request.
 func (c *Call) principal() auth.Principal {
-	if c.forwarded != nil && !planted.On(planted.EnvelopeAsNode) {
+	if c.forwarded != nil {
 		return c.forwarded.principal
 	}
 	return c.Conn.Principal()

@@ -24,7 +24,6 @@ import (
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // fetchCall is a Fetch in progress. It is pooled with everything it needs, and lives until the
@@ -69,7 +68,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f.countErrors(c)
 		return nil
 	}
-	if a.Authorizer != nil && !f.follower && !(f.req.SessionEpoch > 0 && planted.On(planted.SessionKeepsTopic)) {
+	if a.Authorizer != nil && !f.follower {
 		// Denied partitions stay in the fetch session and are authorized again for each request.
 		last, allowed := "", false // partitions of a topic follow each other
 		f.fetch.Restrict(func(topic string) bool {

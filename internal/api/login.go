@@ -13,7 +13,6 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Logins authenticates clients with SASL. It handles all requests on a connection until the
@@ -82,8 +81,6 @@ func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done
 		return false, nil
 	case key == wire.APIKeyApiVersions && !l.versions && l.mechanism == "":
 		l.versions = true
-		return false, nil
-	case l.mechanism != "" && planted.On(planted.ProduceBeforeLogin):
 		return false, nil
 	default:
 		return false, fmt.Errorf("%w: API key %d", errBeforeLogin, key)
@@ -254,7 +251,7 @@ func (s *Logins) admitted(c *server.Conn, l *login, who auth.Principal, answer [
 	again := l.before != ""
 	if again {
 		switch {
-		case !who.Is(c.Principal()) && !planted.On(planted.ReloginAsAnother):
+		case !who.Is(c.Principal()):
 			return nil, errOtherPrincipal
 		case l.mechanism != l.before:
 			return nil, errOtherMechanism

@@ -23,7 +23,6 @@ import (
 	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // produceRun implements server.Run for Produce: requests that arrived together are staged in
@@ -94,9 +93,7 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 		r = &produceRun{api: a}
 	}
 	r.conn, r.out, r.image = c, out, a.Image()
-	if !planted.On(planted.VerdictOutlivesACL) {
-		r.mayWrite, r.mayTransact = writeVerdict{}, writeVerdict{}
-	}
+	r.mayWrite, r.mayTransact = writeVerdict{}, writeVerdict{}
 	r.begin = time.Now()
 	return r
 }

@@ -3,8 +3,6 @@ package auth
 import (
 	"slices"
 	"strings"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Index holds ACLs in a form that is fast to search and cheap to change. It is immutable; the
@@ -93,9 +91,6 @@ func search(n *node[patterns], name string, q *Request, pattern PatternType) (by
 		by = search(n.next(name[0]), name[1:], q, pattern)
 	case pattern == Literal:
 		by = choose(nil, n.value.literal, q)
-	}
-	if by != nil && planted.On(planted.PrefixedDenyUnseen) {
-		return by
 	}
 	return choose(by, n.value.prefixed, q)
 }

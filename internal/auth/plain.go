@@ -5,8 +5,6 @@ import (
 	"crypto/subtle"
 	"fmt"
 	"strings"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // plainUser is the prefix of PlainLoginModule's options that define users.
@@ -47,9 +45,6 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 		return "", loginError("Authentication failed: Invalid username or password")
 	}
 	if onBehalf != "" && onBehalf != name {
-		if planted.On(planted.AuthzidTaken) {
-			return onBehalf, nil
-		}
 		return "", loginError("Authentication failed: Client requested an authorization id that is different from username")
 	}
 	return name, nil

@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/xdg-go/scram"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // The supported SASL mechanisms.
@@ -77,9 +75,6 @@ func NewScramServer(mechanism string, find ScramLookup, strangers Strangers) *Sc
 	server, err := scramHash(mechanism).NewServer(lookup)
 	if err != nil {
 		panic("BUG: a SCRAM server without a lookup: " + err.Error())
-	}
-	if planted.On(planted.NonceRepeated) {
-		server = server.WithNonceGenerator(func() string { return "nonce" })
 	}
 	s.conversation = server.NewConversation()
 	return s

@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Commit writes everything that was staged, by any caller, with a single gathered write, and
@@ -53,9 +52,6 @@ func (l *Log) commitLocked() error {
 	// Before the end moves, so that a read_committed reader that sees the marker also finds the
 	// aborted transaction.
 	for i := range l.staged.aborted {
-		if planted.On(planted.AbortedIndexForgotten) {
-			break
-		}
 		if err := l.appendTxnLocked(s, &l.staged.aborted[i]); err != nil {
 			return err
 		}

@@ -1,9 +1,6 @@
 package commitlog
 
-import (
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/test/planted"
-)
+import "github.com/brolga-io/brolga/internal/batch"
 
 // batch decides what to keep of a batch (in Kafka checkBatchRetention and
 // MemoryRecords.filterTo).
@@ -117,9 +114,6 @@ func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
 		return false
 	case offset < p.keys.last(key):
 		return false
-	}
-	if planted.On(planted.TombstonesGoAtOnce) {
-		return r.HasValue
 	}
 	return r.HasValue || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // AppendAsFollower appends the batches in b, which have their offsets and epochs from the
@@ -109,7 +108,7 @@ func (l *Log) checkFetchedLocked(b []byte) (int, error) {
 		}
 		raw := b[at : at+h.Size()]
 		switch {
-		case !batch.CheckCRC(raw) && !planted.On(planted.FollowerTakesBadCRC):
+		case !batch.CheckCRC(raw):
 			return 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
 		case h.BaseOffset < next:
 			return 0, fmt.Errorf("batch at offset %d, log end %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)

@@ -4,8 +4,6 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // A transaction begins in a log with the first batch of its producer. A batch that comes
@@ -75,7 +73,7 @@ func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
 // dropGuardLocked removes the guard of the transaction that the marker ends. A marker that
 // bumped the epoch leaves the next transaction alone.
 func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
-	if g, ok := l.guards[marker.ProducerID]; ok && !planted.On(planted.GuardSurvivesMarker) && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !bumped) {
+	if g, ok := l.guards[marker.ProducerID]; ok && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !bumped) {
 		delete(l.guards, marker.ProducerID)
 	}
 }
@@ -85,7 +83,7 @@ func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool)
 	if l.producers.opened(h) {
 		return nil
 	}
-	if guarded && !l.guardedLocked(leaderEpoch, h) && !planted.On(planted.VerificationSkipped) {
+	if guarded && !l.guardedLocked(leaderEpoch, h) {
 		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrUnguarded)
 	}
 	if len(l.producers.open) >= max(l.producers.max/2, 1) {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // maxControlBatch limits the size of a control batch that is read; markers have less than a
@@ -21,9 +20,6 @@ func (l *Log) loadProducersLocked() error {
 	ps, from, err := l.newestSnapshotLocked()
 	if err != nil {
 		return err
-	}
-	if planted.On(planted.DedupForgotten) {
-		ps, from = newProducers(l.env.maxProducers()), l.next
 	}
 	if err := l.replayProducers(ps, from); err != nil {
 		l.unreplicated = nil

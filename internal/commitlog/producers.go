@@ -6,7 +6,6 @@ import (
 	"sort"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // keptBatches is how many of a producer's last batches are remembered: as many as a client may
@@ -66,9 +65,6 @@ func (p *producer) duplicate(h *batch.Header) *batchMeta {
 	}
 	last := h.LastSequence()
 	for i := range p.batches[:p.n] {
-		if planted.On(planted.DedupWindowOne) && i < int(p.n)-1 {
-			continue
-		}
 		if m := &p.batches[i]; m.lastSeq == last && m.firstSeq() == h.BaseSequence {
 			return m
 		}
@@ -206,11 +202,11 @@ func (ps *producers) checkMarker(h *batch.Header, m batch.EndTxnMarker, bumped b
 	p := ps.byID[h.ProducerID]
 	switch {
 	case p == nil:
-	case p.coordinatorEpoch > m.CoordinatorEpoch && !planted.On(planted.OldCoordinatorWrites):
+	case p.coordinatorEpoch > m.CoordinatorEpoch:
 		return fmt.Errorf("producer %d marker of coordinator epoch %d, last seen %d: %w",
 			h.ProducerID, m.CoordinatorEpoch, p.coordinatorEpoch, ErrCoordinatorFenced)
 	case p.epoch != h.ProducerEpoch:
-	case p.txnFirstOffset != Unknown && bumped && !planted.On(planted.LateMarkerTaken):
+	case p.txnFirstOffset != Unknown && bumped:
 		return fmt.Errorf("producer %d epoch %d has begun its next transaction: %w", h.ProducerID, h.ProducerEpoch, ErrInvalidProducerEpoch)
 	case p.txnFirstOffset == Unknown && p.coordinatorEpoch == m.CoordinatorEpoch:
 		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrRepeatedMarker)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // scanChunk is the size of one read during recovery.
@@ -216,7 +215,7 @@ func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
 	case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < sc.epoch:
 		// Old bytes after a truncation that were never overwritten.
 		return fmt.Sprintf("leader epoch %d after %d", h.PartitionLeaderEpoch, sc.epoch)
-	case !batch.CheckCRC(raw) && !planted.On(planted.TornTailKept):
+	case !batch.CheckCRC(raw):
 		return "CRC mismatch"
 	}
 	return ""

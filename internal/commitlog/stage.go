@@ -5,7 +5,6 @@ import (
 	"math"
 
 	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // AppendCheck says what Stage has to check.
@@ -140,7 +139,7 @@ func (l *Log) checkEpochLocked(epoch int32) error {
 		return err
 	}
 	latest, _ := l.epochs.latest()
-	if latest = max(latest, l.fence.Load()); epoch < latest && !planted.On(planted.StaleLeaderAppends) {
+	if latest = max(latest, l.fence.Load()); epoch < latest {
 		return fmt.Errorf("leader epoch %d, newest %d: %w", epoch, latest, ErrStaleEpoch)
 	}
 	return nil

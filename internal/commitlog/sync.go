@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // flushState is what has changed since the last Sync. Guarded by Log.mu.
@@ -74,7 +73,7 @@ func (l *Log) Sync() error {
 	if l.closed && errors.Is(err, fs.ErrNotExist) {
 		return ErrClosed // the partition was deleted in the meantime: its files have other names
 	}
-	if err != nil && !planted.On(planted.AckAfterEIO) {
+	if err != nil {
 		return l.failLocked("sync", err)
 	}
 	point := job.end
@@ -187,9 +186,6 @@ func (l *Log) collectIndexes(job *syncJob, s *segment, ix *indexes) error {
 
 func (j *syncJob) run() error {
 	defer j.release()
-	if planted.On(planted.SkipFsync) {
-		return nil
-	}
 	if j.epochs != nil {
 		if err := vfs.ReplaceFile(j.l.env.FS, filepath.Join(j.l.Dir(), epochCheckpointName), j.epochs); err != nil {
 			return err
@@ -210,7 +206,7 @@ func (j *syncJob) run() error {
 			return err
 		}
 	}
-	if (j.dir || j.epochs != nil) && !planted.On(planted.DirectoryUnsynced) {
+	if j.dir || j.epochs != nil {
 		if err := j.l.env.FS.SyncDir(j.l.Dir()); err != nil {
 			return err
 		}

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"io"
 	"math"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // noTruncation means that nothing was truncated since the last compaction.
@@ -133,9 +131,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 
 // afterTruncateLocked updates everything derived from the batches for a log that ends at end.
 func (l *Log) afterTruncateLocked(s *segment, end int64) error {
-	if !planted.On(planted.EpochsNotCut) {
-		l.epochs.truncateEnd(end)
-	}
+	l.epochs.truncateEnd(end)
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > end }); err != nil {
 		return l.failLocked("remove snapshot in", err)
 	}

@@ -1,10 +1,6 @@
 package commitlog
 
-import (
-	"math"
-
-	"github.com/brolga-io/brolga/test/planted"
-)
+import "math"
 
 // completedTxn is a transaction whose marker was appended.
 type completedTxn struct {
@@ -26,7 +22,7 @@ func (ps *producers) firstUnstable() int64 {
 // LastStableOffset returns the offset up to which a read_committed consumer
 // may read: everything below it is decided and below highWatermark.
 func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
-	if l.txnState.Load() == txnsNone || planted.On(planted.StableOffsetIsWatermark) {
+	if l.txnState.Load() == txnsNone {
 		return highWatermark, nil
 	}
 	l.mu.Lock()

@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 type (
@@ -179,7 +178,7 @@ func repeats(ids []int32) bool {
 func (d *decision) mayJoinISR(members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
 		b := d.image.Broker(m.BrokerId)
-		return b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch && !planted.On(planted.StaleEpochJoins)
+		return b == nil || !b.Active() || m.BrokerEpoch != unknownBrokerEpoch && m.BrokerEpoch != b.Epoch
 	})
 }
 

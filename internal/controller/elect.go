@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // change builds the next state of a partition: the caller sets what it wants, and record
@@ -128,7 +127,8 @@ func (c *change) findEligible() {
 // acceptable reports whether the broker is active and its replica's directory works.
 func (c *change) acceptable(id int32) bool {
 	b := c.d.image.Broker(id)
-	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) && (id == c.joiningBroker || b.Active() || planted.On(planted.FencedMayLead)) && b.HasOnlineDir(c.directory(id))
+	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) &&
+		(id == c.joiningBroker || b.Active()) && b.HasOnlineDir(c.directory(id))
 }
 
 // elect returns the leader for the wanted state, and whether it may lack records.
@@ -148,7 +148,7 @@ func (c *change) elect() (leader int32, unclean bool) {
 	if last := c.lastLeader(); c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last) {
 		return last, true
 	}
-	if c.unclean || planted.On(planted.UncleanAnyway) {
+	if c.unclean {
 		for _, b := range c.replicas {
 			if c.acceptable(b) {
 				return b, true

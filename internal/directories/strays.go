@@ -9,7 +9,6 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // strays handles, once, the logs whose partitions changed while no process of this broker ran.
@@ -64,11 +63,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 		err = s.dirs.Delete(tp, id)
 	} else {
 		s.log.Warn("Setting aside the log of a partition that the metadata does not know", "topic", tp.Topic, "partition", tp.Partition)
-		if planted.On(planted.OrphansByAbsence) {
-			err = s.dirs.Delete(tp, id)
-		} else {
-			err = s.dirs.SetAside(tp)
-		}
+		err = s.dirs.SetAside(tp)
 	}
 	if err != nil && !errors.Is(err, logdir.ErrOffline) {
 		s.log.Error("A log that is not this broker's stays where it is", "topic", tp.Topic, "partition", tp.Partition, "err", err)

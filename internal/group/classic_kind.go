@@ -3,7 +3,6 @@ package group
 import (
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // classicType is the type of classic groups in lists.
@@ -35,7 +34,7 @@ func (g *classicGroup) checkCommit(r *commitRequest) commitVerdict {
 	switch {
 	case code != wire.None:
 		return all(code)
-	case r.generation != g.generation && !planted.On(planted.GenerationUnchecked):
+	case r.generation != g.generation:
 		return all(wire.IllegalGeneration)
 	case g.state == completingRebalance && !inTxn:
 		return all(wire.RebalanceInProgress)

@@ -8,7 +8,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // consumerType is the type of groups with the consumer protocol.
@@ -115,7 +114,7 @@ func (g *consumerGroup) checkCommit(r *commitRequest) commitVerdict {
 		if !ok {
 			has, ok = mem.current.revoking.find(p)
 		}
-		if (!ok || has.since > r.generation) && !planted.On(planted.OldCommitTaken) {
+		if !ok || has.since > r.generation {
 			codes[i] = wire.StaleMemberEpoch
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // memberOf returns the member that sent the heartbeat, or a new one if it joins.
@@ -45,7 +44,7 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 	has := &mem.current
 	lostAnswer := has.epoch != awayEpoch && h.MemberEpoch == has.previousEpoch && h.said && !slices.ContainsFunc(h.reported, func(p assigned) bool { return !has.partitions.has(p.topicPartition) })
 	switch {
-	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostAnswer && !planted.On(planted.LostAnswerFences):
+	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostAnswer:
 		return mem, false, nil
 	case h.MemberEpoch > has.epoch:
 		return refuse(wire.FencedMemberEpoch, "The consumer group member has a greater member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch, has.epoch)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // consumerState is the replicated state of a group with the consumer protocol (KIP-848) or of a share
@@ -245,9 +244,6 @@ func (c *consumerState) hold(mem *consumerMember, lists ...assignment) {
 // partition with its new holder before the old one gave it up (KAFKA-19862).
 func (c *consumerState) findHolders() {
 	clear(c.holders)
-	if planted.On(planted.HolderForgotten) {
-		return
-	}
 	for _, mem := range c.members {
 		c.hold(mem, mem.current.partitions, mem.current.revoking)
 	}

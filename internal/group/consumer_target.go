@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // targetKey is the timer key of a group whose targets have to be computed.
@@ -110,9 +109,9 @@ func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[strin
 		return
 	}
 	size := 0
-	for i, id := range slices.Sorted(maps.Keys(targets)) {
+	for _, id := range slices.Sorted(maps.Keys(targets)) {
 		mem := g.members[id]
-		if mem == nil || mem.target.same(targets[id]) || planted.On(planted.HalfTarget) && i >= len(targets)/2 {
+		if mem == nil || mem.target.same(targets[id]) {
 			continue
 		}
 		r := g.records().target(g.id, id, targets[id])

@@ -3,7 +3,6 @@ package group
 import (
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // DeleteGroups deletes groups without members, with their offsets (versions 0–3). Each group
@@ -69,7 +68,7 @@ func (m *machine) deleteGroup(t *shard.Turn, id string) deleteStep {
 	}
 	batch := tombstones{t: t, bytes: batchOverheadBytes, most: m.maxBytes()}
 	full := false
-	if gs := m.state.group(id); gs != nil && !planted.On(planted.DeletedOffsetsStay) {
+	if gs := m.state.group(id); gs != nil {
 		gs.eachPartition(func(topic string, partition int32) bool {
 			full = !batch.offset(id, topic, partition)
 			return !full

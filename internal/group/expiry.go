@@ -1,10 +1,6 @@
 package group
 
-import (
-	"github.com/brolga-io/brolga/internal/shard"
-
-	"github.com/brolga-io/brolga/test/planted"
-)
+import "github.com/brolga-io/brolga/internal/shard"
 
 // sweepGroups and sweepRecords limit one step of the search for expired offsets: the groups
 // that it checks and the records that it writes. Other requests run between two steps.
@@ -72,7 +68,7 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 			continue
 		}
 		for partition, c := range partitions {
-			if gs.pending.has(topic, partition) && !planted.On(planted.PendingOffsetExpires) || !m.expired(g, &c, nowMs) {
+			if gs.pending.has(topic, partition) || !m.expired(g, &c, nowMs) {
 				kept++
 			} else if !batch.offset(id, topic, partition) {
 				return

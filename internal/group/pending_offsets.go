@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Offsets that a transaction commits count when the transaction does (KIP-98). Until its
@@ -58,7 +57,7 @@ func (s *state) addPending(key *wire.OffsetCommitKey, o pendingOffset) {
 // dropOlderPending drops the pending offsets of a partition that are older than a committed record.
 func (gs *groupState) dropOlderPending(topic string, partition int32, recordOffset int64) {
 	list := gs.pending[topic][partition]
-	if len(list) == 0 || planted.On(planted.LaterMarkerWins) {
+	if len(list) == 0 {
 		return
 	}
 	gs.pending.set(topic, partition, slices.DeleteFunc(slices.Clone(list), func(p pendingOffset) bool { return p.recordOffset < recordOffset }))

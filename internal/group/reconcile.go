@@ -1,7 +1,5 @@
 package group
 
-import "github.com/brolga-io/brolga/test/planted"
-
 // reconcile moves a member one step towards its target assignment and returns the result. It
 // depends on the member's state:
 //
@@ -35,7 +33,7 @@ func reconcile(has memberAssignment, targetEpoch int32, target, reported assignm
 		}
 	}
 	kept, surplus := has.partitions.split(target.has)
-	if owns(surplus) && !planted.On(planted.RevokeNotAwaited) {
+	if owns(surplus) {
 		return memberAssignment{epoch: has.epoch, previousEpoch: has.previousEpoch, state: unrevoked, partitions: kept, revoking: surplus}
 	}
 	_, missing := target.split(kept.has)

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // regexPauseMs is the least time between two resolutions of a regular expression when topics are
@@ -22,7 +21,7 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 	re.Longest() // if the whole name matches, that is the longest match
 	v := &wire.ConsumerGroupRegularExpressionValue{Topics: []string{}, Version: topics.Version()}
 	for name := range topics.Names() {
-		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) && (mayDescribe(name) || planted.On(planted.RegexIgnoresRights)) {
+		if at := re.FindStringIndex(name); at != nil && at[0] == 0 && at[1] == len(name) && mayDescribe(name) {
 			v.Topics = append(v.Topics, name)
 		}
 	}

@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Record types of __consumer_offsets: offsets, classic groups, and from the first to the last
@@ -68,14 +66,11 @@ func (s *state) applyOffsetCommit(offset int64, r *wire.Reader, value []byte, t 
 	if err := decodeValue(&v, value); err != nil {
 		return fmt.Errorf("offset commit of group %q for %s-%d: %w", key.Group, key.Topic, key.Partition, err)
 	}
-	if planted.On(planted.ReplayByClock) {
-		v.CommitTimestamp = time.Now().UnixMilli()
-	}
 	committed := committedOffset{
 		offset: v.Offset, leaderEpoch: v.LeaderEpoch, metadata: v.Metadata,
 		commitMs: v.CommitTimestamp, expireMs: v.ExpireTimestamp, topicID: v.TopicId,
 	}
-	if t.Kind == shard.InTransaction && !planted.On(planted.PendingOffsetShown) {
+	if t.Kind == shard.InTransaction {
 		s.addPending(&key, pendingOffset{t.ProducerID, offset, committed})
 		return nil
 	}
@@ -126,9 +121,6 @@ func (s *state) applyGroupMetadata(r *wire.Reader, value []byte) (deleted string
 	if value == nil {
 		if gs := s.groups[key.Group]; gs != nil {
 			gs.exists, gs.meta = gs.consumer != nil, nil
-			if planted.On(planted.ConversionDropsOffsets) {
-				gs.offsets = nil
-			}
 			s.forgetIfEmpty(key.Group, gs)
 		}
 		return key.Group, nil

@@ -5,7 +5,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // The offsets of a share group are where its share partitions start: before them, everything is done
@@ -224,7 +223,7 @@ func (m *machine) alterShareOffsets(t *shard.Turn, query *wire.InitializeShareGr
 		c := newShareState(query.GroupId, m.state.topics)
 		c.epoch, c.targetEpoch = 1, 1
 		g = &shareGroup{&consumerGroup{m, c}}
-	case len(g.members) > 0 && !planted.On(planted.AlteredInUse):
+	case len(g.members) > 0:
 		return wire.NonEmptyGroup
 	}
 	if len(query.Topics) == 0 {

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // UnknownBrokerEpoch means that there was no clean shutdown, or that its epoch is unknown.
@@ -31,9 +30,6 @@ func removeCleanShutdown(fsys vfs.FS, dir string) (clean bool, brokerEpoch int64
 	}
 	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
 		return false, UnknownBrokerEpoch, err
-	}
-	if planted.On(planted.CleanMarkStays) {
-		return true, parseCleanShutdown(b), nil
 	}
 	if err := fsys.Remove(path); err != nil {
 		return false, UnknownBrokerEpoch, err

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Create returns the log of a partition and creates it if needed: in the directory that was
@@ -80,7 +79,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	switch {
 	case err != nil:
 		return err
-	case id == topicID || planted.On(planted.TopicIDIgnored):
+	case id == topicID:
 		return nil
 	case id != UUID{}:
 		return fmt.Errorf("%s has topic id %s, not %s: %w", tp, FormatID(id), FormatID(topicID), ErrExists)

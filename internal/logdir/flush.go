@@ -9,7 +9,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // flushTick is how often the flusher checks whether a log has so many unsynced bytes that it
@@ -271,11 +270,7 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartiti
 			c.add(p.tp, point)
 		}
 	}
-	write := vfs.WriteFileAtomic
-	if planted.On(planted.CheckpointUnsynced) {
-		write = vfs.WriteFile
-	}
-	if err := write(d.fs, filepath.Join(dd.path, recoveryPointName), c.bytes()); err != nil {
+	if err := vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, recoveryPointName), c.bytes()); err != nil {
 		return err
 	}
 	for i, p := range partitions {

@@ -9,7 +9,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Open locks and checks the data directories, opens or recovers all their logs, and starts the
@@ -183,15 +182,11 @@ func lookup(o offsets, tp commitlog.TopicPartition) int64 {
 // openLog opens the log of p. Damage is recorded in p; the returned error is a failure of the
 // directory.
 func (d *Dirs) openLog(p *partition) error {
-	start := lookup(p.dir.starts, p.tp)
-	if planted.On(planted.LogStartForgotten) {
-		start = commitlog.Unknown
-	}
 	log, err := commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
 		Env:            &d.env,
 		Config:         d.cfg.logConfig(p.tp),
 		RecoveryPoint:  p.dir.recoveryPoint(p.tp),
-		LogStartOffset: start,
+		LogStartOffset: lookup(p.dir.starts, p.tp),
 		CleanShutdown:  p.dir.clean,
 	})
 	if err == nil && d.cfg.Replicated && !log.Unused() {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Special leader ids.
@@ -126,9 +125,7 @@ func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, 
 	}
 	if r.Leader != NoLeaderChange {
 		next.Leader = r.Leader
-		if !planted.On(planted.NoEpochBump) {
-			next.LeaderEpoch++
-		}
+		next.LeaderEpoch++
 	}
 	if r.LeaderRecoveryState != noRecoveryChange {
 		next.LeaderRecoveryState = r.LeaderRecoveryState

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Records returns the records that lead from Empty to the image, in a fixed order: the content
@@ -120,9 +119,6 @@ func (p *Partition) FillRecord(r *wire.PartitionRecord, topic wire.UUID, id int3
 }
 
 func (i *Image) writeConfigs(yield func(wire.Record) bool) bool {
-	if planted.On(planted.SnapshotDropsConfigs) {
-		return true
-	}
 	for resource, values := range i.Configs() {
 		for _, key := range slices.Sorted(maps.Keys(values)) {
 			value := values[key]

@@ -19,7 +19,6 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/server"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // security holds the TLS and SASL settings of this node's listeners and of those that it
@@ -172,9 +171,6 @@ func (s *security) load(name string, l *listenerTLS) error {
 		conf, err := next.Server()
 		if err != nil {
 			return err
-		}
-		if before := l.server.Load(); before != nil && planted.On(planted.OldTrustStays) {
-			conf.ClientCAs = before.ClientCAs
 		}
 		l.server.Store(conf)
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // hardStateName is the file with what a voter must never forget. It replaces Kafka's
@@ -143,8 +142,5 @@ func loadHardState(fsys vfs.FS, dir string) (h hardState, found bool, err error)
 
 // save replaces the file; it is on disk when save returns nil.
 func (h *hardState) save(fsys vfs.FS, dir string) error {
-	if planted.On(planted.VoteUnsynced) {
-		return vfs.WriteFile(fsys, filepath.Join(dir, hardStateName), h.encode())
-	}
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, hardStateName), h.encode())
 }

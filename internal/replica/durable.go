@@ -3,7 +3,6 @@ package replica
 import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Flusher makes logs durable; *logdir.Dirs implements it. A Set with a Flusher runs with
@@ -60,7 +59,7 @@ func (p *Partition) countRemotes(fsync bool) {
 
 // ackedEnd returns the exclusive offset up to which this replica may acknowledge records.
 func (p *Partition) ackedEnd() int64 {
-	if p.topic.set.flusher() == nil || planted.On(planted.PromiseBeforeFsync) {
+	if p.topic.set.flusher() == nil {
 		return p.log.EndOffset()
 	}
 	return p.log.RecoveryPoint()

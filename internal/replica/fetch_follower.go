@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // replicaOf returns the broker id of a follower's fetch; negative for consumers and tools.
@@ -153,7 +152,7 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset < r.LogStart {
 		return ErrOffsetOutOfRange
 	}
-	if fp.lastEpoch >= 0 && !planted.On(planted.DivergenceUnnoticed) {
+	if fp.lastEpoch >= 0 {
 		epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
 		if endOffset == unknownOffset {
 			return ErrOffsetOutOfRange

@@ -4,7 +4,6 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // FetchResult is the response for one partition. The offsets are unknownOffset if Err is set.
@@ -97,9 +96,6 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	end := r.HighWatermark
 	if f.committedOnly {
 		end = r.LastStable
-	}
-	if planted.On(planted.FetchAboveWatermark) {
-		end = p.log.EndOffset()
 	}
 	offset := r.Part.offset
 	if offset < r.LogStart || offset > p.log.EndOffset() {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // fetcher copies its partitions from one leader broker, over one connection and in one fetch
@@ -165,9 +164,6 @@ func (f *fetcher) locate(fp *followedPartition) {
 		return
 	}
 	fp.offset, fp.lastEpoch, fp.located = end, epoch, true
-	if planted.On(planted.TruncateToWatermark) {
-		f.cut(fp, fp.p.HighWatermark(), fp.p.log.TruncateForLeader)
-	}
 	f.noteFilled(fp)     // what was recovered may not be on disk
 	fp.p.HighWatermark() // so that it is known from now on
 	f.makeDue(fp)

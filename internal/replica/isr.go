@@ -1,8 +1,6 @@
 package replica
 
 import (
-	"slices"
-
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -21,11 +19,6 @@ type isrChange struct {
 }
 
 const noReplica int32 = -1
-
-// has reports whether a replica is in the proposed ISR.
-func (c *isrChange) has(id int32) bool {
-	return slices.ContainsFunc(c.isr, func(s wire.AlterPartitionRequestBrokerState) bool { return s.BrokerId == id })
-}
 
 // eligible reports whether a replica may join an ISR: its broker is registered with this
 // epoch, and neither fenced nor shutting down (KIP-841, KIP-903).

@@ -7,7 +7,6 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/shard"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // ShardLogOptions are those of a ShardLog; only NowMs is required.
@@ -195,14 +194,6 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 // eachRecord calls fn for the records from offset on that do not belong to an aborted
 // transaction. b holds whole batches.
 func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, r shard.Record) error) error {
-	if planted.On(planted.OffsetsInWrongOrder) {
-		if _, first, rest, err := batch.Next(b); err == nil && len(rest) > 0 {
-			if err := eachRecord(rest, from, txns, fn); err != nil {
-				return err
-			}
-			b = first
-		}
-	}
 	return batch.ForEach(b, func(h batch.Header, raw []byte) error {
 		if h.IsControl() {
 			return nil

@@ -1,9 +1,6 @@
 package replica
 
-import (
-	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // HighWatermark returns the exclusive offset up to which records are committed, as far as this
 // replica knows.
@@ -81,14 +78,11 @@ func (p *Partition) feedLocked() {
 // stays where it is while fewer than min.insync.replicas are in sync according to the metadata
 // (KIP-966).
 func (p *Partition) raiseLocked(l *leadership) (moved bool) {
-	if len(l.isr) < l.minISR && !planted.On(planted.WatermarkBelowMinISR) {
+	if len(l.isr) < l.minISR {
 		return false
 	}
 	hw := p.ackedEnd()
 	for i := range p.remotes {
-		if planted.On(planted.WatermarkIsLogEnd) {
-			break
-		}
 		if r := &p.remotes[i]; r.ackedOffset < hw && p.waitsForLocked(l, r) {
 			hw = r.ackedOffset
 		}
@@ -104,12 +98,6 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 // already be in it because its joining was proposed, or is about to join (Kafka's maximal ISR
 // and shouldWaitForReplicaToJoinIsr).
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
-	if planted.On(planted.JoinerNotAwaited) {
-		return contains(l.isr, r.id)
-	}
-	if planted.On(planted.LeaverNotAwaited) && p.pending != nil && p.pending.shrinks {
-		return p.pending.has(r.id)
-	}
 	if contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
 		return true
 	}
@@ -121,9 +109,6 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 // log, and never back.
 func (p *Partition) followWatermark(role *followership, leaders, end int64) {
 	hw := min(leaders, end)
-	if planted.On(planted.FollowerWatermarkAhead) {
-		hw = leaders
-	}
 	if hw <= p.watermark.Load() {
 		return
 	}
@@ -155,9 +140,6 @@ func (p *Partition) cutWatermark(end int64) (lost bool) {
 func (p *Partition) Committed(required int64, epoch int32) (code wire.ErrorCode, ok bool) {
 	watermark := p.watermark.Load() // read first: then it belongs to this epoch if the role does
 	l := p.lead.Load()
-	if planted.On(planted.AckBeforeReplication) {
-		return wire.None, true
-	}
 	if l == nil || l.epoch != epoch || watermark < required {
 		return wire.None, false
 	}

@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Records are batches of a log, as they are in its file.
@@ -169,7 +168,7 @@ type reader struct {
 
 // read returns the next batches, with about that many records.
 func (r *reader) read(records int64) (spans []span, err error) {
-	if r.committedOnly && !r.looked && !planted.On(planted.AbortedDelivered) {
+	if r.committedOnly && !r.looked {
 		r.looked = true
 		if r.aborted, err = r.log.AbortedTxns(r.first, r.next); err != nil {
 			return nil, err

@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // DeadLetterWriter writes to the topic for records that a group has given up (KIP-1191).
@@ -100,7 +99,7 @@ func (p *partition) bury() {
 // false if the partition ended before.
 func (p *partition) send(s stretch) (last int64, sent bool) {
 	c := p.config()
-	if c.DeadLetters == "" || planted.On(planted.ArchivedBeforeSent) {
+	if c.DeadLetters == "" {
 		return s.last, true // the group has no such topic any more
 	}
 	now := wallMs()

@@ -4,7 +4,6 @@ import (
 	"errors"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // open reads the partition's state, on a goroutine.
@@ -91,7 +90,7 @@ func (p *partition) check() {
 	case p.closed != nil:
 	case err != nil && !errors.Is(err, wire.CoordinatorNotAvailable):
 		p.closeLocked(err)
-	case err == nil && found.StateEpoch != p.stateEpoch && !planted.On(planted.AlteredUnnoticed):
+	case err == nil && found.StateEpoch != p.stateEpoch:
 		p.closeLocked(errStateOver)
 	default:
 		for _, w := range p.waiting {

@@ -9,7 +9,6 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // machine is the state machine of one partition of __share_group_state. The shard's loop owns all
@@ -152,7 +151,7 @@ func (m *machine) write(t *shard.Turn, k stateKey, it *item) item {
 	switch {
 	case s == nil:
 		return it.refused(wire.InvalidRequest, "Write operation on uninitialized share partition not allowed.")
-	case it.leaderEpoch < s.leaderEpoch && !planted.On(planted.OldLeaderWrites):
+	case it.leaderEpoch < s.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
 	case it.stateEpoch != s.stateEpoch: // a higher one is of a group that was deleted
 		return fenced(it, wire.FencedStateEpoch)

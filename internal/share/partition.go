@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // partition is a partition in one group, in one leader epoch of this broker. Its mutex is taken
@@ -79,7 +78,7 @@ func (p *partition) leave(m *member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.sessions--
-	if p.r != nil && p.closed == nil && !planted.On(planted.SessionKeepsLocks) {
+	if p.r != nil && p.closed == nil {
 		policy := p.config().policy()
 		if p.r.release(m, policy) {
 			p.changedLocked()
@@ -116,9 +115,6 @@ func (p *partition) acquired() (n int64, ok bool) {
 
 func (p *partition) config() *GroupConfig {
 	c := p.l.o.Group(p.key.group)
-	if planted.On(planted.GroupLimitIgnored) {
-		c.Deliveries = 5
-	}
 	return &c
 }
 
@@ -201,7 +197,7 @@ func (p *partition) changedLocked() {
 // setAlarmLocked makes the timer go off when the first lock ends. There is one timer for all locks,
 // and it is left alone when they end earlier.
 func (p *partition) setAlarmLocked() {
-	if p.r.deadlineMs >= p.alarm || planted.On(planted.LockNeverEnds) {
+	if p.r.deadlineMs >= p.alarm {
 		return
 	}
 	p.alarm = p.r.deadlineMs

@@ -4,8 +4,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // state is what happens to a record in a group. The numbers are those of __share_group_state.
@@ -184,7 +182,7 @@ func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	if nowMs < r.deadlineMs {
 		return false
 	}
-	changed = r.giveBack(p, func(s *stretch) bool { return s.deadlineMs <= nowMs || planted.On(planted.LateLockTimeout) })
+	changed = r.giveBack(p, func(s *stretch) bool { return s.deadlineMs <= nowMs })
 	r.deadlineMs = noDeadline
 	for i := range r.stretches {
 		if s := &r.stretches[i]; s.state == acquired {

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // answer waits until a change is known to the coordinator.
@@ -80,14 +79,8 @@ func (p *partition) request(stateEpoch int32, start int64, changed []stretch) *w
 		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: -1,
 		StateBatches: make([]wire.WriteShareGroupStateRequestStateBatch, len(changed)),
 	}
-	if planted.On(planted.StartOffsetFalls) && len(changed) > 0 {
-		data.StartOffset = max(changed[0].first-1, 0)
-	}
 	for i, s := range changed {
 		data.StateBatches[i] = wire.WriteShareGroupStateRequestStateBatch{FirstOffset: s.first, LastOffset: s.last, DeliveryState: int8(s.state), DeliveryCount: s.count}
-		if planted.On(planted.CountForgotten) {
-			data.StateBatches[i].DeliveryCount = 0
-		}
 	}
 	return &wire.WriteShareGroupStateRequest{GroupId: p.key.group, Topics: []wire.WriteShareGroupStateRequestWriteStateData{{
 		TopicId: p.key.topic, Partitions: []wire.WriteShareGroupStateRequestPartitionData{data},

@@ -3,7 +3,6 @@ package txn
 import (
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // endRequest is an EndTxn.
@@ -33,7 +32,7 @@ func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bum
 
 func (m *machine) end(t *shard.Turn, q *endRequest) {
 	tx := m.ids[q.id]
-	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) && !planted.On(planted.RetryUnknown) {
+	if q.bumps && tx != nil && tx.isPreviousEpoch(q.producer) {
 		m.endRetried(t, q, tx)
 		return
 	}
@@ -115,9 +114,6 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 // committed. Markers of a decision that gets lost would leave the transaction half committed.
 func (m *machine) decideEnd(t *shard.Turn, id string, next *transaction) {
 	t.Append(next.record(id))
-	if planted.On(planted.MarkerBeforeCommit) {
-		m.Submit(nil, func(*shard.Turn) { m.writeMarkers(id) })
-	}
 	m.Shard.Cancel(timeoutKey(id))
 	t.Then(func(err error) {
 		switch {

@@ -3,7 +3,6 @@ package txn
 import (
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // initRequest is an InitProducerId with a transactional id.
@@ -111,10 +110,7 @@ func (m *machine) started(t *shard.Turn, q *initRequest, next *transaction) {
 func (tx *transaction) nextProducer(nowMs, spare int64) *transaction {
 	next := *tx
 	next.updatedMs = nowMs
-	if planted.On(planted.FenceWithoutBump) {
-		return &next
-	}
-	if tx.producer.Epoch < lastEpoch || planted.On(planted.EpochWraps) {
+	if tx.producer.Epoch < lastEpoch {
 		next.producer.Epoch++
 		return &next
 	}

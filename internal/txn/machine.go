@@ -7,7 +7,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 const (
@@ -93,9 +92,6 @@ func (m *machine) Loaded(int64) {
 		}
 	}
 	m.scheduleSweep()
-	if planted.On(planted.MarkersLostOnLoad) {
-		ending = nil
-	}
 	m.Submit(nil, func(t *shard.Turn) {
 		t.Then(func(err error) {
 			for _, id := range ending {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
-	"github.com/brolga-io/brolga/test/planted"
 )
 
 // Pauses before refused markers are sent again.
@@ -119,10 +118,8 @@ func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions
 			m.log.Error("a partition has a newer producer than the transaction that ends", "transactionalId", id,
 				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "of", p.Topic, "number", p.Number)
 		default:
-			if !planted.On(planted.CompleteTooEarly) {
-				again = true
-				continue
-			}
+			again = true
+			continue
 		}
 		written[p] = true
 	}
