@@ -23,7 +23,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/brolga-io/brolga/internal/oauth"
-	"github.com/brolga-io/brolga/test/provider"
+	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 )
 
 // settings returns the settings of a client. values are pairs of a key without sasl.oauthbearer.
@@ -39,7 +39,7 @@ func settings(now func() time.Time, values ...string) oauth.Settings {
 // TestTokensAreKept: one request for all connections, and a new token when 80 to 85 % of its life
 // are over.
 func TestTokensAreKept(t *testing.T) {
-	p := provider.Start(t, time.Minute)
+	p := oauthtest.Start(t, time.Minute)
 	now := time.Now()
 	token, err := settings(func() time.Time { return now }, "token.endpoint.url", p.TokenURL()).Token()
 	if err != nil {
@@ -66,7 +66,7 @@ func TestTokensAreKept(t *testing.T) {
 // TestTokenEndpointsFail: a refusal is told at once, other errors are tried again, and redirects are
 // not followed.
 func TestTokenEndpointsFail(t *testing.T) {
-	p := provider.Start(t, time.Minute)
+	p := oauthtest.Start(t, time.Minute)
 	var asked atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch n := asked.Add(1); {
@@ -100,7 +100,7 @@ func TestTokenEndpointsFail(t *testing.T) {
 
 // TestTokenFromFile: file: addresses, which container platforms use for tokens that they renew.
 func TestTokenFromFile(t *testing.T) {
-	p := provider.Start(t, time.Minute)
+	p := oauthtest.Start(t, time.Minute)
 	want, err := p.Sign(p.Claims("pod"))
 	if err != nil {
 		t.Fatal(err)
@@ -135,7 +135,7 @@ func privateKey(t *testing.T, key any) string {
 // TestAssertions: instead of a secret, a signed assertion tells the provider who asks, or is itself
 // the grant (KIP-1139, KIP-1258).
 func TestAssertions(t *testing.T) {
-	p := provider.Start(t, time.Minute)
+	p := oauthtest.Start(t, time.Minute)
 	trusted, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestAssertions(t *testing.T) {
 // TestFinishedAssertion: sasl.oauthbearer.assertion.file may be replaced while the process runs.
 func TestFinishedAssertion(t *testing.T) {
 	var got []string
-	p := provider.Start(t, time.Minute)
+	p := oauthtest.Start(t, time.Minute)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		got = append(got, r.FormValue("client_assertion")+" "+r.FormValue("client_id"))
 		token, _ := p.Sign(p.Claims("a"))

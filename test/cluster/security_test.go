@@ -18,9 +18,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
+	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/compat/peer"
-	"github.com/brolga-io/brolga/test/provider"
 )
 
 // TestNodesAmongThemselves: brokers and controllers connect through listeners that require
@@ -35,7 +35,7 @@ func TestNodesAmongThemselves(t *testing.T) {
 	})
 	t.Run("OAUTHBEARER", func(t *testing.T) {
 		// The tokens end while the cluster works, and the nodes get them for a signed assertion.
-		p := provider.Start(t, 4*time.Second)
+		p := oauthtest.Start(t, 4*time.Second)
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		if err != nil {
 			t.Fatal(err)
@@ -51,7 +51,7 @@ func TestNodesAmongThemselves(t *testing.T) {
 		p.Trust(key.Public())
 		const at = "sasl.oauthbearer."
 		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.mechanism.controller.protocol=OAUTHBEARER",
-			at+"jwks.endpoint.url="+p.KeysURL(), at+"expected.issuer="+p.URL, at+"expected.audience="+provider.Audience, at+"clock.skew.seconds=4",
+			at+"jwks.endpoint.url="+p.KeysURL(), at+"expected.issuer="+p.URL, at+"expected.audience="+oauthtest.Audience, at+"clock.skew.seconds=4",
 			at+"token.endpoint.url="+p.TokenURL(), at+"assertion.claim.iss=node", at+"assertion.claim.sub=node", at+"assertion.claim.aud="+p.TokenURL(),
 			at+"assertion.algorithm=ES256", at+"assertion.private.key.file="+file)
 	})

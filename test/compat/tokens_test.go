@@ -12,24 +12,24 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
+	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/compat/peer"
-	"github.com/brolga-io/brolga/test/provider"
 )
 
 const oauthPackage = "org.apache.kafka.common.security.oauthbearer."
 
 // checked returns the settings of a broker that accepts the provider's tokens.
-func checked(p *provider.Provider) []string {
+func checked(p *oauthtest.Provider) []string {
 	return []string{
 		"listener.name.sasl_plaintext.oauthbearer.sasl.server.callback.handler.class=" + oauthPackage + "OAuthBearerValidatorCallbackHandler",
-		"sasl.oauthbearer.jwks.endpoint.url=" + p.KeysURL(), "sasl.oauthbearer.expected.audience=" + provider.Audience,
+		"sasl.oauthbearer.jwks.endpoint.url=" + p.KeysURL(), "sasl.oauthbearer.expected.audience=" + oauthtest.Audience,
 		"sasl.oauthbearer.expected.issuer=" + p.URL, "sasl.oauthbearer.clock.skew.seconds=4",
 	}
 }
 
 // tokenOf returns the client settings for a login with a token of the provider. The secret of each
 // user is his name.
-func tokenOf(t *testing.T, p *provider.Provider, client, user, secret string) []string {
+func tokenOf(t *testing.T, p *oauthtest.Provider, client, user, secret string) []string {
 	all := []string{"security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER"}
 	if !strings.HasPrefix(client, "java") {
 		return append(all, "sasl.oauthbearer.method=oidc", "sasl.oauthbearer.client.id="+user, "sasl.oauthbearer.client.secret="+secret,
@@ -42,7 +42,7 @@ func tokenOf(t *testing.T, p *provider.Provider, client, user, secret string) []
 }
 
 // franzToken logs franz-go in with tokens of the provider.
-func franzToken(p *provider.Provider, user string) sasl.Mechanism {
+func franzToken(p *oauthtest.Provider, user string) sasl.Mechanism {
 	return oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 		token, err := p.Sign(p.Claims(user))
 		return oauth.Auth{Token: token}, err
@@ -51,7 +51,7 @@ func franzToken(p *provider.Provider, user string) sasl.Mechanism {
 
 // TestClientsWithTokens: tools and clients log in with tokens of an identity provider. Whoever has none, or one for another cluster, is refused.
 func TestClientsWithTokens(t *testing.T) {
-	p := provider.Start(t, time.Hour)
+	p := oauthtest.Start(t, time.Hour)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "inter.broker.listener.name=SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
 		"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="+oauthPackage+`OAuthBearerLoginModule required clientId="node" clientSecret="node";`)...)
@@ -69,7 +69,7 @@ func TestClientsWithTokens(t *testing.T) {
 	if r := list(peer.BrolgaTools(), "wrong"); r.Code == 0 || !strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
 		t.Errorf("a wrong secret: %+v", r)
 	}
-	for audience, right := range map[string]bool{provider.Audience: true, "other": false} {
+	for audience, right := range map[string]bool{oauthtest.Audience: true, "other": false} {
 		client := peer.NewFranz(t, address, kgo.SASL(oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 			claims := p.Claims("bob")
 			claims["aud"] = audience
@@ -90,7 +90,7 @@ func TestClientsWithTokens(t *testing.T) {
 // token is accepted for as long again as it is valid, so that a slow machine gets new ones in time.
 func TestClientsLogInAgain(t *testing.T) {
 	const life = 4 * time.Second
-	p := provider.Start(t, life)
+	p := oauthtest.Start(t, life)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
 		fmt.Sprintf("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=%d", life.Milliseconds()),
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_plain-java="x" user_plain-librdkafka="x" user_plain-franz="x";`)...)

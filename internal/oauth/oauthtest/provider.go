@@ -1,4 +1,4 @@
-package provider
+package oauthtest
 
 import (
 	"crypto/ecdsa"
