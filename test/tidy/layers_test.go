@@ -78,17 +78,20 @@ func TestImportsPointDown(t *testing.T) {
 	}
 }
 
-// The product must not import packages that only exist for tests. The exception is package
-// planted, which must not import anything else.
+// Nothing under cmd/ or internal/ imports test/, not even a test file. Test helpers under
+// internal/, such as shard/shardtest, are imported by tests only.
 func TestProductImportsNoTests(t *testing.T) {
 	for _, s := range sources(t) {
-		product := !s.test() && (strings.HasPrefix(s.path, "cmd/") || strings.HasPrefix(s.path, "internal/"))
-		planted := !strings.HasSuffix(s.path, "_test.go") && filepath.Dir(s.path) == "test/planted"
+		if !strings.HasPrefix(s.path, "cmd/") && !strings.HasPrefix(s.path, "internal/") {
+			continue
+		}
 		for _, imp := range s.syntax.Imports {
 			path, _ := strconv.Unquote(imp.Path.Value)
-			other, own := strings.CutPrefix(path, module+"/")
-			if product && strings.HasPrefix(other, "test/") && other != "test/planted" || planted && own {
-				t.Errorf("%s: %s does not belong into a release", s.at(imp), other)
+			switch other, own := strings.CutPrefix(path, module+"/"); {
+			case own && strings.HasPrefix(other, "test/"):
+				t.Errorf("%s: imports %s; move the helper under internal/", s.at(imp), other)
+			case own && strings.HasSuffix(other, "test") && !s.test():
+				t.Errorf("%s: production code imports the test helper %s", s.at(imp), other)
 			}
 		}
 	}
