@@ -3,7 +3,7 @@ package apps
 import (
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestClients: librdkafka, franz-go and sarama each copy a topic in transactions that include
@@ -12,7 +12,7 @@ import (
 func TestClients(t *testing.T) {
 	onlyManually(t)
 	f := startThree(t)
-	clients := []peer.Client{peer.Librdkafka(), peer.Franz{}, peer.Sarama()}
+	clients := []harness.Client{harness.Librdkafka(), harness.Franz{}, harness.Sarama()}
 	createTopics(t, f, 3, "orders")
 	var copies []string
 	var stops []func()
@@ -20,7 +20,7 @@ func TestClients(t *testing.T) {
 		name := "by-" + c.Name()
 		createTopics(t, f, 3, name)
 		copies = append(copies, name)
-		stops = append(stops, peer.Relay(t, c, f.Bootstrap(), peer.Transformation{Group: name, From: "orders", To: name, TransactionalID: name}))
+		stops = append(stops, harness.Relay(t, c, f.Bootstrap(), harness.Transformation{Group: name, From: "orders", To: name, TransactionalID: name}))
 	}
 	halt := feed(t, f, numbers("orders"))
 	killEachWhile(t, f, func(when string) {
@@ -31,7 +31,7 @@ func TestClients(t *testing.T) {
 	})
 	n := halt()
 	for _, topic := range copies {
-		peer.Eventually(t, growthLimit, func() error { return checkOnceEach(t, f, topic, n) })
+		harness.Eventually(t, growthLimit, func() error { return checkOnceEach(t, f, topic, n) })
 	}
 	for _, stop := range stops {
 		stop()

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // worker writes the properties of a distributed worker with exactly-once sources. It returns
 // the file and the address of the worker's REST API.
 func worker(t *testing.T, f *fleet.Fleet, more ...string) (properties, rest string) {
 	t.Helper()
-	rest = fmt.Sprintf("http://127.0.0.1:%d", peer.FreePort(t))
+	rest = fmt.Sprintf("http://127.0.0.1:%d", harness.FreePort(t))
 	lines := append([]string{
 		"bootstrap.servers=" + f.Bootstrap(),
 		"group.id=connect",
@@ -46,7 +46,7 @@ func worker(t *testing.T, f *fleet.Fleet, more ...string) (properties, rest stri
 func configure(t *testing.T, rest, name, config string) {
 	t.Helper()
 	client := http.Client{Timeout: 30 * time.Second}
-	peer.Eventually(t, 90*time.Second, func() error {
+	harness.Eventually(t, 90*time.Second, func() error {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, rest+"/connectors/"+name+"/config", strings.NewReader(config))
 		if err != nil {
 			t.Fatal(err)
@@ -72,7 +72,7 @@ func TestConnect(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "lines")
 	properties, rest := worker(t, f)
-	p := logOnFailure(t, peer.ConnectDistributed(t, properties))
+	p := logOnFailure(t, harness.ConnectDistributed(t, properties))
 	lines, err := os.Create(filepath.Join(t.TempDir(), "lines"))
 	if err != nil {
 		t.Fatal(err)
@@ -87,10 +87,10 @@ func TestConnect(t *testing.T) {
 	})
 	killEach(t, f, "lines")
 	p.Kill()
-	p = logOnFailure(t, peer.ConnectDistributed(t, properties))
+	p = logOnFailure(t, harness.ConnectDistributed(t, properties))
 	awaitGrowth(t, f, "lines", "after the worker was killed")
 	n := stop()
-	peer.Eventually(t, 60*time.Second, func() error {
+	harness.Eventually(t, 60*time.Second, func() error {
 		if _, err := fmt.Fprintln(lines, end); err != nil { // a transaction that is due only ends with the next batch
 			t.Fatal(err)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestFlink: a KafkaSink with DeliveryGuarantee.EXACTLY_ONCE writes each number once. When the
@@ -16,9 +16,9 @@ func TestFlink(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "measured", "copied")
 	checkpoints := t.TempDir()
-	run := func(from string) *peer.Process {
+	run := func(from string) *harness.Process {
 		t.Helper()
-		p := logOnFailure(t, peer.JavaProgram(t, "flink", "Copier", f.Bootstrap(), "measured", "copied", checkpoints))
+		p := logOnFailure(t, harness.JavaProgram(t, "flink", "Copier", f.Bootstrap(), "measured", "copied", checkpoints))
 		p.Stdout.Until(t, time.Minute, "beginning "+from, func(text string) bool { return strings.HasPrefix(text, from) })
 		return p
 	}
@@ -29,7 +29,7 @@ func TestFlink(t *testing.T) {
 	p = run("restored")
 	awaitGrowth(t, f, "copied", "after the program was killed")
 	n := stop()
-	peer.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
+	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
 	p.Kill() // nothing follows the last record
 	if err := checkOnceEach(t, f, "copied", n); err != nil {
 		t.Error(err)

@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // onlyManually skips a program that is only tested by `make test-apps`.
@@ -41,7 +41,7 @@ func createTopics(t *testing.T, f *fleet.Fleet, replicas int16, topics ...string
 }
 
 // logOnFailure prints the end of a program's output if the test fails.
-func logOnFailure(t *testing.T, p *peer.Process) *peer.Process {
+func logOnFailure(t *testing.T, p *harness.Process) *harness.Process {
 	t.Cleanup(func() {
 		if t.Failed() {
 			said := p.Stdout.String() + p.Stderr.String()
@@ -140,7 +140,7 @@ func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var first map[int32]int64
-	peer.Eventually(t, growthLimit, func() error {
+	harness.Eventually(t, growthLimit, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		offsets, err := admin.ListCommittedOffsets(ctx, topic)
@@ -174,7 +174,7 @@ func awaitInSync(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	admin := f.Admin(t)
 	defer admin.Close()
-	peer.Eventually(t, 60*time.Second, func() error {
+	harness.Eventually(t, 60*time.Second, func() error {
 		topics, err := admin.ListTopicsWithInternal(t.Context())
 		if err != nil {
 			return err

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // mirror starts MirrorMaker 2 between two clusters. It copies orders in one direction and
 // payments in the other, in transactions.
-func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *peer.Process) {
+func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process) {
 	t.Helper()
 	lines := []string{
 		"clusters=here,there",
@@ -26,7 +26,7 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *peer.Process) {
 		"offset.storage.replication.factor=-1", "config.storage.replication.factor=-1", "status.storage.replication.factor=-1",
 		"offset.storage.partitions=5", "plugin.discovery=service_load",
 		"dedicated.mode.enable.internal.rest=true", // required for exactly-once
-		fmt.Sprintf("listeners=http://127.0.0.1:%d", peer.FreePort(t)),
+		fmt.Sprintf("listeners=http://127.0.0.1:%d", harness.FreePort(t)),
 	}
 	for alias, f := range map[string]*fleet.Fleet{"here": here, "there": there} {
 		for _, property := range []string{
@@ -40,14 +40,14 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *peer.Process) {
 	if err := os.WriteFile(properties, []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return func() *peer.Process { return logOnFailure(t, peer.MirrorMaker(t, properties)) }
+	return func() *harness.Process { return logOnFailure(t, harness.MirrorMaker(t, properties)) }
 }
 
 // TestMirrorMaker: three brokers of brolga and an Apache Kafka exchange records in both
 // directions, each exactly once, even if MirrorMaker is killed.
 func TestMirrorMaker(t *testing.T) {
 	onlyManually(t)
-	there := fleet.Seen(peer.StartKafka(t).Address)
+	there := fleet.Seen(harness.StartKafka(t).Address)
 	here := startThree(t)
 	createTopics(t, here, 3, "orders")
 	createTopics(t, there, 1, "payments")
@@ -64,8 +64,8 @@ func TestMirrorMaker(t *testing.T) {
 	p = run()
 	goesOn("after the program was killed")
 	orders, payments := stopOrders(), stopPayments()
-	peer.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, there, "here.orders", orders) })
-	peer.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, here, "there.payments", payments) })
+	harness.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, there, "here.orders", orders) })
+	harness.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, here, "there.payments", payments) })
 	p.Kill() // nothing follows the last record
 	for _, err := range []error{checkOnceEach(t, there, "here.orders", orders), checkOnceEach(t, here, "there.payments", payments)} {
 		if err != nil {

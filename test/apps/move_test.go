@@ -12,18 +12,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestMoveFromKafka: with the properties in docs/use/moving-from-kafka.md, MirrorMaker copies
 // topics and the committed offsets of their groups from an Apache Kafka.
 func TestMoveFromKafka(t *testing.T) {
 	onlyManually(t)
-	text, err := os.ReadFile(filepath.Join(peer.Root(t), "docs", "use", "moving-from-kafka.md"))
+	text, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "use", "moving-from-kafka.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, to := peer.StartKafka(t), peer.Start(t)
+	from, to := harness.StartKafka(t), harness.Start(t)
 	properties := strings.ReplaceAll(regexp.MustCompile(`(?m)^    clusters=(?:.*\n    )+.*`).FindString(string(text)), "\n    ", "\n")
 	properties = strings.NewReplacer("old:9092", from.Address, "new:9092", to.Address).Replace(strings.TrimSpace(properties))
 	// The document asks people to wait a minute for this.
@@ -36,21 +36,21 @@ func TestMoveFromKafka(t *testing.T) {
 	}
 
 	const all = 300
-	peer.CreateTopic(t, from.Address, "orders", 1, "cleanup.policy=compact")
-	var records []peer.Record
+	harness.CreateTopic(t, from.Address, "orders", 1, "cleanup.policy=compact")
+	var records []harness.Record
 	for i := range all {
-		records = append(records, peer.Record{Key: fmt.Append(nil, i), Value: fmt.Append(nil, "order ", i)})
+		records = append(records, harness.Record{Key: fmt.Append(nil, i), Value: fmt.Append(nil, "order ", i)})
 	}
-	peer.Franz{}.Produce(t, from.Address, peer.To("orders"), records)
-	if err := peer.Admin(t, from.Address).CommitAllOffsets(t.Context(), "shop", kadm.OffsetsFromRecords(kgo.Record{Topic: "orders", Offset: all - 1})); err != nil {
+	harness.Franz{}.Produce(t, from.Address, harness.To("orders"), records)
+	if err := harness.Admin(t, from.Address).CommitAllOffsets(t.Context(), "shop", kadm.OffsetsFromRecords(kgo.Record{Topic: "orders", Offset: all - 1})); err != nil {
 		t.Fatal(err)
 	}
-	logOnFailure(t, peer.MirrorMaker(t, file))
-	peer.Eventually(t, 2*time.Minute, func() error {
-		if n := len(peer.AllRecords(t, to.Address, "orders")); n != all {
+	logOnFailure(t, harness.MirrorMaker(t, file))
+	harness.Eventually(t, 2*time.Minute, func() error {
+		if n := len(harness.AllRecords(t, to.Address, "orders")); n != all {
 			return fmt.Errorf("%d records of %d", n, all)
 		}
-		offsets, err := peer.Admin(t, to.Address).FetchOffsets(t.Context(), "shop")
+		offsets, err := harness.Admin(t, to.Address).FetchOffsets(t.Context(), "shop")
 		if at, ok := offsets.Lookup("orders", 0); err != nil || !ok || at.At != all {
 			return fmt.Errorf("the group's offset is %v, %v", offsets, err)
 		}

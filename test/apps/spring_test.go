@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestSpring: a listener processes orders in transactions that contain the offset, an invoice
@@ -14,8 +14,8 @@ func TestSpring(t *testing.T) {
 	onlyManually(t)
 	f := startThree(t)
 	createTopics(t, f, 3, "orders", "invoices", "parcels")
-	run := func() *peer.Process {
-		return logOnFailure(t, peer.JavaProgram(t, "spring", "Relay", f.Bootstrap(), "relay", "orders", "invoices", "parcels"))
+	run := func() *harness.Process {
+		return logOnFailure(t, harness.JavaProgram(t, "spring", "Relay", f.Bootstrap(), "relay", "orders", "invoices", "parcels"))
 	}
 	p := run()
 	stop := feed(t, f, numbers("orders"))
@@ -24,7 +24,7 @@ func TestSpring(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "invoices", "after the program was killed")
 	n := stop()
-	peer.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
+	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
 		t.Errorf("the program ended with %d:\n%s", code, p.Stderr)

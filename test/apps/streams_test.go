@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestStreams: with exactly_once_v2 each posting is counted exactly once, and the changelog of
@@ -19,8 +19,8 @@ func TestStreams(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "postings", "balances")
 	state := t.TempDir()
-	run := func() *peer.Process {
-		p := logOnFailure(t, peer.JavaProgram(t, "streams", "Ledger", f.Bootstrap(), "bank", state, "postings", "balances"))
+	run := func() *harness.Process {
+		p := logOnFailure(t, harness.JavaProgram(t, "streams", "Ledger", f.Bootstrap(), "bank", state, "postings", "balances"))
 		p.Stdout.Until(t, growthLimit, "running Streams", func(text string) bool { return strings.Contains(text, "state RUNNING") })
 		return p
 	}
@@ -34,7 +34,7 @@ func TestStreams(t *testing.T) {
 	p = run()
 	awaitGrowth(t, f, "balances", "after the program was killed")
 	n := stop()
-	peer.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
+	harness.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
 		t.Errorf("Streams ended with %d:\n%s", code, p.Stderr)

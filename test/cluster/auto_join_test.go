@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestControllersJoinByThemselves: with controller.quorum.auto.join.enable, two new nodes join
@@ -43,11 +43,11 @@ func TestControllersJoinByThemselves(t *testing.T) {
 	mustVote(t, f, 1, 2, 3)
 
 	second.Stop(t)
-	second.Controller = fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
+	second.Controller = fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 	second.Set("listeners=PLAINTEXT://" + second.Address + ",CONTROLLER://" + second.Controller)
 	second.Start(t)
 	f.AwaitBrokers(t, 3)
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		text := quorumStatus(t, f)
 		for _, n := range f.Nodes {
 			if !strings.Contains(text, fmt.Sprintf(`"endpoints": ["CONTROLLER://%s"]`, n.Controller)) {
@@ -63,7 +63,7 @@ func TestControllersJoinByThemselves(t *testing.T) {
 // mustVoteFrom waits until a node is a voter with its current directory.
 func mustVoteFrom(t *testing.T, f *fleet.Fleet, n *fleet.Node) {
 	t.Helper()
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err
@@ -79,6 +79,6 @@ func mustVoteFrom(t *testing.T, f *fleet.Fleet, n *fleet.Node) {
 
 func quorumStatus(t *testing.T, f *fleet.Fleet) string {
 	t.Helper()
-	r := peer.BrolgaTools().Run(t, "", "kafka-metadata-quorum", "--bootstrap-server", f.Addresses()[0], "describe", "--status")
+	r := harness.BrolgaTools().Run(t, "", "kafka-metadata-quorum", "--bootstrap-server", f.Addresses()[0], "describe", "--status")
 	return r.Stdout + r.Stderr
 }

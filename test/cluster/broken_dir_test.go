@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestBrokenDirectory: one of a broker's two data directories is broken when it restarts. The
@@ -97,7 +97,7 @@ func TestBrokenDirectory(t *testing.T) {
 			t.Errorf("partition %d ends at %d, %v; want %d", o.Partition, o.Offset, o.Err, produced)
 		}
 	})
-	r := peer.BrolgaTools().Run(t, "", "kafka-log-dirs", "--bootstrap-server", f.Nodes[0].Address, "--describe", "--broker-list", "3")
+	r := harness.BrolgaTools().Run(t, "", "kafka-log-dirs", "--bootstrap-server", f.Nodes[0].Address, "--describe", "--broker-list", "3")
 	if r.Code != 0 || strings.Contains(r.Stdout, "KafkaStorageException") {
 		t.Errorf("kafka-log-dirs: %s%s", r.Stdout, r.Stderr)
 	}
@@ -107,7 +107,7 @@ func TestBrokenDirectory(t *testing.T) {
 // all of which have a leader.
 func awaitInSync(t *testing.T, admin *kadm.Client, topic string, broker int32, want int, what string) {
 	t.Helper()
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		topics, err := admin.ListTopics(limit(t), topic)
 		if err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestFetchersForTheWholeCluster: kafka-configs changes the number of fetchers per leader for
@@ -19,7 +19,7 @@ func TestFetchersForTheWholeCluster(t *testing.T) {
 	f := fleet.New(t, 2)
 	pages := map[*fleet.Node]string{}
 	for _, n := range f.Nodes {
-		pages[n] = fmt.Sprintf("http://127.0.0.1:%d", peer.FreePort(t))
+		pages[n] = fmt.Sprintf("http://127.0.0.1:%d", harness.FreePort(t))
 		n.Set("metrics.listener=" + pages[n])
 		f.Format(t, n)
 		n.Start(t)
@@ -38,7 +38,7 @@ func TestFetchersForTheWholeCluster(t *testing.T) {
 	configs := func(args string) string {
 		t.Helper()
 		line := "--bootstrap-server " + f.Nodes[0].Address + " --entity-type brokers " + args
-		r := peer.BrolgaTools().Run(t, "", "kafka-configs", strings.Fields(line)...)
+		r := harness.BrolgaTools().Run(t, "", "kafka-configs", strings.Fields(line)...)
 		if r.Code != 0 {
 			t.Fatalf("kafka-configs: %s%s", r.Stdout, r.Stderr)
 		}
@@ -62,7 +62,7 @@ func TestFetchersForTheWholeCluster(t *testing.T) {
 // mustReach waits until a metric without labels has reached a value, and returns the metric.
 func mustReach(t *testing.T, page, name string, least int) (value int) {
 	t.Helper()
-	peer.Eventually(t, 20*time.Second, func() (err error) {
+	harness.Eventually(t, 20*time.Second, func() (err error) {
 		if value, err = measure(page, name); err == nil && value < least {
 			err = fmt.Errorf("%s of %s is %d, want %d", name, page, value, least)
 		}

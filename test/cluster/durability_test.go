@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestFsync: with log.durability=fsync, no acknowledged record is lost when the leader is
@@ -82,7 +82,7 @@ func TestDurabilityForTheWholeCluster(t *testing.T) {
 	p.await(t, 20)
 	configs := func(args ...string) string {
 		t.Helper()
-		r := peer.BrolgaTools().Run(t, "", "kafka-configs", append([]string{"--bootstrap-server", f.Nodes[0].Address, "--entity-type", "brokers"}, args...)...)
+		r := harness.BrolgaTools().Run(t, "", "kafka-configs", append([]string{"--bootstrap-server", f.Nodes[0].Address, "--entity-type", "brokers"}, args...)...)
 		if r.Code != 0 {
 			t.Fatalf("kafka-configs: %s%s", r.Stdout, r.Stderr)
 		}

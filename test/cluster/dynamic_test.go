@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // dynamic prepares nodes with controller.quorum.bootstrap.servers.
@@ -63,7 +63,7 @@ func addController(t *testing.T, f *fleet.Fleet, n *fleet.Node) {
 	req.Listeners = append(req.Listeners, listener)
 	// The broker that forwards the request may be the new voter, which restarts when it has been
 	// added.
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		resp, err := req.RequestWith(limit(t), f.Client(t))
 		if err == nil {
 			err = kerr.ErrorForCode(resp.ErrorCode)
@@ -192,7 +192,7 @@ func TestInitialControllers(t *testing.T) {
 // mustCreate creates a topic as soon as there is an active controller.
 func mustCreate(t *testing.T, f *fleet.Fleet, topic string) {
 	t.Helper()
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		_, err := f.Admin(t, kgo.RetryTimeout(5*time.Second)).CreateTopic(limit(t), 1, 2, nil, topic)
 		return unlessExists(err)
 	})
@@ -210,7 +210,7 @@ func unlessExists(err error) error {
 // mustVote waits until the quorum has exactly these voters.
 func mustVote(t *testing.T, f *fleet.Fleet, voters ...int32) {
 	t.Helper()
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err

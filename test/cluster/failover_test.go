@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // producer sends one record after the other with acks=all. It remembers the time of the last
@@ -61,7 +61,7 @@ func produce(t *testing.T, f *fleet.Fleet, topic string) *producer {
 func (p *producer) await(t *testing.T, n int64) {
 	t.Helper()
 	want := p.count.Load() + n
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		if have := p.count.Load(); have < want {
 			return fmt.Errorf("%d records acknowledged, want %d", have, want)
 		}
@@ -132,7 +132,7 @@ func leaderOf(t *testing.T, f *fleet.Fleet, topic string, isr int) *fleet.Node {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var p kadm.PartitionDetail
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		meta, err := admin.Metadata(ctx, topic)
@@ -195,7 +195,7 @@ func TestLeaderIsFrozen(t *testing.T) {
 		value := fmt.Sprint(i)
 		leader.Freeze(t)
 		begin := time.Now()
-		peer.Eventually(t, 30*time.Second, func() error { return produceAnew(t, f, leader, "t", value) })
+		harness.Eventually(t, 30*time.Second, func() error { return produceAnew(t, f, leader, "t", value) })
 		times, acked = append(times, time.Since(begin)), append(acked, value)
 		leader.Signal(syscall.SIGCONT)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // limit is the timeout for everything that a test waits for.
@@ -31,7 +31,7 @@ func TestThreeNodesForm(t *testing.T) {
 			t.Fatalf("through node %d: %v", n.ID, err)
 		}
 	}
-	described := peer.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", f.Nodes[0].Address, "--describe", "--topic", "through-3")
+	described := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", f.Nodes[0].Address, "--describe", "--topic", "through-3")
 	if described.Code != 0 {
 		t.Fatalf("kafka-topics: %s%s", described.Stdout, described.Stderr)
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestUnformattedNodes: nodes that get the cluster id from CLUSTER_ID format themselves. One
@@ -54,7 +54,7 @@ func TestUnformattedNodes(t *testing.T) {
 // After a restart it is registered again.
 func TestUnregisteredWhileItRuns(t *testing.T) {
 	f := fleet.Start(t, 3)
-	r := peer.BrolgaTools().Run(t, "", "kafka-cluster", "unregister", "--bootstrap-server", f.Nodes[0].Address, "--id", "3")
+	r := harness.BrolgaTools().Run(t, "", "kafka-cluster", "unregister", "--bootstrap-server", f.Nodes[0].Address, "--id", "3")
 	if r.Code != 0 {
 		t.Fatalf("kafka-cluster: %s%s", r.Stdout, r.Stderr)
 	}

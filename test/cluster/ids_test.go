@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestWrongIdentitiesAreExplained: a node that does not belong to the cluster says why, and
@@ -37,7 +37,7 @@ func TestWrongIdentitiesAreExplained(t *testing.T) {
 // mustLog waits until a node has logged a text.
 func mustLog(t *testing.T, n *fleet.Node, text string) {
 	t.Helper()
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if !strings.Contains(n.Log(), text) {
 			return fmt.Errorf("node %d did not say %q", n.ID, text)
 		}

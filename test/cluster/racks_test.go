@@ -7,14 +7,14 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // TestConsumersReadInTheirRack: members with the consumer protocol get the partitions in their rack. The
 // first one had all and gives up those that are far away.
 func TestConsumersReadInTheirRack(t *testing.T) {
-	if peer.Kafka() {
+	if harness.Kafka() {
 		t.Skip("the assignors of Kafka 4.4 ignore racks")
 	}
 	f := fleet.New(t, 2, "offsets.topic.replication.factor=1", "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")
@@ -36,21 +36,21 @@ func TestConsumersReadInTheirRack(t *testing.T) {
 	if resp, err := req.RequestWith(t.Context(), f.Client(t)); err != nil || resp.Topics[0].ErrorCode != 0 {
 		t.Fatalf("%v %+v", err, resp)
 	}
-	join := func(c peer.Client, rack string) *peer.Member {
-		return peer.Join(t, c, f.Nodes[0].Address, "near", []string{"near"}, "group.protocol=consumer", "client.rack="+rack)
+	join := func(c harness.Client, rack string) *harness.Member {
+		return harness.Join(t, c, f.Nodes[0].Address, "near", []string{"near"}, "group.protocol=consumer", "client.rack="+rack)
 	}
-	has := func(m *peer.Member, want ...string) {
+	has := func(m *harness.Member, want ...string) {
 		t.Helper()
-		peer.Eventually(t, 30*time.Second, func() error {
+		harness.Eventually(t, 30*time.Second, func() error {
 			if got, _ := m.Assigned(); !slices.Equal(got, want) {
 				return fmt.Errorf("%s has %v, want %v", m.Name, got, want)
 			}
 			return nil
 		})
 	}
-	java := join(peer.Java(), "rack2")
+	java := join(harness.Java(), "rack2")
 	has(java, "near-0", "near-1", "near-2", "near-3")
-	other := join(peer.Librdkafka(), "rack1")
+	other := join(harness.Librdkafka(), "rack1")
 	has(java, "near-1", "near-3")
 	has(other, "near-0", "near-2")
 }

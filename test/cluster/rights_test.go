@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestRightsInACluster: only the nodes' own user and the admin may do everything. What any broker is
@@ -27,7 +27,7 @@ func TestRightsInACluster(t *testing.T) {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:node;User:admin")
 	users := make([]string, len(f.Nodes))
 	for i, n := range f.Nodes {
-		users[i] = fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
+		users[i] = fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 		n.Set(fmt.Sprintf("listeners=PLAINTEXT://%s,USERS://%s,CONTROLLER://%s", n.Address, users[i], n.Controller))
 		f.Format(t, n, "--add-scram", "SCRAM-SHA-256=[name=alice,password=a]", "--add-scram", "SCRAM-SHA-256=[name=admin,password=a]")
 		n.Start(t)
@@ -65,7 +65,7 @@ func TestRightsInACluster(t *testing.T) {
 		t.Helper()
 		for i := range f.Nodes {
 			each := f.Client(t, kgo.SeedBrokers(users[i]), kgo.SASL(scram.Auth{User: "admin", Pass: "a"}.AsSha256Mechanism()))
-			peer.Eventually(t, 30*time.Second, func() error {
+			harness.Eventually(t, 30*time.Second, func() error {
 				all := kmsg.NewPtrDescribeACLsRequest()
 				all.ResourceType, all.ResourcePatternType, all.Operation, all.PermissionType = 1, 1, 1, 1
 				resp, err := each.SeedBrokers()[0].Request(ctx, all)

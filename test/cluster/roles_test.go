@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // separate prepares nodes 1 to 3 as controllers and the others as brokers.
@@ -53,7 +53,7 @@ func TestSeparateRoles(t *testing.T) {
 	}
 	for i, n := range f.Nodes[:3] {
 		n.Kill()
-		peer.Eventually(t, 30*time.Second, func() error {
+		harness.Eventually(t, 30*time.Second, func() error {
 			_, err := f.Admin(t).CreateTopic(ctx, 1, 2, nil, fmt.Sprint("without-", i+1))
 			return unlessExists(err)
 		})
@@ -80,7 +80,7 @@ func TestSeparateRoles(t *testing.T) {
 // up.
 func mustObserve(t *testing.T, f *fleet.Fleet, observers ...int32) {
 	t.Helper()
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		p, err := describeQuorum(t, f)
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func TestRestarts(t *testing.T) {
 func TestControllersDescribeThemselves(t *testing.T) {
 	f := fleet.Start(t, 3)
 	client := f.Client(t, kgo.SeedBrokers(f.Nodes[1].Controller))
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		req := kmsg.NewPtrDescribeClusterRequest()
 		req.EndpointType = 2
 		resp, err := client.Broker(-2147483648).Request(limit(t), req) // the first seed

@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/secure"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // load writes numbered records, one after the other, until it is stopped.
@@ -73,8 +73,8 @@ func TestFromPlainToSecured(t *testing.T) {
 	}
 	var clients, voters, ports []string
 	for _, n := range f.Nodes {
-		clients = append(clients, fmt.Sprintf("localhost:%d", peer.FreePort(t)))
-		ports = append(ports, fmt.Sprintf("localhost:%d", peer.FreePort(t)))
+		clients = append(clients, fmt.Sprintf("localhost:%d", harness.FreePort(t)))
+		ports = append(ports, fmt.Sprintf("localhost:%d", harness.FreePort(t)))
 		voters = append(voters, fmt.Sprintf("%d@%s", n.ID, ports[n.ID-1]))
 	}
 	made, err := secure.Make(secure.Options{Dir: t.TempDir(), Hosts: []string{"localhost"}, Now: time.Now()})
@@ -175,7 +175,7 @@ func roll(t *testing.T, f *fleet.Fleet, admin *kadm.Client, change func(*fleet.N
 		n.Stop(t)
 		change(n)
 		n.Start(t)
-		peer.Eventually(t, 60*time.Second, func() error {
+		harness.Eventually(t, 60*time.Second, func() error {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 			defer cancel()
 			topics, err := admin.ListTopics(ctx, "t")

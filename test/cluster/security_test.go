@@ -20,7 +20,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestNodesAmongThemselves: brokers and controllers connect through listeners that require
@@ -67,7 +67,7 @@ func amongThemselves(t *testing.T, protocol string, overrides ...string) {
 		"ssl.truststore.location="+stores+"/trust.jks", "ssl.truststore.password=secret")
 	var among string
 	for _, n := range f.Nodes {
-		among = fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
+		among = fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 		n.Set(overrides...)
 		n.Set(fmt.Sprintf("listeners=PLAINTEXT://%s,AMONG://%s,CONTROLLER://%s", n.Address, among, n.Controller))
 		f.Format(t, n, "--add-scram", "SCRAM-SHA-256=[name=alice,password=a]")
@@ -97,7 +97,7 @@ func amongThemselves(t *testing.T, protocol string, overrides ...string) {
 	f.Nodes[0].Kill()
 	write()
 	f.Nodes[0].Start(t)
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		topics, err := f.Admin(t).ListTopics(ctx, "t")
 		if err != nil {
 			return err

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestClientsNeedRights: clients of two libraries log in and may do what kafka-acls has given their
@@ -16,29 +16,29 @@ func TestClientsNeedRights(t *testing.T) {
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")
 	must := func(tool string, args ...string) {
 		t.Helper()
-		if r := peer.BrolgaTools().Run(t, "", tool, append([]string{"--bootstrap-server", b.Address}, args...)...); r.Code != 0 {
+		if r := harness.BrolgaTools().Run(t, "", tool, append([]string{"--bootstrap-server", b.Address}, args...)...); r.Code != 0 {
 			t.Fatalf("%s: %+v", tool, r)
 		}
 	}
 	must("kafka-configs", "--alter", "--entity-type", "users", "--entity-name", "alice", "--add-config", "SCRAM-SHA-256=[password=a]")
 	const mechanism = "SCRAM-SHA-256"
-	refused := map[string]func(topic string) peer.Result{
-		"java": func(topic string) peer.Result {
+	refused := map[string]func(topic string) harness.Result{
+		"java": func(topic string) harness.Result {
 			config := commandConfig(t, loginOf("java", "SASL_PLAINTEXT", mechanism, "alice", "a")...)
-			return peer.JavaTools().Run(t, "x\n", "kafka-console-producer", "--bootstrap-server", at["SASL_PLAINTEXT"], "--command-config", config, "--topic", topic)
+			return harness.JavaTools().Run(t, "x\n", "kafka-console-producer", "--bootstrap-server", at["SASL_PLAINTEXT"], "--command-config", config, "--topic", topic)
 		},
-		"librdkafka": func(topic string) peer.Result {
+		"librdkafka": func(topic string) harness.Result {
 			// PLAIN, for the librdkafka of most distributions has a fault in SCRAM that Kafka refuses too.
 			args := []string{"-P", "-b", at["SASL_PLAINTEXT"], "-t", topic}
 			for _, setting := range loginOf("librdkafka", "SASL_PLAINTEXT", "PLAIN", "alice", "a") {
 				args = append(args, "-X", setting)
 			}
-			return peer.Kcat(t, "x\n", args...)
+			return harness.Kcat(t, "x\n", args...)
 		},
 	}
-	for _, c := range []peer.Client{peer.Java(), peer.Librdkafka()} {
+	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 		topic := "of-" + c.Name()
-		peer.CreateTopic(t, b.Address, topic, 1)
+		harness.CreateTopic(t, b.Address, topic, 1)
 		r := refused[c.Name()](topic)
 		if text := strings.ToLower(r.Stdout + r.Stderr); !strings.Contains(text, "authoriz") {
 			t.Errorf("%s writes without a right: %+v", c.Name(), r)
@@ -46,7 +46,7 @@ func TestClientsNeedRights(t *testing.T) {
 		must("kafka-acls", "--add", "--producer", "--consumer", "--topic", topic, "--group", "readers-", "--resource-pattern-type", "prefixed", "--allow-principal", "User:alice")
 		mustTalk(t, c, at["SASL_PLAINTEXT"], topic, loginOf(c.Name(), "SASL_PLAINTEXT", mechanism, "alice", "a"))
 	}
-	r := peer.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", at["SASL_PLAINTEXT"], "--list",
+	r := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", at["SASL_PLAINTEXT"], "--list",
 		"--command-config", commandConfig(t, loginOf("java", "SASL_PLAINTEXT", mechanism, "alice", "a")...))
 	if got := strings.Fields(r.Stdout); !slices.Equal(got, []string{"of-java", "of-librdkafka"}) {
 		t.Errorf("alice sees %q: %+v", got, r)

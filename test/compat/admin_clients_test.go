@@ -7,21 +7,21 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // The admin clients of all languages do the same and get the same results.
 func TestAdminClients(t *testing.T) {
-	b := peer.Start(t)
-	for _, c := range []peer.Client{peer.Java(), peer.OldJava(), peer.Librdkafka(), peer.KafkaJS()} {
+	b := harness.Start(t)
+	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
 		t.Run(c.Name(), func(t *testing.T) {
 			given, fresh, group := "given-"+c.Name(), "fresh-"+c.Name(), "readers-"+c.Name()
-			peer.CreateTopic(t, b.Address, given, 1)
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(given), peer.Lines(strings.Split("abcdefghij", "")...))
-			peer.Franz{}.Consume(t, b.Address, group, []string{given}, 10)
+			harness.CreateTopic(t, b.Address, given, 1)
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(given), harness.Lines(strings.Split("abcdefghij", "")...))
+			harness.Franz{}.Consume(t, b.Address, group, []string{given}, 10)
 			var plain kadm.Offsets // franz-go's own commits have metadata
 			plain.AddOffset(given, 0, 10, -1)
-			if err := peer.Admin(t, b.Address).CommitAllOffsets(t.Context(), group, plain); err != nil {
+			if err := harness.Admin(t, b.Address).CommitAllOffsets(t.Context(), group, plain); err != nil {
 				t.Fatal(err)
 			}
 			metadata, unknown := "", "UNKNOWN_TOPIC_OR_PARTITION"
@@ -51,7 +51,7 @@ func TestAdminClients(t *testing.T) {
 				"delete\tok",
 				"delete\t" + unknown,
 			}
-			got := peer.AdminLines(t, c, b.Address, given, fresh, group)
+			got := harness.AdminLines(t, c, b.Address, given, fresh, group)
 			for i := range min(len(got), len(want)) {
 				if got[i] != want[i] {
 					t.Errorf("line %d: %q, want %q", i, got[i], want[i])

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // comparison is an input line for AuthOracle.java and our own answer to it.
@@ -27,7 +27,7 @@ type comparison struct{ line, ours string }
 // returns.
 func mustAgree(t *testing.T, questions []comparison) int {
 	t.Helper()
-	oracle := peer.JavaProgram(t, "broker", "AuthOracle")
+	oracle := harness.JavaProgram(t, "broker", "AuthOracle")
 	var in bytes.Buffer
 	var asked []comparison
 	for _, q := range questions {

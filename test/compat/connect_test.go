@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // pipe uses Kafka Connect to copy the lines of a file through a topic to another file.
@@ -19,7 +19,7 @@ type pipe struct {
 	lines []string // lines written to the source so far
 }
 
-func newPipe(t *testing.T, b *peer.Broker) *pipe {
+func newPipe(t *testing.T, b *harness.Broker) *pipe {
 	t.Helper()
 	dir := t.TempDir()
 	p := &pipe{dir: dir}
@@ -39,7 +39,7 @@ func newPipe(t *testing.T, b *peer.Broker) *pipe {
 		"offset.storage.file.filename="+filepath.Join(dir, "offsets"),
 		"offset.flush.interval.ms=500",
 		"plugin.discovery=only_scan",
-		fmt.Sprintf("listeners=http://127.0.0.1:%d", peer.FreePort(t)))
+		fmt.Sprintf("listeners=http://127.0.0.1:%d", harness.FreePort(t)))
 	properties("source", "name=source", "connector.class=FileStreamSource", "tasks.max=1",
 		"file="+filepath.Join(dir, "in"), "topic=piped")
 	properties("sink", "name=sink", "connector.class=FileStreamSink", "tasks.max=1",
@@ -68,7 +68,7 @@ func (p *pipe) write(t *testing.T, prefix string, n int) {
 func (p *pipe) awaitLines(t *testing.T) {
 	t.Helper()
 	want := strings.Join(p.lines, "\n") + "\n"
-	peer.Eventually(t, 60*time.Second, func() error {
+	harness.Eventually(t, 60*time.Second, func() error {
 		got, err := os.ReadFile(filepath.Join(p.dir, "out"))
 		if err != nil {
 			return err
@@ -86,11 +86,11 @@ func (p *pipe) awaitLines(t *testing.T) {
 // Connect's standalone worker creates the topic and copies lines from file to file. After a
 // restart of the worker or the broker it continues where it stopped.
 func TestConnectStandalone(t *testing.T) {
-	b := peer.Start(t)
+	b := harness.Start(t)
 	p := newPipe(t, b)
 	p.write(t, "first", 100)
-	connect := func() *peer.Process { return peer.ConnectStandalone(t, p.files...) }
-	stop := func(worker *peer.Process) {
+	connect := func() *harness.Process { return harness.ConnectStandalone(t, p.files...) }
+	stop := func(worker *harness.Process) {
 		t.Helper()
 		worker.Signal(syscall.SIGTERM)
 		worker.Wait(t, 60*time.Second)

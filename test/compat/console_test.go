@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // api is a running `brolga console`, used through the same API as its pages.
@@ -24,10 +24,10 @@ type api struct {
 }
 
 // openConsole starts `brolga console` for either kind of broker.
-func openConsole(t *testing.T, b *peer.Broker) *api {
+func openConsole(t *testing.T, b *harness.Broker) *api {
 	t.Helper()
-	address := fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
-	p := peer.BrolgaTools().Start(t, filepath.Base(peer.Binary(t)), "console", "--bootstrap", b.Address, "--name", "it", "--listener", "http://"+address,
+	address := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
+	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap", b.Address, "--name", "it", "--listener", "http://"+address,
 		"--state-file", filepath.Join(t.TempDir(), "console.json"))
 	p.Stdout.Until(t, 10*time.Second, "the console is there", func(text string) bool { return strings.Contains(text, address) })
 	return &api{t, "http://" + address + "/api/v1/clusters/it/"}
@@ -64,7 +64,7 @@ func ask[A any](a *api, method, path string, body any) A {
 // Part B of the lab through the console's API, and the other requests of its pages, with
 // brolga and with Apache Kafka.
 func TestConsole(t *testing.T) {
-	b := peer.Start(t)
+	b := harness.Start(t)
 	a := openConsole(t, b)
 	ask[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
@@ -94,8 +94,8 @@ func TestConsole(t *testing.T) {
 	}
 }
 
-func consoleGroup(t *testing.T, a *api, b *peer.Broker) {
-	c := peer.NewFranz(t, b.Address, kgo.ConsumerGroup("Pizza"), kgo.ConsumeTopics("mytopic"), kgo.DisableAutoCommit())
+func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
+	c := harness.NewFranz(t, b.Address, kgo.ConsumerGroup("Pizza"), kgo.ConsumeTopics("mytopic"), kgo.DisableAutoCommit())
 	for read := 0; read < 20; {
 		f := c.PollRecords(t.Context(), 20-read)
 		if err := f.Err(); err != nil {
@@ -108,7 +108,7 @@ func consoleGroup(t *testing.T, a *api, b *peer.Broker) {
 	}
 	text := "later"
 	ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		page := ask[view.GroupPage](a, "GET", "groups", nil)
 		if len(page.Groups) != 1 || page.Groups[0].Lag != 5 || page.Groups[0].Members != 1 {
 			return fmt.Errorf("groups %+v", page.Groups)
@@ -116,7 +116,7 @@ func consoleGroup(t *testing.T, a *api, b *peer.Broker) {
 		return nil
 	})
 	c.CloseAllowingRebalance()
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if g := ask[view.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}
@@ -131,7 +131,7 @@ func consoleGroup(t *testing.T, a *api, b *peer.Broker) {
 
 func consoleConfigs(t *testing.T, a *api) {
 	ask[view.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
-	peer.Eventually(t, 10*time.Second, func() error {
+	harness.Eventually(t, 10*time.Second, func() error {
 		for _, c := range ask[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
 				return nil
@@ -157,7 +157,7 @@ func consoleCluster(t *testing.T, a *api) {
 	if q := ask[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {
 		t.Errorf("quorum %+v", q)
 	}
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if br := ask[view.Broker](a, "GET", "brokers/1", nil); len(br.LogDirList) != 1 || br.LogDirList[0].Replicas == 0 {
 			return fmt.Errorf("broker %+v", br)
 		}

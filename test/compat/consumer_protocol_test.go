@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -18,16 +18,16 @@ var shortest = []string{
 
 // shortGroup gives the members of a group with the consumer protocol (KIP-848) short timeouts. With the
 // broker's own a test would miss every deadline.
-func shortGroup(t *testing.T, b *peer.Broker, group string) {
+func shortGroup(t *testing.T, b *harness.Broker, group string) {
 	t.Helper()
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
 		"--add-config", "consumer.session.timeout.ms=3000,consumer.heartbeat.interval.ms=300")
 }
 
 // mustRun runs one of our tools against the broker.
-func mustRun(t *testing.T, b *peer.Broker, tool string, args ...string) {
+func mustRun(t *testing.T, b *harness.Broker, tool string, args ...string) {
 	t.Helper()
-	if r := peer.BrolgaTools().Run(t, "", tool, append([]string{"--bootstrap-server", b.Address}, args...)...); r.Code != 0 {
+	if r := harness.BrolgaTools().Run(t, "", tool, append([]string{"--bootstrap-server", b.Address}, args...)...); r.Code != 0 {
 		t.Fatalf("%s: %+v", tool, r)
 	}
 }
@@ -38,40 +38,40 @@ const newProtocol = "group.protocol=consumer"
 // once, and go on when one of them crashes and the broker restarts. The broker finds the topics of a
 // pattern, also later ones, but none that the member may not see.
 func TestConsumerProtocol(t *testing.T) {
-	b := peer.Start(t, append([]string{
+	b := harness.Start(t, append([]string{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true",
 	}, shortest...)...)
 	shortGroup(t, b, "new")
-	peer.CreateTopic(t, b.Address, "new", 4)
-	peer.CreateTopic(t, b.Address, "nest", 4)
+	harness.CreateTopic(t, b.Address, "new", 4)
+	harness.CreateTopic(t, b.Address, "nest", 4)
 	mustRun(t, b, "kafka-acls", "--add", "--topic", "nest", "--operation", "Read", "--allow-principal", "User:somebody")
-	join := func(c peer.Client, topic string) *peer.Member {
-		return peer.Join(t, c, b.Address, "new", []string{topic}, newProtocol)
+	join := func(c harness.Client, topic string) *harness.Member {
+		return harness.Join(t, c, b.Address, "new", []string{topic}, newProtocol)
 	}
-	java, other := join(peer.Java(), "^n(ew|est|ext)$"), join(peer.Librdkafka(), "new")
-	awaitShares(t, []*peer.Member{java, other}, 2, 2)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("new"), spread(4, 5, "first"))
-	awaitRecords(t, []*peer.Member{java, other}, "first", 20)
+	java, other := join(harness.Java(), "^n(ew|est|ext)$"), join(harness.Librdkafka(), "new")
+	awaitShares(t, []*harness.Member{java, other}, 2, 2)
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("new"), spread(4, 5, "first"))
+	awaitRecords(t, []*harness.Member{java, other}, "first", 20)
 
 	other.Crash()
-	awaitShares(t, []*peer.Member{java}, 4)
-	third := join(peer.Librdkafka(), "^n.w$")
-	awaitShares(t, []*peer.Member{java, third}, 2, 2)
+	awaitShares(t, []*harness.Member{java}, 4)
+	third := join(harness.Librdkafka(), "^n.w$")
+	awaitShares(t, []*harness.Member{java, third}, 2, 2)
 	b.Restart(t)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("new"), spread(4, 5, "second"))
-	awaitRecords(t, []*peer.Member{java, third}, "second", 20)
-	peer.CreateTopic(t, b.Address, "next", 2)
-	awaitShares(t, []*peer.Member{java, third}, 3, 3)
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("new"), spread(4, 5, "second"))
+	awaitRecords(t, []*harness.Member{java, third}, "second", 20)
+	harness.CreateTopic(t, b.Address, "next", 2)
+	awaitShares(t, []*harness.Member{java, third}, 3, 3)
 	java.Leave(t)
-	awaitShares(t, []*peer.Member{third}, 4)
+	awaitShares(t, []*harness.Member{third}, 4)
 	third.Leave(t)
 }
 
 // awaitGroupType waits until the group has that type in lists.
-func awaitGroupType(t *testing.T, b *peer.Broker, group, want string) {
+func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 	t.Helper()
-	peer.Eventually(t, 10*time.Second, func() error {
-		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(t.Context(), peer.NewFranz(t, b.Address))
+	harness.Eventually(t, 10*time.Second, func() error {
+		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 		if err != nil {
 			return err
 		}
@@ -86,30 +86,30 @@ func awaitGroupType(t *testing.T, b *peer.Broker, group, want string) {
 
 // A group gets the consumer protocol and loses it again while its members work.
 func TestGroupChangesItsProtocol(t *testing.T) {
-	b := peer.Start(t, shortest...)
+	b := harness.Start(t, shortest...)
 	for _, c := range []struct {
-		older, newer peer.Client
+		older, newer harness.Client
 		assignor     string
 	}{
-		{peer.Java(), peer.Librdkafka(), "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"},
-		{peer.Librdkafka(), peer.Java(), "cooperative-sticky"},
+		{harness.Java(), harness.Librdkafka(), "org.apache.kafka.clients.consumer.CooperativeStickyAssignor"},
+		{harness.Librdkafka(), harness.Java(), "cooperative-sticky"},
 	} {
 		t.Run(c.older.Name()+" first", func(t *testing.T) {
 			name := "online-" + c.older.Name()
 			shortGroup(t, b, name)
-			peer.CreateTopic(t, b.Address, name, 6)
-			older := peer.Join(t, c.older, b.Address, name, []string{name}, append(slices.Clone(shortTimeouts), "partition.assignment.strategy="+c.assignor)...)
-			awaitShares(t, []*peer.Member{older}, 6)
-			newer := peer.Join(t, c.newer, b.Address, name, []string{name}, newProtocol)
-			awaitShares(t, []*peer.Member{older, newer}, 3, 3)
+			harness.CreateTopic(t, b.Address, name, 6)
+			older := harness.Join(t, c.older, b.Address, name, []string{name}, append(slices.Clone(shortTimeouts), "partition.assignment.strategy="+c.assignor)...)
+			awaitShares(t, []*harness.Member{older}, 6)
+			newer := harness.Join(t, c.newer, b.Address, name, []string{name}, newProtocol)
+			awaitShares(t, []*harness.Member{older, newer}, 3, 3)
 			awaitGroupType(t, b, name, "consumer")
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(name), spread(6, 5, "both"))
-			awaitRecords(t, []*peer.Member{older, newer}, "both", 30)
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(name), spread(6, 5, "both"))
+			awaitRecords(t, []*harness.Member{older, newer}, "both", 30)
 			newer.Leave(t)
-			awaitShares(t, []*peer.Member{older}, 6)
+			awaitShares(t, []*harness.Member{older}, 6)
 			awaitGroupType(t, b, name, "classic")
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(name), spread(6, 5, "after"))
-			awaitRecords(t, []*peer.Member{older}, "after", 30)
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(name), spread(6, 5, "after"))
+			awaitRecords(t, []*harness.Member{older}, "after", 30)
 			older.Leave(t)
 		})
 	}
@@ -117,53 +117,53 @@ func TestGroupChangesItsProtocol(t *testing.T) {
 
 // consumer.assignment.interval.ms is the time between two assignments, also when it is changed while a member waits.
 func TestAssignmentInterval(t *testing.T) {
-	b := peer.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortest...)...)
+	b := harness.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortest...)...)
 	shortGroup(t, b, "patient")
 	interval := func(ms string) {
 		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "patient", "--add-config", "consumer.assignment.interval.ms="+ms)
 	}
 	interval("3600000")
-	peer.CreateTopic(t, b.Address, "patient", 4)
-	join := func() *peer.Member {
-		return peer.Join(t, peer.Librdkafka(), b.Address, "patient", []string{"patient"}, newProtocol)
+	harness.CreateTopic(t, b.Address, "patient", 4)
+	join := func() *harness.Member {
+		return harness.Join(t, harness.Librdkafka(), b.Address, "patient", []string{"patient"}, newProtocol)
 	}
 	one := join()
-	awaitShares(t, []*peer.Member{one}, 4)
+	awaitShares(t, []*harness.Member{one}, 4)
 	two := join()
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups = []string{"patient"}
-		resp, err := req.RequestWith(t.Context(), peer.NewFranz(t, b.Address))
+		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 		if err == nil && (len(resp.Groups) != 1 || len(resp.Groups[0].Members) != 2 || resp.Groups[0].Epoch == resp.Groups[0].AssignmentEpoch) {
 			err = fmt.Errorf("the group is %+v", resp.Groups)
 		}
 		return err
 	})
 	interval("0")
-	awaitShares(t, []*peer.Member{one, two}, 2, 2)
+	awaitShares(t, []*harness.Member{one, two}, 2, 2)
 }
 
 // A static member of the consumer protocol that leaves keeps its partitions for its successor, in
 // whatever language that is written. While it lives nobody can take its name.
 func TestStaticConsumers(t *testing.T) {
-	b := peer.Start(t, "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")
-	peer.CreateTopic(t, b.Address, "static", 4)
-	join := func(c peer.Client, instance string) *peer.Member {
-		return peer.Join(t, c, b.Address, "static", []string{"static"}, newProtocol, "group.instance.id="+instance)
+	b := harness.Start(t, "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")
+	harness.CreateTopic(t, b.Address, "static", 4)
+	join := func(c harness.Client, instance string) *harness.Member {
+		return harness.Join(t, c, b.Address, "static", []string{"static"}, newProtocol, "group.instance.id="+instance)
 	}
-	one, two := join(peer.Java(), "one"), join(peer.Librdkafka(), "two")
-	awaitShares(t, []*peer.Member{one, two}, 2, 2)
+	one, two := join(harness.Java(), "one"), join(harness.Librdkafka(), "two")
+	awaitShares(t, []*harness.Member{one, two}, 2, 2)
 	before, _ := two.Assigned()
 	events := one.Events()
-	javas, librdkafkas := join(peer.Java(), "two"), join(peer.Librdkafka(), "two")
-	for usurper, want := range map[*peer.Member]string{javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member"} {
+	javas, librdkafkas := join(harness.Java(), "two"), join(harness.Librdkafka(), "two")
+	for usurper, want := range map[*harness.Member]string{javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member"} {
 		if said := usurper.Ended(t, time.Minute); !strings.Contains(said, want) {
 			t.Errorf("%s took the name of a living member and said %s", usurper.Name, said)
 		}
 	}
 	two.Leave(t)
-	again := join(peer.Java(), "two")
-	awaitShares(t, []*peer.Member{one, again}, 2, 2)
+	again := join(harness.Java(), "two")
+	awaitShares(t, []*harness.Member{one, again}, 2, 2)
 	if after, _ := again.Assigned(); !slices.Equal(after, before) {
 		t.Errorf("two had %v and came back to %v", before, after)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // ledger records what was acknowledged to producers.
@@ -66,7 +66,7 @@ func (l *ledger) write(ctx context.Context, client *kgo.Client, topic, name stri
 // killCount is how often the broker is killed. There are fewer for a JVM, because it takes
 // long to restart.
 func killCount() int {
-	if peer.Kafka() {
+	if harness.Kafka() {
 		return 3
 	}
 	return 12
@@ -75,11 +75,11 @@ func killCount() int {
 // A broker that is killed at a random moment comes back with every acknowledged record at its
 // offset, and an idempotent producer that continues causes no duplicates.
 func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "acks-all", 3)
-	peer.CreateTopic(t, b.Address, "acks-1", 3)
-	all := peer.NewFranz(t, b.Address, kgo.RecordRetries(1000), kgo.RequestRetries(1000), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
-	one := peer.NewFranz(t, b.Address, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "acks-all", 3)
+	harness.CreateTopic(t, b.Address, "acks-1", 3)
+	all := harness.NewFranz(t, b.Address, kgo.RecordRetries(1000), kgo.RequestRetries(1000), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+	one := harness.NewFranz(t, b.Address, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
 	promised := ledger{acked: map[string]string{}}
 	ctx, stop := context.WithCancel(t.Context())
 	var writers sync.WaitGroup
@@ -142,7 +142,7 @@ func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
 // readAll returns all records of the topics by their position.
 func readAll(t *testing.T, address string, topics ...string) map[string]string {
 	t.Helper()
-	ends, err := peer.Admin(t, address).ListEndOffsets(t.Context(), topics...)
+	ends, err := harness.Admin(t, address).ListEndOffsets(t.Context(), topics...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func readAll(t *testing.T, address string, topics ...string) map[string]string {
 		}
 	}
 	stored := map[string]string{}
-	for _, r := range (peer.Franz{}).Consume(t, address, "", topics, total) {
+	for _, r := range (harness.Franz{}).Consume(t, address, "", topics, total) {
 		stored[recordKey(r.Topic, r.Partition, r.Offset)] = string(r.Value)
 	}
 	return stored
@@ -161,10 +161,10 @@ func readAll(t *testing.T, address string, topics ...string) map[string]string {
 
 // What a broker knows survives a clean stop as well as a kill.
 func TestRestartKeepsEverything(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "kept", 3, "retention.ms=123456789")
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("kept"), spread(3, 10, "x"))
-	peer.Franz{}.Consume(t, b.Address, "bookmark", []string{"kept"}, 30)
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "kept", 3, "retention.ms=123456789")
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("kept"), spread(3, 10, "x"))
+	harness.Franz{}.Consume(t, b.Address, "bookmark", []string{"kept"}, 30)
 	before := state(t, b)
 	b.Stop(t)
 	b.Restart(t)
@@ -179,9 +179,9 @@ func TestRestartKeepsEverything(t *testing.T) {
 }
 
 // state returns what clients can see of topic kept and group bookmark.
-func state(t *testing.T, b *peer.Broker) string {
+func state(t *testing.T, b *harness.Broker) string {
 	t.Helper()
-	admin := peer.Admin(t, b.Address)
+	admin := harness.Admin(t, b.Address)
 	var text string
 	topics, err := admin.ListTopics(t.Context(), "kept")
 	if err != nil {

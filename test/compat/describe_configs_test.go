@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: record testdata anew")
@@ -24,12 +24,12 @@ var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: record testda
 // DescribeConfigs returns the same as Kafka for a broker, a topic and a group: values,
 // sources, synonyms, types, and which configs are sensitive or read-only.
 func TestDescribeConfigs(t *testing.T) {
-	b := peer.Start(t, "log.retention.hours=24", "log.cleanup.policy=compact", "ssl.keystore.password=secret", "vendor.key=1",
+	b := harness.Start(t, "log.retention.hours=24", "log.cleanup.policy=compact", "ssl.keystore.password=secret", "vendor.key=1",
 		"listener.name.plaintext.ssl.client.auth=requested", "listener.name.plaintext.ssl.key.password=secret")
-	peer.CreateTopic(t, b.Address, "described", 1, "retention.ms=1000", "min.insync.replicas=1")
+	harness.CreateTopic(t, b.Address, "described", 1, "retention.ms=1000", "min.insync.replicas=1")
 	alterBroker(t, b, "1", "plugin.own", "plugin.both", "listener.name.plaintext.max.connections")
 	alterBroker(t, b, "", "plugin.all", "plugin.both")
-	peer.Eventually(t, 10*time.Second, func() error { // Kafka applies them with a delay
+	harness.Eventually(t, 10*time.Second, func() error { // Kafka applies them with a delay
 		for _, line := range describe(t, b, kmsg.ConfigResourceTypeBroker, "1") {
 			if strings.HasPrefix(line, "plugin.all\t") {
 				return nil
@@ -49,7 +49,7 @@ func TestDescribeConfigs(t *testing.T) {
 		t.Run(tt.file, func(t *testing.T) {
 			got := describe(t, b, tt.kind, tt.name)
 			path := "testdata/describe_" + tt.file + ".tsv"
-			if *update && peer.Kafka() {
+			if *update && harness.Kafka() {
 				if err := os.WriteFile(path, []byte(strings.Join(got, "")), 0o644); err != nil {
 					t.Fatal(err)
 				}
@@ -74,13 +74,13 @@ func TestDescribeConfigs(t *testing.T) {
 }
 
 // alterBroker sets dynamic configs of a broker or, with an empty name, of all brokers.
-func alterBroker(t *testing.T, b *peer.Broker, name string, keys ...string) {
+func alterBroker(t *testing.T, b *harness.Broker, name string, keys ...string) {
 	t.Helper()
 	var configs []kadm.AlterConfig
 	for _, key := range keys {
 		configs = append(configs, kadm.AlterConfig{Op: kadm.SetConfig, Name: key, Value: kmsg.StringPtr("500")})
 	}
-	alter := peer.Admin(t, b.Address).AlterBrokerConfigs
+	alter := harness.Admin(t, b.Address).AlterBrokerConfigs
 	var ids []int32
 	if name != "" {
 		ids = append(ids, 1)
@@ -93,14 +93,14 @@ func alterBroker(t *testing.T, b *peer.Broker, name string, keys ...string) {
 
 // describe returns a line for each config of a resource. It omits those that depend on the
 // test's ports and directories, and brolga's own.
-func describe(t *testing.T, b *peer.Broker, kind kmsg.ConfigResourceType, name string) []string {
+func describe(t *testing.T, b *harness.Broker, kind kmsg.ConfigResourceType, name string) []string {
 	t.Helper()
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms, req.IncludeDocumentation = true, true
 	r := kmsg.NewDescribeConfigsRequestResource()
 	r.ResourceType, r.ResourceName = kind, name
 	req.Resources = append(req.Resources, r)
-	resp, err := req.RequestWith(t.Context(), peer.NewFranz(t, b.Address))
+	resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // diskOverrides make the broker delete and compact segments within seconds.
@@ -32,11 +32,11 @@ func diskTopics() []string { return []string{"mixed", "odd", "once", "compacted"
 
 // fillDisk writes data of every kind: all codecs, several segments and leader epochs, deleted
 // records, unusual records, sequence numbers, and a compacted topic with tombstones.
-func fillDisk(t *testing.T, b *peer.Broker) writtenData {
+func fillDisk(t *testing.T, b *harness.Broker) writtenData {
 	t.Helper()
 	createDiskTopics(t, b)
 	var d writtenData
-	codecs := peer.Codecs()
+	codecs := harness.Codecs()
 	for round, codec := range codecs {
 		if round == 3 {
 			b.Stop(t)
@@ -47,9 +47,9 @@ func fillDisk(t *testing.T, b *peer.Broker) writtenData {
 	d.start = 150
 	deleteRecords(t, b, "mixed", d.start)
 	for _, codec := range codecs {
-		peer.Send(t, peer.Franz{}, b.Address, []peer.Target{{Topic: "odd", Codec: codec}}, oddRecords())
+		harness.Send(t, harness.Franz{}, b.Address, []harness.Target{{Topic: "odd", Codec: codec}}, oddRecords())
 	}
-	client := peer.NewFranz(t, b.Address)
+	client := harness.NewFranz(t, b.Address)
 	d.once = newProducerID(t, client)
 	for ; d.once.first < 30; d.once.first += 3 {
 		offset, err := produce(t, client, "once", batch(d.once, "a", "b", fmt.Sprint(d.once.first)))
@@ -67,16 +67,16 @@ func fillDisk(t *testing.T, b *peer.Broker) writtenData {
 
 // compactionLag changes how long records of the compacted topic stay uncompacted, and waits
 // until the cleaner has finished its current work.
-func compactionLag(t *testing.T, b *peer.Broker, lag time.Duration) {
+func compactionLag(t *testing.T, b *harness.Broker, lag time.Duration) {
 	t.Helper()
 	value := fmt.Sprint(lag.Milliseconds())
 	change := []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "min.compaction.lag.ms", Value: &value}}
-	if _, err := peer.Admin(t, b.Address).AlterTopicConfigs(t.Context(), change, "compacted"); err != nil {
+	if _, err := harness.Admin(t, b.Address).AlterTopicConfigs(t.Context(), change, "compacted"); err != nil {
 		t.Fatal(err)
 	}
 	last := -1
-	peer.Eventually(t, 20*time.Second, func() error {
-		n := len(peer.AllRecords(t, b.Address, "compacted"))
+	harness.Eventually(t, 20*time.Second, func() error {
+		n := len(harness.AllRecords(t, b.Address, "compacted"))
 		if n != last {
 			last = n
 			return fmt.Errorf("%d records, changing", n)
@@ -85,45 +85,45 @@ func compactionLag(t *testing.T, b *peer.Broker, lag time.Duration) {
 	})
 }
 
-func createDiskTopics(t *testing.T, b *peer.Broker) {
+func createDiskTopics(t *testing.T, b *harness.Broker) {
 	t.Helper()
-	peer.CreateTopic(t, b.Address, "mixed", 1, "segment.bytes=1048576", "file.delete.delay.ms=100")
-	peer.CreateTopic(t, b.Address, "odd", 1)
-	peer.CreateTopic(t, b.Address, "once", 1)
-	peer.CreateTopic(t, b.Address, "compacted", 1, "cleanup.policy=compact", "segment.ms=200",
+	harness.CreateTopic(t, b.Address, "mixed", 1, "segment.bytes=1048576", "file.delete.delay.ms=100")
+	harness.CreateTopic(t, b.Address, "odd", 1)
+	harness.CreateTopic(t, b.Address, "once", 1)
+	harness.CreateTopic(t, b.Address, "compacted", 1, "cleanup.policy=compact", "segment.ms=200",
 		"min.cleanable.dirty.ratio=0.001", "delete.retention.ms=600000")
 }
 
 // fillMixed writes 120 records, half of them compressible. Timestamps are unordered within a
 // batch, but batches are in order: if only deleted records in a segment reach a timestamp,
 // Kafka does not find an offset for it.
-func fillMixed(t *testing.T, b *peer.Broker, round int, codec string) {
+func fillMixed(t *testing.T, b *harness.Broker, round int, codec string) {
 	t.Helper()
 	for part := range 4 {
-		var records []peer.Record
+		var records []harness.Record
 		for i := range 30 {
 			value := make([]byte, 5000)
 			for j := range value {
 				value[j] = byte(rand.Uint32())
 			}
-			r := peer.Text(fmt.Sprintf("%s-%d-%d", codec, part, i), fmt.Sprintf("%x", value))
+			r := harness.Text(fmt.Sprintf("%s-%d-%d", codec, part, i), fmt.Sprintf("%x", value))
 			r.Partition, r.Timestamp = 0, earlier()+int64(round*4+part)*50_000+rand.Int64N(40_000)
 			if i%7 == 0 {
-				r.Headers = []peer.Header{{Key: "codec", Value: []byte(codec)}, {Key: "part", Value: []byte{byte(part)}}}
+				r.Headers = []harness.Header{{Key: "codec", Value: []byte(codec)}, {Key: "part", Value: []byte{byte(part)}}}
 			}
 			records = append(records, r)
 		}
-		peer.Send(t, peer.Franz{}, b.Address, []peer.Target{{Topic: "mixed", Codec: codec}}, records)
+		harness.Send(t, harness.Franz{}, b.Address, []harness.Target{{Topic: "mixed", Codec: codec}}, records)
 	}
 }
 
 // deleteRecords advances the start of partition 0 and waits until the earlier segments are
 // deleted.
-func deleteRecords(t *testing.T, b *peer.Broker, topic string, before int64) {
+func deleteRecords(t *testing.T, b *harness.Broker, topic string, before int64) {
 	t.Helper()
 	var offsets kadm.Offsets
 	offsets.AddOffset(topic, 0, before, -1)
-	deleted, err := peer.Admin(t, b.Address).DeleteRecords(t.Context(), offsets)
+	deleted, err := harness.Admin(t, b.Address).DeleteRecords(t.Context(), offsets)
 	if err == nil {
 		err = deleted.Error()
 	}
@@ -131,7 +131,7 @@ func deleteRecords(t *testing.T, b *peer.Broker, topic string, before int64) {
 		t.Fatal(err)
 	}
 	first := filepath.Join(b.Dir, "data", topic+"-0", "00000000000000000000.log")
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if len(glob(t, first+"*")) > 0 {
 			return fmt.Errorf("%s is still there", first)
 		}
@@ -141,34 +141,34 @@ func deleteRecords(t *testing.T, b *peer.Broker, topic string, before int64) {
 
 // fillCompacted writes the same keys repeatedly, deletes some of them, and waits until only
 // the latest record of each is left.
-func fillCompacted(t *testing.T, b *peer.Broker) {
+func fillCompacted(t *testing.T, b *harness.Broker) {
 	t.Helper()
 	for i := range 20 {
-		var records []peer.Record
+		var records []harness.Record
 		for k := range 10 {
-			r := peer.Text(fmt.Sprint("key-", k), fmt.Sprint("edition ", i))
+			r := harness.Text(fmt.Sprint("key-", k), fmt.Sprint("edition ", i))
 			if i == 19 && k < 3 {
 				r.Value = nil
 			}
 			records = append(records, r)
 		}
-		codec := peer.Codecs()[i%5]
-		peer.Send(t, peer.Franz{}, b.Address, []peer.Target{{Topic: "compacted", Codec: codec}}, records)
+		codec := harness.Codecs()[i%5]
+		harness.Send(t, harness.Franz{}, b.Address, []harness.Target{{Topic: "compacted", Codec: codec}}, records)
 	}
-	ends, err := peer.Admin(t, b.Address).ListEndOffsets(t.Context(), "compacted")
+	ends, err := harness.Admin(t, b.Address).ListEndOffsets(t.Context(), "compacted")
 	if err != nil {
 		t.Fatal(err)
 	}
 	written := ends["compacted"][0].Offset
 	// Batches with a producer id may have to be kept, so the records that set the clock have none.
-	client := peer.NewFranz(t, b.Address, kgo.DisableIdempotentWrite(), kgo.DefaultProduceTopic("compacted"))
-	peer.Eventually(t, 60*time.Second, func() error {
+	client := harness.NewFranz(t, b.Address, kgo.DisableIdempotentWrite(), kgo.DefaultProduceTopic("compacted"))
+	harness.Eventually(t, 60*time.Second, func() error {
 		tick := &kgo.Record{Key: []byte("clock"), Value: []byte(time.Now().String())}
 		if err := client.ProduceSync(t.Context(), tick).FirstErr(); err != nil {
 			return err
 		}
 		times := map[string]int{}
-		for _, r := range peer.AllRecords(t, b.Address, "compacted") {
+		for _, r := range harness.AllRecords(t, b.Address, "compacted") {
 			if r.Offset >= written {
 				break
 			}

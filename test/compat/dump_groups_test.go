@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // groupRecord is a record of __consumer_offsets as decoded by kafka-dump-log.
@@ -65,10 +65,10 @@ type groupValue struct {
 // Kafka's kafka-dump-log can decode the records that the group coordinator writes: offsets and
 // classic groups.
 func TestKafkaDumpsOurGroups(t *testing.T) {
-	b := peer.Start(t, diskOverrides...)
-	peer.CreateTopic(t, b.Address, "read", 3)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("read"), spread(3, 5, "x"))
-	admin := peer.Admin(t, b.Address)
+	b := harness.Start(t, diskOverrides...)
+	harness.CreateTopic(t, b.Address, "read", 3)
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("read"), spread(3, 5, "x"))
+	admin := harness.Admin(t, b.Address)
 	var commit kadm.Offsets
 	commit.Add(kadm.Offset{Topic: "read", Partition: 0, At: 3, LeaderEpoch: 0, Metadata: "by hand"})
 	commit.Add(kadm.Offset{Topic: "read", Partition: 2, At: 5, LeaderEpoch: -1})
@@ -76,8 +76,8 @@ func TestKafkaDumpsOurGroups(t *testing.T) {
 	if err := admin.CommitAllOffsets(t.Context(), "committed", commit); err != nil {
 		t.Fatal(err)
 	}
-	member := peer.Join(t, peer.Java(), b.Address, "joined", []string{"read"}, append(shortTimeouts, "client.id=reader")...)
-	awaitShares(t, []*peer.Member{member}, 3)
+	member := harness.Join(t, harness.Java(), b.Address, "joined", []string{"read"}, append(shortTimeouts, "client.id=reader")...)
+	awaitShares(t, []*harness.Member{member}, 3)
 	described, err := admin.DescribeGroups(t.Context(), "joined")
 	if err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestKafkaDumpsOurGroups(t *testing.T) {
 }
 
 // dumpGroups returns the latest record of each key in __consumer_offsets.
-func dumpGroups(t *testing.T, b *peer.Broker) map[string]groupRecord {
+func dumpGroups(t *testing.T, b *harness.Broker) map[string]groupRecord {
 	t.Helper()
 	text := dumpLog(t, partitionFiles(t, b, "__consumer_offsets-*", ".log"), "--offsets-decoder")
 	records := map[string]groupRecord{}

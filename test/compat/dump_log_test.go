@@ -12,7 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // dumpLog runs Kafka's own kafka-dump-log and returns its output for each file. The test fails
@@ -22,7 +22,7 @@ func dumpLog(t *testing.T, files []string, args ...string) string {
 	if len(files) == 0 {
 		t.Fatal("nothing to dump")
 	}
-	r := peer.JavaTools().Run(t, "", "kafka-dump-log", append(args, "--files", strings.Join(files, ","))...)
+	r := harness.JavaTools().Run(t, "", "kafka-dump-log", append(args, "--files", strings.Join(files, ","))...)
 	said := gapLines.ReplaceAllString(r.Stderr, "")
 	if r.Code != 0 || said != "" {
 		t.Fatalf("kafka-dump-log ended with %d: %s", r.Code, r.Stderr)
@@ -39,7 +39,7 @@ func dumpLog(t *testing.T, files []string, args ...string) string {
 // left by compaction.
 var gapLines = regexp.MustCompile(`(?m)^Non-consecutive offsets in .*\n|^  -?\d+ is followed by \d+\n`)
 
-func partitionFiles(t *testing.T, b *peer.Broker, partition, suffix string) []string {
+func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) []string {
 	t.Helper()
 	return glob(t, filepath.Join(b.Dir, "data", partition, "*"+suffix))
 }
@@ -47,12 +47,12 @@ func partitionFiles(t *testing.T, b *peer.Broker, partition, suffix string) []st
 // Kafka's kafka-dump-log can read every file of a partition, and shows the same records as
 // clients get.
 func TestKafkaDumpsOurFiles(t *testing.T) {
-	b := peer.Start(t, diskOverrides...)
+	b := harness.Start(t, diskOverrides...)
 	d := fillDisk(t, b)
-	held := map[string][]peer.Record{}
+	held := map[string][]harness.Record{}
 	producers := map[string]string{}
 	for _, topic := range diskTopics() {
-		held[topic] = peer.AllRecords(t, b.Address, topic)
+		held[topic] = harness.AllRecords(t, b.Address, topic)
 		producers[topic] = producerStates(t, b, topic)
 	}
 	b.Stop(t)
@@ -69,7 +69,7 @@ func TestKafkaDumpsOurFiles(t *testing.T) {
 // recordLine is a record as printed by kafka-dump-log.
 var recordLine = regexp.MustCompile(`(?m)^\| offset: (\d+) CreateTime: (\d+) keySize: (-?\d+) valueSize: (-?\d+) sequence: (-?\d+) headerKeys: \[(.*)\](?: key: (.*?))?(?: payload: (.*))?$`)
 
-func dumpedRecords(t *testing.T, b *peer.Broker, topic string, held []peer.Record) {
+func dumpedRecords(t *testing.T, b *harness.Broker, topic string, held []harness.Record) {
 	t.Helper()
 	files := partitionFiles(t, b, topic+"-0", ".log")
 	text := dumpLog(t, files, "--print-data-log")
@@ -112,7 +112,7 @@ func size(b []byte) int {
 }
 
 // dumpedIndexes lets Kafka compare each entry of the indexes with the segments.
-func dumpedIndexes(t *testing.T, b *peer.Broker, topic string) {
+func dumpedIndexes(t *testing.T, b *harness.Broker, topic string) {
 	t.Helper()
 	files := append(partitionFiles(t, b, topic+"-0", ".index"), partitionFiles(t, b, topic+"-0", ".timeindex")...)
 	text := dumpLog(t, files)
@@ -130,9 +130,9 @@ func dumpedIndexes(t *testing.T, b *peer.Broker, topic string) {
 
 // producerStates returns the result of DescribeProducers for partition 0, one producer per
 // line.
-func producerStates(t *testing.T, b *peer.Broker, topic string) string {
+func producerStates(t *testing.T, b *harness.Broker, topic string) string {
 	t.Helper()
-	admin := peer.Admin(t, b.Address)
+	admin := harness.Admin(t, b.Address)
 	described, err := admin.DescribeProducers(t.Context(), kadm.TopicsSet{topic: {0: {}}})
 	if err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func producerStates(t *testing.T, b *peer.Broker, topic string) string {
 var producerLine = regexp.MustCompile(`(?s)producerId: (\d+) producerEpoch: (\d+) .*?lastSequence: (\d+) .*?timestamp: (\d+)`)
 
 // dumpedProducers compares it with the latest snapshot of the producers' state.
-func dumpedProducers(t *testing.T, b *peer.Broker, topic, want string) {
+func dumpedProducers(t *testing.T, b *harness.Broker, topic, want string) {
 	t.Helper()
 	files := partitionFiles(t, b, topic+"-0", ".snapshot")
 	text := dumpLog(t, files[len(files)-1:])
@@ -167,7 +167,7 @@ func dumpedProducers(t *testing.T, b *peer.Broker, topic, want string) {
 
 // dumpedEpochs compares the leader epoch checkpoint with the epochs that kafka-dump-log finds
 // in the batches.
-func dumpedEpochs(t *testing.T, b *peer.Broker, held []peer.Record, d writtenData) {
+func dumpedEpochs(t *testing.T, b *harness.Broker, held []harness.Record, d writtenData) {
 	t.Helper()
 	text := dumpLog(t, partitionFiles(t, b, "mixed-0", ".log"))
 	var lines []string

@@ -9,14 +9,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // Kafka's kafka-dump-log can decode the records that the transaction coordinator writes: each
 // state of a transactional id, with the partitions of an open transaction.
 func TestKafkaDumpsOurTransactions(t *testing.T) {
-	b := peer.Start(t, diskOverrides...)
-	peer.CreateTopic(t, b.Address, "orders", 1)
+	b := harness.Start(t, diskOverrides...)
+	harness.CreateTopic(t, b.Address, "orders", 1)
 	client, err := kgo.NewClient(kgo.SeedBrokers(b.Address), kgo.TransactionalID("till"))
 	if err != nil {
 		t.Fatal(err)

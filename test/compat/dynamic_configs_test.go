@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // A line of testdata/dynamic_configs.tsv contains config changes and Kafka's responses:
@@ -84,10 +84,10 @@ func agrees(got, want, ops string) bool {
 // an empty one. Rules that involve several keys are included. brolga accepts what Kafka
 // accepts and rejects everything else with the same error code and message.
 func TestDynamicConfigs(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "altered", 1)
-	client := peer.NewFranz(t, b.Address)
-	if *update && peer.Kafka() {
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "altered", 1)
+	client := harness.NewFranz(t, b.Address)
+	if *update && harness.Kafka() {
 		recordDynamicConfigs(t, client)
 		return
 	}

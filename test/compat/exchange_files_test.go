@@ -11,12 +11,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // movePartition replaces the files of a partition, but keeps the topic id, which belongs to
 // the cluster.
-func movePartition(t *testing.T, from, to *peer.Broker, partition string) {
+func movePartition(t *testing.T, from, to *harness.Broker, partition string) {
 	t.Helper()
 	source, target := filepath.Join(from.Dir, "data", partition), filepath.Join(to.Dir, "data", partition)
 	if err := os.MkdirAll(target, 0o755); err != nil {
@@ -49,7 +49,7 @@ func remove(t *testing.T, file string) {
 
 // moveCheckpoints copies the topics' entries from the checkpoints of one data directory to
 // those of another.
-func moveCheckpoints(t *testing.T, from, to *peer.Broker, topics []string) {
+func moveCheckpoints(t *testing.T, from, to *harness.Broker, topics []string) {
 	t.Helper()
 	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint"} {
 		about := func(line string) bool {
@@ -73,7 +73,7 @@ func moveCheckpoints(t *testing.T, from, to *peer.Broker, topics []string) {
 }
 
 // checkpoint returns the entries of a checkpoint file.
-func checkpoint(t *testing.T, b *peer.Broker, name string) []string {
+func checkpoint(t *testing.T, b *harness.Broker, name string) []string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(b.Dir, "data", name))
 	if err != nil && !os.IsNotExist(err) {
@@ -90,9 +90,9 @@ func checkpoint(t *testing.T, b *peer.Broker, name string) []string {
 }
 
 // fillTransactions writes committed, aborted and non-transactional records.
-func fillTransactions(t *testing.T, b *peer.Broker) {
+func fillTransactions(t *testing.T, b *harness.Broker) {
 	t.Helper()
-	client := peer.NewFranz(t, b.Address, kgo.TransactionalID("writer"), kgo.DefaultProduceTopic("txns"))
+	client := harness.NewFranz(t, b.Address, kgo.TransactionalID("writer"), kgo.DefaultProduceTopic("txns"))
 	for i, end := range []kgo.TransactionEndTry{kgo.TryCommit, kgo.TryAbort, kgo.TryCommit, kgo.TryAbort} {
 		if err := client.BeginTransaction(); err != nil {
 			t.Fatal(err)
@@ -106,19 +106,19 @@ func fillTransactions(t *testing.T, b *peer.Broker) {
 		if err := client.EndTransaction(t.Context(), end); err != nil {
 			t.Fatal(err)
 		}
-		peer.Send(t, peer.Franz{}, b.Address, peer.To("txns"), peer.Lines("in between"))
+		harness.Send(t, harness.Franz{}, b.Address, harness.To("txns"), harness.Lines("in between"))
 	}
 }
 
 // endOfEpoch requests the end offset of a leader epoch in partition 0.
-func endOfEpoch(t *testing.T, b *peer.Broker, topic string, epoch int32) (found int32, end int64) {
+func endOfEpoch(t *testing.T, b *harness.Broker, topic string, epoch int32) (found int32, end int64) {
 	t.Helper()
 	req := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	rt, rp := kmsg.NewOffsetForLeaderEpochRequestTopic(), kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	rt.Topic, rp.LeaderEpoch = topic, epoch
 	rt.Partitions = append(rt.Partitions, rp)
 	req.Topics = append(req.Topics, rt)
-	resp, err := req.RequestWith(t.Context(), peer.NewFranz(t, b.Address))
+	resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 	if err != nil || resp.Topics[0].Partitions[0].ErrorCode != 0 {
 		t.Fatalf("epoch %d of %s: %v %+v", epoch, topic, err, resp)
 	}
@@ -128,9 +128,9 @@ func endOfEpoch(t *testing.T, b *peer.Broker, topic string, epoch int32) (found 
 
 // continueTopics writes to topics whose files were exchanged: the producer's state is still
 // known, records are appended, and compaction continues.
-func continueTopics(t *testing.T, b *peer.Broker, d writtenData) {
+func continueTopics(t *testing.T, b *harness.Broker, d writtenData) {
 	t.Helper()
-	client := peer.NewFranz(t, b.Address)
+	client := harness.NewFranz(t, b.Address)
 	if offset, err := produce(t, client, "once", batch(d.once, "again", "again", "again")); err != nil || offset != d.last {
 		t.Errorf("the producer's last batch, sent again: offset %d, %v; want %d", offset, err, d.last)
 	}
@@ -141,9 +141,9 @@ func continueTopics(t *testing.T, b *peer.Broker, d writtenData) {
 	// These logs contain producer ids of the other cluster, so do not use them for new producers.
 	for newProducerID(t, client).id < d.ids {
 	}
-	before := peer.AllRecords(t, b.Address, "mixed")
+	before := harness.AllRecords(t, b.Address, "mixed")
 	fillMixed(t, b, 5, "zstd")
-	after := peer.AllRecords(t, b.Address, "mixed")
+	after := harness.AllRecords(t, b.Address, "mixed")
 	if len(after) != len(before)+120 || after[len(before)].Offset != before[len(before)-1].Offset+1 {
 		t.Errorf("%d records in mixed after 120 more, were %d", len(after), len(before))
 	}

@@ -12,15 +12,15 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // brolga can use partition directories that Apache Kafka has written and closed.
 func TestOpensKafkasDirectories(t *testing.T) {
-	from, to := peer.StartKafka(t, diskOverrides...), peer.Start(t, diskOverrides...)
+	from, to := harness.StartKafka(t, diskOverrides...), harness.Start(t, diskOverrides...)
 	d := fillDisk(t, from)
-	for _, b := range []*peer.Broker{from, to} {
-		peer.CreateTopic(t, b.Address, "txns", 1)
+	for _, b := range []*harness.Broker{from, to} {
+		harness.CreateTopic(t, b.Address, "txns", 1)
 	}
 	fillTransactions(t, from)
 	exchange(t, from, to, append(diskTopics(), "txns"))
@@ -30,7 +30,7 @@ func TestOpensKafkasDirectories(t *testing.T) {
 // Apache Kafka can use partition directories that brolga has written and closed, and finds
 // nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
-	from, to := peer.Start(t, diskOverrides...), peer.StartKafka(t, diskOverrides...)
+	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)
 	d := fillDisk(t, from)
 	said := exchange(t, from, to, diskTopics())
 	about := regexp.MustCompile(`\b(` + strings.Join(diskTopics(), "|") + `)-0\b`)
@@ -48,7 +48,7 @@ func TestKafkaOpensOurDirectories(t *testing.T) {
 
 // exchange moves partition directories from one stopped broker to another and compares what
 // clients see before and after. It returns the log of the second broker's start.
-func exchange(t *testing.T, from, to *peer.Broker, topics []string) string {
+func exchange(t *testing.T, from, to *harness.Broker, topics []string) string {
 	t.Helper()
 	createDiskTopics(t, to)
 	compactionLag(t, to, time.Hour)
@@ -85,9 +85,9 @@ func exchange(t *testing.T, from, to *peer.Broker, topics []string) string {
 	return to.Log()[quiet:]
 }
 
-func leaderEpoch(t *testing.T, b *peer.Broker, topic string) int32 {
+func leaderEpoch(t *testing.T, b *harness.Broker, topic string) int32 {
 	t.Helper()
-	topics, err := peer.Admin(t, b.Address).ListTopics(t.Context(), topic)
+	topics, err := harness.Admin(t, b.Address).ListTopics(t.Context(), topic)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,9 +96,9 @@ func leaderEpoch(t *testing.T, b *peer.Broker, topic string) int32 {
 
 // visibleData returns what clients can see of partition 0 of a topic, one item per line:
 // records, offsets by timestamp and by epoch, and producers.
-func visibleData(t *testing.T, b *peer.Broker, topic string, last int32) []string {
+func visibleData(t *testing.T, b *harness.Broker, topic string, last int32) []string {
 	t.Helper()
-	held := peer.AllRecords(t, b.Address, topic)
+	held := harness.AllRecords(t, b.Address, topic)
 	times := map[int64]bool{0: true, time.Now().Add(time.Hour).UnixMilli(): true}
 	var lines []string
 	for i, r := range held {
@@ -107,7 +107,7 @@ func visibleData(t *testing.T, b *peer.Broker, topic string, last int32) []strin
 			times[r.Timestamp-1], times[r.Timestamp], times[r.Timestamp+1] = true, true, true
 		}
 	}
-	admin := peer.Admin(t, b.Address)
+	admin := harness.Admin(t, b.Address)
 	add := func(what string, offset, timestamp int64, err error) {
 		if err != nil {
 			t.Fatalf("%s of %s: %v", what, topic, err)
@@ -136,9 +136,9 @@ func visibleData(t *testing.T, b *peer.Broker, topic string, last int32) []strin
 }
 
 // committed returns the records that a read_committed consumer gets.
-func committed(t *testing.T, b *peer.Broker, topic string, end int64) []string {
+func committed(t *testing.T, b *harness.Broker, topic string, end int64) []string {
 	t.Helper()
-	client := peer.NewFranz(t, b.Address, kgo.KeepControlRecords(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
+	client := harness.NewFranz(t, b.Address, kgo.KeepControlRecords(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().AtStart()}}))
 	defer client.Close()
 	var lines []string

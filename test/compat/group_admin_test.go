@@ -9,22 +9,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // What admin clients are told about groups with a member, without members, and that do not
 // exist.
 func TestGroupAdmin(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000")
-	admin := peer.Admin(t, b.Address)
+	b := harness.Start(t, "group.min.session.timeout.ms=1000")
+	admin := harness.Admin(t, b.Address)
 	ctx := t.Context()
-	peer.CreateTopic(t, b.Address, "read", 2)
-	peer.CreateTopic(t, b.Address, "unread", 1)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("read"), spread(2, 5, "x"))
-	peer.Franz{}.Consume(t, b.Address, "empty", []string{"read"}, 10)
-	member := peer.Join(t, peer.Librdkafka(), b.Address, "live", []string{"read"}, shortTimeouts...)
-	awaitShares(t, []*peer.Member{member}, 2)
-	peer.Eventually(t, 10*time.Second, func() error {
+	harness.CreateTopic(t, b.Address, "read", 2)
+	harness.CreateTopic(t, b.Address, "unread", 1)
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("read"), spread(2, 5, "x"))
+	harness.Franz{}.Consume(t, b.Address, "empty", []string{"read"}, 10)
+	member := harness.Join(t, harness.Librdkafka(), b.Address, "live", []string{"read"}, shortTimeouts...)
+	awaitShares(t, []*harness.Member{member}, 2)
+	harness.Eventually(t, 10*time.Second, func() error {
 		groups, err := admin.DescribeGroups(ctx, "live")
 		if err != nil {
 			return err
@@ -115,7 +115,7 @@ func groupOffsets(t *testing.T, admin *kadm.Client) {
 	}
 }
 
-func groupDelete(t *testing.T, admin *kadm.Client, member *peer.Member) {
+func groupDelete(t *testing.T, admin *kadm.Client, member *harness.Member) {
 	ctx := t.Context()
 	deleted, err := admin.DeleteGroups(ctx, "live", "never", "empty")
 	if err != nil && deleted == nil {

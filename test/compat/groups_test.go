@@ -7,18 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // shortTimeouts configures short timeouts, so that a lost member is detected within seconds.
 var shortTimeouts = []string{"session.timeout.ms=3000", "heartbeat.interval.ms=300"}
 
 // spread returns n records for each of the partitions.
-func spread(partitions, n int, text string) []peer.Record {
-	var records []peer.Record
+func spread(partitions, n int, text string) []harness.Record {
+	var records []harness.Record
 	for p := range partitions {
 		for i := range n {
-			r := peer.Text("", fmt.Sprintf("%s %d/%d", text, p, i))
+			r := harness.Text("", fmt.Sprintf("%s %d/%d", text, p, i))
 			r.Partition = int32(p)
 			records = append(records, r)
 		}
@@ -28,9 +28,9 @@ func spread(partitions, n int, text string) []peer.Record {
 
 // awaitShares waits until the members have these numbers of partitions and together have each
 // partition once.
-func awaitShares(t *testing.T, members []*peer.Member, sizes ...int) {
+func awaitShares(t *testing.T, members []*harness.Member, sizes ...int) {
 	t.Helper()
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		var all []string
 		var got []int
 		for _, m := range members {
@@ -47,9 +47,9 @@ func awaitShares(t *testing.T, members []*peer.Member, sizes ...int) {
 }
 
 // awaitRecords waits until the members have read each record exactly once.
-func awaitRecords(t *testing.T, members []*peer.Member, prefix string, n int) {
+func awaitRecords(t *testing.T, members []*harness.Member, prefix string, n int) {
 	t.Helper()
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		times := map[string]int{}
 		for _, m := range members {
 			for _, r := range m.Records(t) {
@@ -71,32 +71,32 @@ func awaitRecords(t *testing.T, members []*peer.Member, prefix string, n int) {
 }
 
 func TestGroupSplitsAndRejoins(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000")
-	for _, c := range []peer.Client{peer.Java(), peer.OldJava(), peer.Librdkafka(), peer.KafkaJS()} {
+	b := harness.Start(t, "group.min.session.timeout.ms=1000")
+	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic, group := "split-"+c.Name(), "group-"+c.Name()
-			peer.CreateTopic(t, b.Address, topic, 4)
-			join := func() *peer.Member { return peer.Join(t, c, b.Address, group, []string{topic}, shortTimeouts...) }
+			harness.CreateTopic(t, b.Address, topic, 4)
+			join := func() *harness.Member { return harness.Join(t, c, b.Address, group, []string{topic}, shortTimeouts...) }
 
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(topic), spread(4, 5, "first"))
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(topic), spread(4, 5, "first"))
 			one := join()
-			awaitShares(t, []*peer.Member{one}, 4)
-			awaitRecords(t, []*peer.Member{one}, "first", 20)
+			awaitShares(t, []*harness.Member{one}, 4)
+			awaitRecords(t, []*harness.Member{one}, "first", 20)
 
 			two := join()
-			awaitShares(t, []*peer.Member{one, two}, 2, 2)
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(topic), spread(4, 5, "second"))
-			awaitRecords(t, []*peer.Member{one, two}, "second", 20)
+			awaitShares(t, []*harness.Member{one, two}, 2, 2)
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(topic), spread(4, 5, "second"))
+			awaitRecords(t, []*harness.Member{one, two}, "second", 20)
 
 			two.Crash()
-			awaitShares(t, []*peer.Member{one}, 4)
+			awaitShares(t, []*harness.Member{one}, 4)
 
 			three := join()
-			awaitShares(t, []*peer.Member{one, three}, 2, 2)
+			awaitShares(t, []*harness.Member{one, three}, 2, 2)
 			three.Leave(t)
-			awaitShares(t, []*peer.Member{one}, 4)
-			peer.Send(t, peer.Franz{}, b.Address, peer.To(topic), spread(4, 5, "third"))
-			awaitRecords(t, []*peer.Member{one}, "third", 20)
+			awaitShares(t, []*harness.Member{one}, 4)
+			harness.Send(t, harness.Franz{}, b.Address, harness.To(topic), spread(4, 5, "third"))
+			awaitRecords(t, []*harness.Member{one}, "third", 20)
 			one.Leave(t)
 		})
 	}
@@ -104,16 +104,16 @@ func TestGroupSplitsAndRejoins(t *testing.T) {
 
 // Members written in different languages agree on an assignor that all of them support.
 func TestMixedGroup(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000")
-	peer.CreateTopic(t, b.Address, "mixed", 6)
+	b := harness.Start(t, "group.min.session.timeout.ms=1000")
+	harness.CreateTopic(t, b.Address, "mixed", 6)
 	javaRange := "partition.assignment.strategy=org.apache.kafka.clients.consumer.RangeAssignor"
-	members := []*peer.Member{
-		peer.Join(t, peer.Java(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
-		peer.Join(t, peer.OldJava(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
-		peer.Join(t, peer.Librdkafka(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, "partition.assignment.strategy=range")...),
+	members := []*harness.Member{
+		harness.Join(t, harness.Java(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
+		harness.Join(t, harness.OldJava(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
+		harness.Join(t, harness.Librdkafka(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, "partition.assignment.strategy=range")...),
 	}
 	awaitShares(t, members, 2, 2, 2)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("mixed"), spread(6, 10, "x"))
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("mixed"), spread(6, 10, "x"))
 	awaitRecords(t, members, "x", 60)
 	for _, m := range members {
 		m.Leave(t)
@@ -123,25 +123,25 @@ func TestMixedGroup(t *testing.T) {
 // A static member (KIP-345) that comes back in time keeps its partitions without a rebalance.
 // A second member with the same name fences the first.
 func TestStaticMembers(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000")
+	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	fenced := map[string]string{"java": "FencedInstanceId", "librdkafka": "_FATAL"}
-	for _, c := range []peer.Client{peer.Java(), peer.Librdkafka()} {
+	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic, group := "static-"+c.Name(), "static-"+c.Name()
-			peer.CreateTopic(t, b.Address, topic, 4)
-			join := func(instance string) *peer.Member {
-				return peer.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=20000", "heartbeat.interval.ms=300", "group.instance.id="+instance)
+			harness.CreateTopic(t, b.Address, topic, 4)
+			join := func(instance string) *harness.Member {
+				return harness.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=20000", "heartbeat.interval.ms=300", "group.instance.id="+instance)
 			}
 			one := join("one")
-			awaitShares(t, []*peer.Member{one}, 4)
+			awaitShares(t, []*harness.Member{one}, 4)
 			two := join("two")
-			awaitShares(t, []*peer.Member{one, two}, 2, 2)
+			awaitShares(t, []*harness.Member{one, two}, 2, 2)
 
 			before, _ := two.Assigned()
 			events := one.Events()
 			two.Crash()
 			again := join("two")
-			awaitShares(t, []*peer.Member{one, again}, 2, 2)
+			awaitShares(t, []*harness.Member{one, again}, 2, 2)
 			if after, _ := again.Assigned(); !slices.Equal(after, before) {
 				t.Errorf("two had %v and came back to %v", before, after)
 			}
@@ -153,27 +153,27 @@ func TestStaticMembers(t *testing.T) {
 			if said := again.Ended(t, 30*time.Second); !strings.Contains(said, fenced[c.Name()]) {
 				t.Errorf("the fenced member said %s", said)
 			}
-			awaitShares(t, []*peer.Member{one, usurper}, 2, 2)
+			awaitShares(t, []*harness.Member{one, usurper}, 2, 2)
 		})
 	}
 }
 
 // A group continues where it stopped, regardless of which client committed the offsets.
 func TestGroupContinues(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000")
-	for _, c := range peer.Clients() {
+	b := harness.Start(t, "group.min.session.timeout.ms=1000")
+	for _, c := range harness.Clients() {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic, group := "continue-"+c.Name(), "continue-"+c.Name()
-			peer.CreateTopic(t, b.Address, topic, 1)
-			peer.Send(t, c, b.Address, peer.To(topic), peer.Lines("a", "b", "c"))
-			if got := peer.Values(c.Consume(t, b.Address, group, []string{topic}, 3)); !slices.Equal(got, []string{"a", "b", "c"}) {
+			harness.CreateTopic(t, b.Address, topic, 1)
+			harness.Send(t, c, b.Address, harness.To(topic), harness.Lines("a", "b", "c"))
+			if got := harness.Values(c.Consume(t, b.Address, group, []string{topic}, 3)); !slices.Equal(got, []string{"a", "b", "c"}) {
 				t.Fatalf("read %v", got)
 			}
-			peer.Send(t, c, b.Address, peer.To(topic), peer.Lines("d", "e"))
-			if got := peer.Values(c.Consume(t, b.Address, group, []string{topic}, 2)); !slices.Equal(got, []string{"d", "e"}) {
+			harness.Send(t, c, b.Address, harness.To(topic), harness.Lines("d", "e"))
+			if got := harness.Values(c.Consume(t, b.Address, group, []string{topic}, 2)); !slices.Equal(got, []string{"d", "e"}) {
 				t.Fatalf("read %v after the offsets were committed", got)
 			}
-			lags, err := peer.Admin(t, b.Address).Lag(t.Context(), group)
+			lags, err := harness.Admin(t, b.Address).Lag(t.Context(), group)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -8,16 +8,16 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // A retried batch gets the offset of the first attempt and is not stored again, even if the
 // broker was killed or stopped in between. After a restart Kafka only remembers a producer's
 // last batch and may reject earlier ones.
 func TestDuplicatesAreRemembered(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "once", 1)
-	client := peer.NewFranz(t, b.Address)
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "once", 1)
+	client := harness.NewFranz(t, b.Address)
 	s := newProducerID(t, client)
 	var want []string
 	write := func(first int32, offset int64) {
@@ -55,16 +55,16 @@ func TestDuplicatesAreRemembered(t *testing.T) {
 	older(3, 3)
 	write(9, 9)
 
-	got := peer.Values(peer.Franz{}.Consume(t, b.Address, "", []string{"once"}, len(want)))
+	got := harness.Values(harness.Franz{}.Consume(t, b.Address, "", []string{"once"}, len(want)))
 	if !slices.Equal(got, want) {
 		t.Errorf("the topic holds %v, want %v", got, want)
 	}
 }
 
 func TestSequencesAreChecked(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "checked", 1)
-	client := peer.NewFranz(t, b.Address)
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "checked", 1)
+	client := harness.NewFranz(t, b.Address)
 	s := newProducerID(t, client)
 	send := func(epoch int16, first int32) (int64, error) {
 		t.Helper()
@@ -100,16 +100,16 @@ func TestSequencesAreChecked(t *testing.T) {
 
 // The idempotent producer of every client works with its default settings.
 func TestIdempotentClients(t *testing.T) {
-	b := peer.Start(t)
-	for _, c := range peer.Clients() {
+	b := harness.Start(t)
+	for _, c := range harness.Clients() {
 		topic := "idempotent-" + c.Name()
-		peer.CreateTopic(t, b.Address, topic, 3)
+		harness.CreateTopic(t, b.Address, topic, 3)
 		var values []string
 		for i := range 300 {
 			values = append(values, fmt.Sprintf("%03d", i))
 		}
-		peer.Send(t, c, b.Address, peer.To(topic), peer.Lines(values...), "enable.idempotence=true")
-		got := peer.Values(peer.Franz{}.Consume(t, b.Address, "", []string{topic}, len(values)))
+		harness.Send(t, c, b.Address, harness.To(topic), harness.Lines(values...), "enable.idempotence=true")
+		got := harness.Values(harness.Franz{}.Consume(t, b.Address, "", []string{topic}, len(values)))
 		slices.Sort(got)
 		if !slices.Equal(got, values) {
 			t.Errorf("%s: %d records, not those that were sent", c.Name(), len(got))

@@ -7,26 +7,26 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // Clients are told the advertised address of the listener that they have connected to. The
 // lab's containers depend on this.
 func TestListenerDecidesTheAddress(t *testing.T) {
-	inside, outside := peer.FreePort(t), peer.FreePort(t)
+	inside, outside := harness.FreePort(t), harness.FreePort(t)
 	listeners := fmt.Sprintf("INSIDE://127.0.0.1:%d,OUTSIDE://127.0.0.1:%d", inside, outside)
-	b := peer.Start(t,
+	b := harness.Start(t,
 		"listeners="+listeners,
 		fmt.Sprintf("advertised.listeners=INSIDE://127.0.0.1:%d,OUTSIDE://localhost:%d", inside, outside),
 		"listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT",
 		"inter.broker.listener.name=INSIDE",
 	)
-	peer.CreateTopic(t, b.Address, "where", 1)
+	harness.CreateTopic(t, b.Address, "where", 1)
 	for _, tt := range []struct {
 		port int32
 		host string
 	}{{int32(inside), "127.0.0.1"}, {int32(outside), "localhost"}} {
-		client := peer.NewFranz(t, fmt.Sprintf("127.0.0.1:%d", tt.port))
+		client := harness.NewFranz(t, fmt.Sprintf("127.0.0.1:%d", tt.port))
 		want := fmt.Sprintf("%s:%d", tt.host, tt.port)
 
 		metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), client)
@@ -47,7 +47,7 @@ func TestListenerDecidesTheAddress(t *testing.T) {
 
 		find := kmsg.NewPtrFindCoordinatorRequest()
 		find.CoordinatorKeys = []string{"group"}
-		peer.Eventually(t, 20*time.Second, func() error { // creates the offsets topic first
+		harness.Eventually(t, 20*time.Second, func() error { // creates the offsets topic first
 			resp, err := client.Request(t.Context(), find)
 			if err != nil {
 				return err

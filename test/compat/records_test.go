@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // earlier is a time in the past that is recent enough for retention not to matter.
@@ -16,8 +16,8 @@ func earlier() int64 { return time.Now().Add(-time.Hour).UnixMilli() }
 
 // oddRecords are records that a client or a broker could handle incorrectly. All are for
 // partition 0 and have their own timestamps, so that they can be compared exactly.
-func oddRecords() []peer.Record {
-	records := []peer.Record{
+func oddRecords() []harness.Record {
+	records := []harness.Record{
 		{Key: nil, Value: []byte("no key")},
 		{Key: []byte{}, Value: []byte("empty key")},
 		{Key: []byte("no value"), Value: nil},
@@ -26,8 +26,8 @@ func oddRecords() []peer.Record {
 		{Key: []byte("мой ключ"), Value: []byte("鶴は千年 🦩")},
 		{Key: []byte{0, 1, 255}, Value: []byte{0, 10, 13, 9, 128, 255}},
 		{Key: []byte("long"), Value: bytes.Repeat([]byte("0123456789"), 5000)},
-		{Key: []byte("header"), Value: []byte("x"), Headers: []peer.Header{{Key: "trace", Value: []byte("abc")}, {Key: "empty", Value: []byte{}}}},
-		{Key: []byte("same name"), Value: []byte("x"), Headers: []peer.Header{{Key: "h", Value: []byte("1")}, {Key: "h", Value: []byte{2, 0}}}},
+		{Key: []byte("header"), Value: []byte("x"), Headers: []harness.Header{{Key: "trace", Value: []byte("abc")}, {Key: "empty", Value: []byte{}}}},
+		{Key: []byte("same name"), Value: []byte("x"), Headers: []harness.Header{{Key: "h", Value: []byte("1")}, {Key: "h", Value: []byte{2, 0}}}},
 	}
 	for i := range records {
 		records[i].Timestamp = earlier() + int64(i)
@@ -38,16 +38,16 @@ func oddRecords() []peer.Record {
 // Null and empty values, arbitrary bytes, headers and timestamps are returned unchanged, for
 // all combinations of clients.
 func TestRecordsComeBack(t *testing.T) {
-	b := peer.Start(t)
+	b := harness.Start(t)
 	want := oddRecords()
 	var topics []string
-	for _, writer := range peer.Clients() {
+	for _, writer := range harness.Clients() {
 		topic := "odd-" + writer.Name()
-		peer.CreateTopic(t, b.Address, topic, 1)
-		peer.Send(t, writer, b.Address, peer.To(topic), want)
+		harness.CreateTopic(t, b.Address, topic, 1)
+		harness.Send(t, writer, b.Address, harness.To(topic), want)
 		topics = append(topics, topic)
 	}
-	for _, reader := range peer.Clients() {
+	for _, reader := range harness.Clients() {
 		t.Run(reader.Name(), func(t *testing.T) {
 			next := map[string]int{} // by topic
 			for _, r := range reader.Consume(t, b.Address, "", topics, len(topics)*len(want)) {
@@ -69,13 +69,13 @@ func TestRecordsComeBack(t *testing.T) {
 
 // A header without a value is null, not empty.
 func TestNullHeader(t *testing.T) {
-	b := peer.Start(t)
-	for _, writer := range []peer.Client{peer.Franz{}, peer.Java(), peer.Librdkafka(), peer.OldJava()} {
+	b := harness.Start(t)
+	for _, writer := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka(), harness.OldJava()} {
 		topic := "null-header-" + writer.Name()
-		peer.CreateTopic(t, b.Address, topic, 1)
-		sent := peer.Record{Timestamp: earlier(), Value: []byte("x"), Headers: []peer.Header{{Key: "null", Value: nil}, {Key: "empty", Value: []byte{}}}}
-		peer.Send(t, writer, b.Address, peer.To(topic), []peer.Record{sent})
-		for _, reader := range []peer.Client{peer.Franz{}, peer.Java(), peer.Librdkafka()} {
+		harness.CreateTopic(t, b.Address, topic, 1)
+		sent := harness.Record{Timestamp: earlier(), Value: []byte("x"), Headers: []harness.Header{{Key: "null", Value: nil}, {Key: "empty", Value: []byte{}}}}
+		harness.Send(t, writer, b.Address, harness.To(topic), []harness.Record{sent})
+		for _, reader := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka()} {
 			got := reader.Consume(t, b.Address, "", []string{topic}, 1)
 			if got[0].String() != sent.String() {
 				t.Errorf("%s to %s: %s, sent was %s", writer.Name(), reader.Name(), got[0], sent)
@@ -86,12 +86,12 @@ func TestNullHeader(t *testing.T) {
 
 // With LogAppendTime the broker's time replaces the producer's.
 func TestLogAppendTime(t *testing.T) {
-	b := peer.Start(t)
-	for _, c := range peer.Clients() {
+	b := harness.Start(t)
+	for _, c := range harness.Clients() {
 		topic := "append-time-" + c.Name()
-		peer.CreateTopic(t, b.Address, topic, 1, "message.timestamp.type=LogAppendTime")
-		sent := peer.Record{Timestamp: earlier(), Value: []byte("x")}
-		peer.Send(t, c, b.Address, peer.To(topic), []peer.Record{sent, sent})
+		harness.CreateTopic(t, b.Address, topic, 1, "message.timestamp.type=LogAppendTime")
+		sent := harness.Record{Timestamp: earlier(), Value: []byte("x")}
+		harness.Send(t, c, b.Address, harness.To(topic), []harness.Record{sent, sent})
 		for _, r := range c.Consume(t, b.Address, "", []string{topic}, 2) {
 			if r.Timestamp < sent.Timestamp+1_000_000 {
 				t.Errorf("%s read timestamp %d", c.Name(), r.Timestamp)
@@ -109,19 +109,19 @@ var bigProps = map[string][2][]string{
 
 // A record may be larger than a consumer's fetch size (KIP-74).
 func TestBigRecords(t *testing.T) {
-	b := peer.Start(t)
+	b := harness.Start(t)
 	value := []byte(strings.Repeat("All mimsy were the borogoves. ", 100_000)) // 3 MB
-	for _, c := range peer.Clients() {
+	for _, c := range harness.Clients() {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic := "big-" + c.Name()
-			peer.CreateTopic(t, b.Address, topic, 1, "max.message.bytes=5000000")
+			harness.CreateTopic(t, b.Address, topic, 1, "max.message.bytes=5000000")
 			props := bigProps[c.Name()]
-			records := []peer.Record{peer.Text("small", "x"), peer.Text("big", string(value)), peer.Text("small", "y")}
+			records := []harness.Record{harness.Text("small", "x"), harness.Text("big", string(value)), harness.Text("small", "y")}
 			for i := range records {
-				peer.Send(t, c, b.Address, peer.To(topic), records[i:i+1], props[0]...)
+				harness.Send(t, c, b.Address, harness.To(topic), records[i:i+1], props[0]...)
 			}
 			got := c.Consume(t, b.Address, "", []string{topic}, 3, props[1]...)
-			if !slices.Equal(peer.Values(got), []string{"x", string(value), "y"}) {
+			if !slices.Equal(harness.Values(got), []string{"x", string(value), "y"}) {
 				t.Errorf("sizes %d %d %d came back", len(got[0].Value), len(got[1].Value), len(got[2].Value))
 			}
 		})
@@ -130,7 +130,7 @@ func TestBigRecords(t *testing.T) {
 
 // A batch larger than max.message.bytes is rejected, and the client reports the reason.
 func TestTooBigRecords(t *testing.T) {
-	b := peer.Start(t)
+	b := harness.Start(t)
 	names := map[string]string{
 		"franz-go":   "MESSAGE_TOO_LARGE",
 		"java":       "RecordTooLargeException",
@@ -138,13 +138,13 @@ func TestTooBigRecords(t *testing.T) {
 		"librdkafka": "MSG_SIZE_TOO_LARGE",
 		"kafkajs":    "MESSAGE_TOO_LARGE",
 	}
-	for _, c := range peer.Clients() {
+	for _, c := range harness.Clients() {
 		topic := "too-big-" + c.Name()
-		peer.CreateTopic(t, b.Address, topic, 1, "max.message.bytes=10000")
-		acks := c.Produce(t, b.Address, peer.To(topic), []peer.Record{peer.Text("k", strings.Repeat("x", 20_000))})
+		harness.CreateTopic(t, b.Address, topic, 1, "max.message.bytes=10000")
+		acks := c.Produce(t, b.Address, harness.To(topic), []harness.Record{harness.Text("k", strings.Repeat("x", 20_000))})
 		if len(acks) != 1 || !strings.Contains(acks[0].Err, names[c.Name()]) {
 			t.Errorf("%s: answered %s, want %s", c.Name(), fmt.Sprint(acks), names[c.Name()])
 		}
-		peer.Send(t, c, b.Address, peer.To(topic), peer.Lines("small"))
+		harness.Send(t, c, b.Address, harness.To(topic), harness.Lines("small"))
 	}
 }

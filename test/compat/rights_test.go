@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // verdicts lists what a response says about rights: the error codes that do, the bits of allowed
@@ -86,23 +86,23 @@ type underTest struct {
 
 const rightsUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_alice="p";`
 
-func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) *peer.Broker, oldest *kversion.Versions) *underTest {
-	login := fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
-	b := run(t, fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://%s", peer.FreePort(t), login),
+func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) *harness.Broker, oldest *kversion.Versions) *underTest {
+	login := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
+	b := run(t, fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://%s", harness.FreePort(t), login),
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", "sasl.enabled.mechanisms=PLAIN",
 		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+rightsUsers,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin;User:ANONYMOUS")
-	peer.CreateTopic(t, b.Address, "t", 1)
+	harness.CreateTopic(t, b.Address, "t", 1)
 	alice := kgo.SASL(plain.Auth{User: "alice", Pass: "p"}.AsMechanism())
-	u := &underTest{name: name, admin: peer.NewFranz(t, b.Address), newest: peer.NewFranz(t, login, alice, kgo.ClientID("newest")), oldest: peer.NewFranz(t, login, alice, kgo.ClientID("oldest"), kgo.MaxVersions(oldest))}
-	known, err := peer.Admin(t, b.Address).ListTopics(t.Context(), "t")
+	u := &underTest{name: name, admin: harness.NewFranz(t, b.Address), newest: harness.NewFranz(t, login, alice, kgo.ClientID("newest")), oldest: harness.NewFranz(t, login, alice, kgo.ClientID("oldest"), kgo.MaxVersions(oldest))}
+	known, err := harness.Admin(t, b.Address).ListTopics(t.Context(), "t")
 	if err != nil {
 		t.Fatal(err)
 	}
 	u.names = names{"t", "g", "x", known["t"].ID}
 	// The coordinators' topics, the transaction and the share group are there before anybody is asked how many there are.
 	for _, a := range asksOf(10, u.names) {
-		peer.Eventually(t, time.Minute, func() error {
+		harness.Eventually(t, time.Minute, func() error {
 			resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), a.Request)
 			if err != nil {
 				return err
@@ -110,14 +110,14 @@ func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) 
 			return kerr.ErrorForCode(resp.(*kmsg.FindCoordinatorResponse).Coordinators[0].ErrorCode)
 		})
 	}
-	peer.Eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), asksOf(22, u.names)[0].Request)
 		if err != nil {
 			return err
 		}
 		return kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
 	})
-	peer.Eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), asksOf(91, u.names)[0].Request)
 		if err != nil {
 			return err
@@ -147,7 +147,7 @@ func (u *underTest) set(t *testing.T, rules []rule) {
 			t.Fatal(u.name, err)
 		}
 	}
-	peer.Eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		all := kmsg.NewPtrDescribeACLsRequest()
 		all.ResourceType, all.ResourcePatternType, all.Operation, all.PermissionType = 1, 1, 1, 1
 		resp, err := all.RequestWith(t.Context(), u.admin)
@@ -193,7 +193,7 @@ func (u *underTest) answers(t *testing.T, keys []int16, n names) map[string]stri
 // same ACLs: none, each one alone, and each one taken back from somebody who may do all else.
 func TestRightsBesideKafka(t *testing.T) {
 	keys, oldest := servedToClients(t)
-	sides := []*underTest{startWithRights(t, "brolga", peer.Start, oldest), startWithRights(t, "kafka", peer.StartKafka, oldest)}
+	sides := []*underTest{startWithRights(t, "brolga", harness.Start, oldest), startWithRights(t, "kafka", harness.StartKafka, oldest)}
 	everything := []rule{
 		{kmsg.ACLResourceTypeTopic, "t", 2, 3}, {kmsg.ACLResourceTypeGroup, "g", 2, 3},
 		{kmsg.ACLResourceTypeTransactionalId, "x", 2, 3}, {kmsg.ACLResourceTypeCluster, "kafka-cluster", 2, 3},
@@ -230,7 +230,7 @@ func TestRightsBesideKafka(t *testing.T) {
 // servedToClients returns the APIs of a broker, without those that come before rights, and their
 // oldest versions.
 func servedToClients(t *testing.T) ([]int16, *kversion.Versions) {
-	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), peer.NewFranz(t, peer.Start(t).Address))
+	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), harness.NewFranz(t, harness.Start(t).Address))
 	if err != nil {
 		t.Fatal(err)
 	}

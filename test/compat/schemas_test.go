@@ -9,19 +9,19 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // registry is a running SchemaStore with the content it should have.
 type registry struct {
-	*peer.Process
+	*harness.Process
 	schemas map[string]string // stored values by key
 	dumps   int
 }
 
-func openRegistry(t *testing.T, b *peer.Broker, schemas map[string]string) *registry {
+func openRegistry(t *testing.T, b *harness.Broker, schemas map[string]string) *registry {
 	t.Helper()
-	r := &registry{Process: peer.SchemaStore(t, b.Address, "_schemas"), schemas: schemas}
+	r := &registry{Process: harness.SchemaStore(t, b.Address, "_schemas"), schemas: schemas}
 	r.Stdout.Until(t, 40*time.Second, "readiness", func(text string) bool { return strings.HasPrefix(text, "ready\n") })
 	return r
 }
@@ -72,7 +72,7 @@ func (r *registry) close(t *testing.T) {
 // The storage of a Schema Registry: one instance writes, all read, the topic is compacted to
 // the latest record of each key, and every restart reads it to the end.
 func TestSchemaStore(t *testing.T) {
-	b := peer.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001", "log.cleaner.delete.retention.ms=100")
+	b := harness.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001", "log.cleaner.delete.retention.ms=100")
 	r := openRegistry(t, b, map[string]string{})
 	for i := range 50 {
 		r.put("birds", 1, fmt.Sprint("edition ", i))
@@ -103,18 +103,18 @@ func TestSchemaStore(t *testing.T) {
 
 // compacted waits until only the latest record of each key is left of what was written so far.
 // Later records are needed for the earlier segments to be compacted.
-func compacted(t *testing.T, b *peer.Broker, r *registry) {
+func compacted(t *testing.T, b *harness.Broker, r *registry) {
 	t.Helper()
-	ends, err := peer.Admin(t, b.Address).ListEndOffsets(t.Context(), "_schemas")
+	ends, err := harness.Admin(t, b.Address).ListEndOffsets(t.Context(), "_schemas")
 	if err != nil {
 		t.Fatal(err)
 	}
 	soFar, _ := ends.Lookup("_schemas", 0)
-	peer.Eventually(t, 60*time.Second, func() error {
+	harness.Eventually(t, 60*time.Second, func() error {
 		r.put("clock", 1, fmt.Sprint(time.Now().UnixNano()))
 		r.check(t)
 		newest, times := map[string]string{}, map[string]int{}
-		for _, record := range peer.AllRecords(t, b.Address, "_schemas") {
+		for _, record := range harness.AllRecords(t, b.Address, "_schemas") {
 			newest[string(record.Key)] = string(record.Value)
 			if record.Offset < soFar.Offset {
 				times[string(record.Key)]++
@@ -137,8 +137,8 @@ func compacted(t *testing.T, b *peer.Broker, r *registry) {
 // The registry elects its leader in a group with its own protocol type. The metadata is JSON,
 // which the broker must pass on unchanged.
 func TestSchemaRegistryElection(t *testing.T) {
-	b := peer.Start(t)
-	client := peer.NewFranz(t, b.Address)
+	b := harness.Start(t)
+	client := harness.NewFranz(t, b.Address)
 	identity := []byte(`{"version":1,"host":"localhost","port":8081,"scheme":"http","master_eligibility":true}`)
 	join := kmsg.NewPtrJoinGroupRequest()
 	join.Group, join.ProtocolType = "schema-registry", "sr"
@@ -164,7 +164,7 @@ func TestSchemaRegistryElection(t *testing.T) {
 	if err != nil || synced.ErrorCode != 0 || string(synced.MemberAssignment) != string(elected) {
 		t.Errorf("sync: %v, code %d, %s", err, synced.ErrorCode, synced.MemberAssignment)
 	}
-	groups, err := peer.Admin(t, b.Address).DescribeGroups(t.Context(), "schema-registry")
+	groups, err := harness.Admin(t, b.Address).DescribeGroups(t.Context(), "schema-registry")
 	if err != nil {
 		t.Fatal(err)
 	}

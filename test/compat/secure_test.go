@@ -9,17 +9,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // TestSecureCommand: a newcomer runs `brolga secure`, starts the node, and every client file
 // works as it is. The certificate is renewed while the node runs.
 func TestSecureCommand(t *testing.T) {
-	dir, port := t.TempDir(), peer.FreePort(t)
+	dir, port := t.TempDir(), harness.FreePort(t)
 	address := fmt.Sprintf("localhost:%d", port)
 	brolga := func(args ...string) string {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), peer.Binary(t), args...)
+		cmd := exec.CommandContext(t.Context(), harness.Binary(t), args...)
 		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
 		if err != nil {
@@ -28,7 +28,7 @@ func TestSecureCommand(t *testing.T) {
 		return string(out)
 	}
 	brolga("secure", "--port", fmt.Sprint(port))
-	server := peer.RunServer(t, dir, "brolga-secure/server.properties", "--override", "console.listener=none", "--override", "metrics.listener=none",
+	server := harness.RunServer(t, dir, "brolga-secure/server.properties", "--override", "console.listener=none", "--override", "metrics.listener=none",
 		"--override", "group.initial.rebalance.delay.ms=0")
 	server.Stdout.Until(t, 20*time.Second, "start", func(log string) bool { return strings.Contains(log, "Kafka Server started") })
 	clients := filepath.Join(dir, "brolga-secure", "clients")
@@ -46,21 +46,21 @@ func TestSecureCommand(t *testing.T) {
 		t.Errorf("renewed: %s", out)
 	}
 
-	for _, tools := range []peer.Tools{peer.BrolgaTools(), peer.JavaTools()} {
+	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		topic := "by-" + tools.Name
 		if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", clients+"/client.properties", "--create", "--topic", topic); r.Code != 0 {
 			t.Errorf("tools of %s: %+v", tools.Name, r)
 		}
 	}
-	if r := peer.Kcat(t, "", "-F", clients+"/kcat.conf", "-L"); r.Code != 0 || !strings.Contains(r.Stdout, `topic "by-java"`) {
+	if r := harness.Kcat(t, "", "-F", clients+"/kcat.conf", "-L"); r.Code != 0 || !strings.Contains(r.Stdout, `topic "by-java"`) {
 		t.Errorf("kcat: %+v", r)
 	}
 	for file, want := range map[string]string{"client.py": "from Python\n", "client.js": "from Node\n", "client.go": "from Go\n"} {
-		if r := peer.RunScript(t, filepath.Join(clients, file)); r.Code != 0 || !strings.HasSuffix(r.Stdout, want) {
+		if r := harness.RunScript(t, filepath.Join(clients, file)); r.Code != 0 || !strings.HasSuffix(r.Stdout, want) {
 			t.Errorf("%s: %+v", file, r)
 		}
 	}
-	if r := peer.Kcat(t, "", "-b", address, "-L", "-m", "2"); r.Code == 0 {
+	if r := harness.Kcat(t, "", "-b", address, "-L", "-m", "2"); r.Code == 0 {
 		t.Errorf("the broker answers who has neither TLS nor a login: %+v", r)
 	}
 
@@ -68,7 +68,7 @@ func TestSecureCommand(t *testing.T) {
 	if serial() == before {
 		t.Error("the node shows the old certificate")
 	}
-	if r := peer.Kcat(t, "", "-F", clients+"/kcat.conf", "-L"); r.Code != 0 {
+	if r := harness.Kcat(t, "", "-F", clients+"/kcat.conf", "-L"); r.Code != 0 {
 		t.Errorf("kcat with the new certificate: %+v", r)
 	}
 	out := brolga("secure", "--check", "--bootstrap-server", address, "--command-config", clients+"/client.properties")

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // stores is a directory with a key and a certificate for this machine in all formats.
@@ -21,16 +21,16 @@ func stores(t *testing.T) string {
 }
 
 // secured starts a broker with additional listeners and returns their addresses.
-func secured(t *testing.T, protocols []string, overrides ...string) (*peer.Broker, map[string]string) {
+func secured(t *testing.T, protocols []string, overrides ...string) (*harness.Broker, map[string]string) {
 	t.Helper()
 	dir := stores(t)
-	listeners := []string{fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", peer.FreePort(t))}
+	listeners := []string{fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", harness.FreePort(t))}
 	addresses := map[string]string{}
 	for _, p := range protocols {
-		addresses[p] = fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t))
+		addresses[p] = fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 		listeners = append(listeners, p+"://"+addresses[p])
 	}
-	b := peer.Start(t, append([]string{
+	b := harness.Start(t, append([]string{
 		"listeners=" + strings.Join(listeners, ","),
 		"ssl.keystore.location=" + dir + "/node.jks", "ssl.keystore.password=secret", "ssl.key.password=other1",
 		"ssl.truststore.location=" + dir + "/trust.jks", "ssl.truststore.password=secret",
@@ -52,10 +52,10 @@ func tlsOf(t *testing.T, client string) []string {
 
 // mustTalk checks that a client can write and read, and that clients without access get an
 // error.
-func mustTalk(t *testing.T, c peer.Client, address, topic string, props []string) {
+func mustTalk(t *testing.T, c harness.Client, address, topic string, props []string) {
 	t.Helper()
-	records := peer.Lines("a", "b", strings.Repeat("c", 300_000))
-	peer.Send(t, c, address, peer.To(topic), records, props...)
+	records := harness.Lines("a", "b", strings.Repeat("c", 300_000))
+	harness.Send(t, c, address, harness.To(topic), records, props...)
 	got := c.Consume(t, address, "readers-"+topic, []string{topic}, len(records), props...)
 	for i := range records {
 		if string(got[i].Value) != string(records[i].Value) {
@@ -67,10 +67,10 @@ func mustTalk(t *testing.T, c peer.Client, address, topic string, props []string
 // TestClientsOverTLS: all clients and tools, with their own certificates.
 func TestClientsOverTLS(t *testing.T) {
 	b, at := secured(t, []string{"SSL"}, "ssl.client.auth=required", "inter.broker.listener.name=SSL")
-	for _, c := range []peer.Client{peer.Java(), peer.OldJava(), peer.Librdkafka()} {
+	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka()} {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic := "tls-" + c.Name()
-			peer.CreateTopic(t, b.Address, topic, 1)
+			harness.CreateTopic(t, b.Address, topic, 1)
 			protocol := "security.protocol=SSL"
 			mustTalk(t, c, at["SSL"], topic, append(tlsOf(t, c.Name()), protocol))
 		})
@@ -80,14 +80,14 @@ func TestClientsOverTLS(t *testing.T) {
 		for _, p := range tlsOf(t, "kcat") {
 			args = append(args, "-X", p)
 		}
-		if r := peer.Kcat(t, "x\n", append(args, "-P", "-t", "tls-kcat")...); r.Code != 0 {
+		if r := harness.Kcat(t, "x\n", append(args, "-P", "-t", "tls-kcat")...); r.Code != 0 {
 			t.Errorf("%+v", r)
 		}
-		if r := peer.Kcat(t, "", append(args, "-C", "-t", "tls-kcat", "-e", "-q")...); r.Stdout != "x\n" {
+		if r := harness.Kcat(t, "", append(args, "-C", "-t", "tls-kcat", "-e", "-q")...); r.Stdout != "x\n" {
 			t.Errorf("%+v", r)
 		}
 	})
-	for _, tools := range []peer.Tools{peer.BrolgaTools(), peer.JavaTools()} {
+	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		t.Run("tools of "+tools.Name, func(t *testing.T) {
 			config := commandConfig(t, append(tlsOf(t, "java"), "security.protocol=SSL")...)
 			if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", at["SSL"], "--command-config", config, "--list"); r.Code != 0 || !strings.Contains(r.Stdout, "tls-kcat\n") {
@@ -129,24 +129,24 @@ func TestClientsLogIn(t *testing.T) {
 		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+plain, "listener.name.sasl_ssl.plain.sasl.jaas.config="+plain,
 		"listener.name.sasl_ssl.plain.connections.max.reauth.ms=2500")
 	for _, credential := range []string{"SCRAM-SHA-256=[iterations=8192,password=pa,ss=]", "SCRAM-SHA-512=[password=pa,ss=]"} {
-		if r := peer.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "users", "--entity-name", "alice",
+		if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "users", "--entity-name", "alice",
 			"--add-config", credential); r.Code != 0 {
 			t.Fatalf("%+v", r)
 		}
 	}
 	for protocol, mechanisms := range map[string][]string{"SASL_PLAINTEXT": {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, "SASL_SSL": {"PLAIN", "SCRAM-SHA-512"}} {
 		for _, mechanism := range mechanisms {
-			for _, c := range []peer.Client{peer.Java(), peer.Librdkafka()} {
+			for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 				t.Run(protocol+" "+mechanism+" "+c.Name(), func(t *testing.T) {
 					topic := strings.ToLower(protocol + mechanism + c.Name())
-					peer.CreateTopic(t, b.Address, topic, 1)
+					harness.CreateTopic(t, b.Address, topic, 1)
 					mustTalk(t, c, at[protocol], topic, append(tlsOf(t, c.Name()), loginOf(c.Name(), protocol, mechanism, "alice", "pa,ss=")...))
 				})
 			}
 		}
 	}
-	for _, tools := range []peer.Tools{peer.BrolgaTools(), peer.JavaTools()} {
-		list := func(mechanism, user, password string) peer.Result {
+	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
+		list := func(mechanism, user, password string) harness.Result {
 			config := commandConfig(t, append(tlsOf(t, "java"), loginOf("java", "SASL_SSL", mechanism, user, password)...)...)
 			return tools.Run(t, "", "kafka-topics", "--bootstrap-server", at["SASL_SSL"], "--command-config", config, "--list")
 		}
@@ -159,7 +159,7 @@ func TestClientsLogIn(t *testing.T) {
 			}
 		}
 	}
-	if r := peer.Kcat(t, "", "-b", at["SASL_PLAINTEXT"], "-L", "-m", "2"); r.Code == 0 {
+	if r := harness.Kcat(t, "", "-b", at["SASL_PLAINTEXT"], "-L", "-m", "2"); r.Code == 0 {
 		t.Errorf("the broker answers who has not logged in: %+v", r)
 	}
 }

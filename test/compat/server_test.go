@@ -10,21 +10,21 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // onlyBrolga skips cases for which Kafka prints a stack trace.
 func onlyBrolga(t *testing.T) {
 	t.Helper()
-	if peer.Kafka() {
+	if harness.Kafka() {
 		t.Skip("about brolga's own command line")
 	}
 }
 
 // server runs `brolga server` with arguments in an empty directory.
-func server(t *testing.T, args ...string) *peer.Process {
+func server(t *testing.T, args ...string) *harness.Process {
 	t.Helper()
-	return peer.RunServer(t, t.TempDir(), append(args, "--override", "console.listener=none", "--override", "metrics.listener=none")...)
+	return harness.RunServer(t, t.TempDir(), append(args, "--override", "console.listener=none", "--override", "metrics.listener=none")...)
 }
 
 // A configuration error is reported in one sentence, with exit code 1.
@@ -62,7 +62,7 @@ func TestServerRefusesBadConfig(t *testing.T) {
 // Unknown keys are listed in one line and have no effect.
 func TestServerToleratesUnknownKeys(t *testing.T) {
 	onlyBrolga(t)
-	b := peer.Start(t, "jmx.port=9999", "confluent.support.customer.id=anonymous", "zookeeper.connect=zoo1:2181")
+	b := harness.Start(t, "jmx.port=9999", "confluent.support.customer.id=anonymous", "zookeeper.connect=zoo1:2181")
 	lines := 0
 	for line := range strings.Lines(b.Log()) {
 		if strings.Contains(line, "jmx.port") {
@@ -80,8 +80,8 @@ func TestServerToleratesUnknownKeys(t *testing.T) {
 // Scripts and containers wait for these lines.
 func TestServerSaysThatItIsReady(t *testing.T) {
 	onlyBrolga(t)
-	b := peer.Start(t)
-	peer.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
+	b := harness.Start(t)
+	harness.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
 		if !strings.Contains(b.Log(), "Kafka Server started") {
 			return errors.New("the log does not say that the server has started")
 		}
@@ -107,9 +107,9 @@ func TestServerSaysThatItIsReady(t *testing.T) {
 // Two processes never use the same data directory.
 func TestServerLocksItsData(t *testing.T) {
 	onlyBrolga(t)
-	b := peer.Start(t)
+	b := harness.Start(t)
 	dir := filepath.Join(b.Dir, "data")
-	p := server(t, "--override", "log.dirs="+dir, "--override", fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d", peer.FreePort(t)))
+	p := server(t, "--override", "log.dirs="+dir, "--override", fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d", harness.FreePort(t)))
 	if code := p.Wait(t, 10*time.Second); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
@@ -117,13 +117,13 @@ func TestServerLocksItsData(t *testing.T) {
 	if said := strings.TrimSpace(p.Stderr.String()); !strings.Contains(said, want) || strings.Contains(said, "\n") {
 		t.Errorf("said %q, want %q", said, want)
 	}
-	peer.CreateTopic(t, b.Address, "undisturbed", 1)
+	harness.CreateTopic(t, b.Address, "undisturbed", 1)
 }
 
 // A node never uses the data directory of another node.
 func TestServerKeepsItsIdentity(t *testing.T) {
 	onlyBrolga(t)
-	b := peer.Start(t)
+	b := harness.Start(t)
 	b.Stop(t)
 	p := server(t, "--override", "log.dirs="+filepath.Join(b.Dir, "data"), "--override", "node.id=7", "--override", "listeners=PLAINTEXT://127.0.0.1:0")
 	if code := p.Wait(t, 10*time.Second); code != 1 {

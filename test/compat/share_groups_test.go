@@ -8,15 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // sendTexts sends one record for each text, in one batch each.
-func sendTexts(t *testing.T, b *peer.Broker, topic string, texts ...string) {
+func sendTexts(t *testing.T, b *harness.Broker, topic string, texts ...string) {
 	t.Helper()
-	cl := peer.NewFranz(t, b.Address)
+	cl := harness.NewFranz(t, b.Address)
 	for _, text := range texts {
 		if err := cl.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte(text)}).FirstErr(); err != nil {
 			t.Fatal(err)
@@ -26,10 +26,10 @@ func sendTexts(t *testing.T, b *peer.Broker, topic string, texts ...string) {
 
 // awaitLines waits until the program has printed all these lines about records, in any order, and
 // nothing else.
-func awaitLines(t *testing.T, p *peer.Process, want ...string) {
+func awaitLines(t *testing.T, p *harness.Process, want ...string) {
 	t.Helper()
 	slices.Sort(want)
-	peer.Eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		got := strings.Split(strings.TrimSpace(p.Stdout.String()), "\n")
 		slices.Sort(got)
 		if !slices.Equal(got, want) {
@@ -41,9 +41,9 @@ func awaitLines(t *testing.T, p *peer.Process, want ...string) {
 
 // abortText sends a record in a transaction that is aborted: two offsets that no committed reader sees.
 // Kafka writes the second one a little after its answer.
-func abortText(t *testing.T, b *peer.Broker, topic, text string) {
+func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 	t.Helper()
-	cl := peer.NewFranz(t, b.Address, kgo.TransactionalID("aborts"))
+	cl := harness.NewFranz(t, b.Address, kgo.TransactionalID("aborts"))
 	if err := cl.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
@@ -53,8 +53,8 @@ func abortText(t *testing.T, b *peer.Broker, topic, text string) {
 	if err := cl.EndTransaction(t.Context(), kgo.TryAbort); err != nil {
 		t.Fatal(err)
 	}
-	admin := peer.Admin(t, b.Address)
-	peer.Eventually(t, 20*time.Second, func() error {
+	admin := harness.Admin(t, b.Address)
+	harness.Eventually(t, 20*time.Second, func() error {
 		stable, err := admin.ListCommittedOffsets(t.Context(), topic)
 		end, err2 := admin.ListEndOffsets(t.Context(), topic)
 		s, _ := stable.Lookup(topic, 0)
@@ -68,13 +68,13 @@ func abortText(t *testing.T, b *peer.Broker, topic, text string) {
 // The settings of a group limit how many records of a partition are locked, whether locks may be renewed, and how long a
 // member that has died is one.
 func TestShareGroupLimits(t *testing.T) {
-	b := peer.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
-	peer.CreateTopic(t, b.Address, "pile", 1)
+	b := harness.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
+	harness.CreateTopic(t, b.Address, "pile", 1)
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "holders", "--add-config",
 		"share.auto.offset.reset=earliest,share.partition.max.record.locks=100,share.renew.acknowledge.enable=false,share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
-	worker := peer.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
-	peer.Eventually(t, time.Minute, func() error {
+	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
+	harness.Eventually(t, time.Minute, func() error {
 		said := worker.Stdout.String()
 		if held := strings.Count(said, "\thold\n"); held != 99 || strings.Count(said, "\t1\trenew\n") != 1 || !strings.Contains(said, "failed\tInvalidRecordStateException\n") {
 			return fmt.Errorf("%d records are held, and the member said\n%s", held, strings.ReplaceAll(said, "\thold\n", " "))
@@ -82,10 +82,10 @@ func TestShareGroupLimits(t *testing.T) {
 		return nil
 	})
 	worker.Kill()
-	peer.Eventually(t, 30*time.Second, func() error { // without the setting it would take 45 s
+	harness.Eventually(t, 30*time.Second, func() error { // without the setting it would take 45 s
 		req := kmsg.NewPtrShareGroupDescribeRequest()
 		req.GroupIDs = []string{"holders"}
-		resp, err := req.RequestWith(t.Context(), peer.NewFranz(t, b.Address))
+		resp, err := req.RequestWith(t.Context(), harness.NewFranz(t, b.Address))
 		if err == nil && (len(resp.Groups) != 1 || resp.Groups[0].GroupState != "Empty") {
 			err = fmt.Errorf("the group is %+v", resp.Groups)
 		}
@@ -96,9 +96,9 @@ func TestShareGroupLimits(t *testing.T) {
 // A Java member accepts, releases, rejects and renews, under the settings of its group. What it gives
 // up goes to the dead-letter topic.
 func TestShareConsumer(t *testing.T) {
-	b := peer.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.", "num.partitions=8",
+	b := harness.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.", "num.partitions=8",
 		"group.share.min.heartbeat.interval.ms=100")
-	peer.CreateTopic(t, b.Address, "work", 1)
+	harness.CreateTopic(t, b.Address, "work", 1)
 	settings := func(configs string) {
 		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "workers", "--add-config", configs)
 	}
@@ -107,7 +107,7 @@ func TestShareConsumer(t *testing.T) {
 	sendTexts(t, b, "work", "accept", "release", "reject", "renew", "accept")
 	abortText(t, b, "work", "aborted")
 	sendTexts(t, b, "work", "lock")
-	worker := peer.JavaProgram(t, "broker", "ShareWorker", b.Address, "workers", "work")
+	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "workers", "work")
 	lines := []string{
 		"record\t0\t0\t1\taccept", "record\t0\t1\t1\trelease", "record\t0\t1\t2\trelease", "record\t0\t1\t3\trelease",
 		"record\t0\t2\t1\treject", "record\t0\t3\t1\trenew", "record\t0\t3\t1\trenew", "record\t0\t4\t1\taccept",
@@ -118,7 +118,7 @@ func TestShareConsumer(t *testing.T) {
 	settings("share.record.lock.duration.ms=25000")
 	sendTexts(t, b, "work", "lock")
 	awaitLines(t, worker, append(lines, "record\t0\t8\t1\tlock", "locked for 25000 ms")...)
-	dead := peer.Franz{}.Consume(t, b.Address, "", []string{"dead.work"}, 2)
+	dead := harness.Franz{}.Consume(t, b.Address, "", []string{"dead.work"}, 2)
 	var letters []string
 	for _, r := range dead {
 		if r.Partition != 0 {

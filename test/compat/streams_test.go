@@ -12,21 +12,21 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // wordCount starts Kafka Streams with a new or existing state directory and waits until it is
 // running.
-func wordCount(t *testing.T, b *peer.Broker, state string) *peer.Process {
+func wordCount(t *testing.T, b *harness.Broker, state string) *harness.Process {
 	t.Helper()
-	p := peer.WordCount(t, b.Address, "wc", state, "lines", "totals")
+	p := harness.WordCount(t, b.Address, "wc", state, "lines", "totals")
 	p.Stdout.Until(t, 60*time.Second, "running Streams", func(text string) bool {
 		return strings.HasSuffix(text, "state RUNNING\n")
 	})
 	return p
 }
 
-func closeStreams(t *testing.T, p *peer.Process) {
+func closeStreams(t *testing.T, p *harness.Process) {
 	t.Helper()
 	p.Stdin.Close()
 	if code := p.Wait(t, 40*time.Second); code != 0 || !strings.Contains(p.Stdout.String(), "state NOT_RUNNING") {
@@ -35,9 +35,9 @@ func closeStreams(t *testing.T, p *peer.Process) {
 }
 
 // totals waits until the latest count of each word is as expected.
-func totals(t *testing.T, b *peer.Broker, want map[string]int) {
+func totals(t *testing.T, b *harness.Broker, want map[string]int) {
 	t.Helper()
-	client := peer.NewFranz(t, b.Address, kgo.ConsumeTopics("totals"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client := harness.NewFranz(t, b.Address, kgo.ConsumeTopics("totals"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 60*time.Second)
 	defer cancel()
@@ -58,7 +58,7 @@ func totals(t *testing.T, b *peer.Broker, want map[string]int) {
 }
 
 // restored returns how many records of the changelog were read.
-func restored(p *peer.Process) int {
+func restored(p *harness.Process) int {
 	n := 0
 	for _, m := range regexp.MustCompile(`restored counts (\d+)`).FindAllStringSubmatch(p.Stdout.String(), -1) {
 		k, _ := strconv.Atoi(m[1])
@@ -71,15 +71,15 @@ func restored(p *peer.Process) int {
 // continues after restarts of Streams and of the broker, even if the local store is lost and
 // only the changelog is left.
 func TestStreamsWordCount(t *testing.T) {
-	b := peer.Start(t, "group.min.session.timeout.ms=1000", "log.cleaner.backoff.ms=500")
-	peer.CreateTopic(t, b.Address, "lines", 3)
-	peer.CreateTopic(t, b.Address, "totals", 2)
+	b := harness.Start(t, "group.min.session.timeout.ms=1000", "log.cleaner.backoff.ms=500")
+	harness.CreateTopic(t, b.Address, "lines", 3)
+	harness.CreateTopic(t, b.Address, "totals", 2)
 	say := func(prefix string, n int) {
-		var lines []peer.Record
+		var lines []harness.Record
 		for i := range n {
-			lines = append(lines, peer.Text(fmt.Sprint(i), prefix+" the heron the crane"))
+			lines = append(lines, harness.Text(fmt.Sprint(i), prefix+" the heron the crane"))
 		}
-		peer.Send(t, peer.Franz{}, b.Address, peer.To("lines"), lines)
+		harness.Send(t, harness.Franz{}, b.Address, harness.To("lines"), lines)
 	}
 	state := t.TempDir()
 
@@ -114,9 +114,9 @@ func TestStreamsWordCount(t *testing.T) {
 
 // internalTopics checks the topics that Streams has created, and waits until it has deleted
 // the processed records of its repartition topic.
-func internalTopics(t *testing.T, b *peer.Broker) {
+func internalTopics(t *testing.T, b *harness.Broker) {
 	t.Helper()
-	admin := peer.Admin(t, b.Address)
+	admin := harness.Admin(t, b.Address)
 	repartition, changelog := "wc-words-repartition", "wc-counts-changelog"
 	configs, err := admin.DescribeTopicConfigs(t.Context(), repartition, changelog)
 	if err != nil {
@@ -133,7 +133,7 @@ func internalTopics(t *testing.T, b *peer.Broker) {
 	if want := map[string]string{repartition: "delete", changelog: "compact"}; !maps.Equal(policies, want) {
 		t.Errorf("the internal topics are %v, want %v", policies, want)
 	}
-	peer.Eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		starts, err := admin.ListStartOffsets(t.Context(), repartition)
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func internalTopics(t *testing.T, b *peer.Broker) {
 
 // secondInstance starts another instance, which takes over half of the work, and all of it
 // when the first one ends.
-func secondInstance(t *testing.T, b *peer.Broker, first *peer.Process, say func(string, int)) {
+func secondInstance(t *testing.T, b *harness.Broker, first *harness.Process, say func(string, int)) {
 	t.Helper()
 	second := wordCount(t, b, t.TempDir())
 	say("fourth", 5)

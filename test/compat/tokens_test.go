@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const oauthPackage = "org.apache.kafka.common.security.oauthbearer."
@@ -56,21 +56,21 @@ func TestClientsWithTokens(t *testing.T) {
 		"sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
 		"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="+oauthPackage+`OAuthBearerLoginModule required clientId="node" clientSecret="node";`)...)
 	address := at["SASL_PLAINTEXT"]
-	peer.CreateTopic(t, b.Address, "t", 1)
-	list := func(tools peer.Tools, secret string) peer.Result {
+	harness.CreateTopic(t, b.Address, "t", 1)
+	list := func(tools harness.Tools, secret string) harness.Result {
 		config := commandConfig(t, tokenOf(t, p, "java", "alice", secret)...)
 		return tools.Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", config, "--list")
 	}
-	for _, tools := range []peer.Tools{peer.BrolgaTools(), peer.JavaTools()} {
+	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		if r := list(tools, "alice"); r.Code != 0 || r.Stdout != "t\n" {
 			t.Errorf("tools of %s: %+v", tools.Name, r)
 		}
 	}
-	if r := list(peer.BrolgaTools(), "wrong"); r.Code == 0 || !strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
+	if r := list(harness.BrolgaTools(), "wrong"); r.Code == 0 || !strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
 		t.Errorf("a wrong secret: %+v", r)
 	}
 	for audience, right := range map[string]bool{oauthtest.Audience: true, "other": false} {
-		client := peer.NewFranz(t, address, kgo.SASL(oauth.Oauth(func(context.Context) (oauth.Auth, error) {
+		client := harness.NewFranz(t, address, kgo.SASL(oauth.Oauth(func(context.Context) (oauth.Auth, error) {
 			claims := p.Claims("bob")
 			claims["aud"] = audience
 			token, err := p.Sign(claims)
@@ -95,25 +95,25 @@ func TestClientsLogInAgain(t *testing.T) {
 		fmt.Sprintf("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=%d", life.Milliseconds()),
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_plain-java="x" user_plain-librdkafka="x" user_plain-franz="x";`)...)
 	address := at["SASL_PLAINTEXT"]
-	if r := peer.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "broker-loggers", "--entity-name", "1",
+	if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "broker-loggers", "--entity-name", "1",
 		"--add-config", "kafka.authorizer.logger=DEBUG"); r.Code != 0 {
 		t.Fatalf("%+v", r)
 	}
-	peer.CreateTopic(t, b.Address, "t", 1)
+	harness.CreateTopic(t, b.Address, "t", 1)
 	users := []string{"token-franz", "plain-franz"}
-	var members []*peer.Member
-	for _, c := range []peer.Client{peer.Java(), peer.Librdkafka()} {
+	var members []*harness.Member
+	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 		token, password := "token-"+c.Name(), "plain-"+c.Name()
 		users = append(users, token, password)
-		members = append(members, peer.Join(t, c, address, token, []string{"t"}, tokenOf(t, p, c.Name(), token, token)...),
-			peer.Join(t, c, address, password, []string{"t"}, loginOf(c.Name(), "SASL_PLAINTEXT", "PLAIN", password, "x")...))
+		members = append(members, harness.Join(t, c, address, token, []string{"t"}, tokenOf(t, p, c.Name(), token, token)...),
+			harness.Join(t, c, address, password, []string{"t"}, loginOf(c.Name(), "SASL_PLAINTEXT", "PLAIN", password, "x")...))
 	}
 	var writers []*kgo.Client
 	for _, mechanism := range []sasl.Mechanism{franzToken(p, "token-franz"), plain.Auth{User: "plain-franz", Pass: "x"}.AsMechanism()} {
-		writers = append(writers, peer.NewFranz(t, address, kgo.SASL(mechanism), kgo.DefaultProduceTopic("t")))
+		writers = append(writers, harness.NewFranz(t, address, kgo.SASL(mechanism), kgo.DefaultProduceTopic("t")))
 	}
 	sent := 0
-	peer.Eventually(t, 90*time.Second, func() error {
+	harness.Eventually(t, 90*time.Second, func() error {
 		for _, w := range writers {
 			if err := w.ProduceSync(t.Context(), kgo.StringRecord("x")).FirstErr(); err != nil {
 				t.Fatal(err)
@@ -128,7 +128,7 @@ func TestClientsLogInAgain(t *testing.T) {
 		}
 		return nil
 	})
-	peer.Eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		for _, m := range members {
 			if n := len(m.Records(t)); n != sent {
 				return fmt.Errorf("%s has read %d of %d records", m.Name, n, sent)

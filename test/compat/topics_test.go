@@ -12,15 +12,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 func ptr(s string) *string { return &s }
 
 func TestCreateTopics(t *testing.T) {
-	b := peer.Start(t, "num.partitions=3")
-	admin := peer.Admin(t, b.Address)
-	peer.CreateTopic(t, b.Address, "there", 1)
+	b := harness.Start(t, "num.partitions=3")
+	admin := harness.Admin(t, b.Address)
+	harness.CreateTopic(t, b.Address, "there", 1)
 	tests := []struct {
 		name       string
 		topic      string
@@ -63,14 +63,14 @@ func TestCreateTopics(t *testing.T) {
 		})
 	}
 	for topic, partitions := range map[string]int{"there": 1, "a.b_c-1": 4, "defaults": 3, "none": 0} {
-		peer.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, topic, partitions) })
+		harness.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, topic, partitions) })
 	}
 }
 
 func TestCreatePartitions(t *testing.T) {
-	b := peer.Start(t)
-	admin := peer.Admin(t, b.Address)
-	peer.CreateTopic(t, b.Address, "grows", 3)
+	b := harness.Start(t)
+	admin := harness.Admin(t, b.Address)
+	harness.CreateTopic(t, b.Address, "grows", 3)
 	for _, tt := range []struct {
 		topic   string
 		count   int
@@ -90,9 +90,9 @@ func TestCreatePartitions(t *testing.T) {
 			t.Errorf("%s to %d: %v %q, want %v %q", tt.topic, tt.count, r.Err, r.ErrMessage, tt.err, tt.message)
 		}
 	}
-	peer.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "grows", 5) })
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("grows"), spread(5, 2, "x"))
-	if got := (peer.Franz{}).Consume(t, b.Address, "", []string{"grows"}, 10); len(got) != 10 {
+	harness.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "grows", 5) })
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("grows"), spread(5, 2, "x"))
+	if got := (harness.Franz{}).Consume(t, b.Address, "", []string{"grows"}, 10); len(got) != 10 {
 		t.Errorf("read %d records", len(got))
 	}
 }
@@ -100,7 +100,7 @@ func TestCreatePartitions(t *testing.T) {
 // hasPartitions uses a new connection, because clients cache metadata.
 func hasPartitions(t *testing.T, address, topic string, want int) error {
 	t.Helper()
-	topics, err := peer.Admin(t, address).ListTopics(t.Context())
+	topics, err := harness.Admin(t, address).ListTopics(t.Context())
 	if err != nil {
 		return err
 	}
@@ -112,10 +112,10 @@ func hasPartitions(t *testing.T, address, topic string, want int) error {
 
 // A topic that was deleted and created again is a different topic.
 func TestDeleteTopics(t *testing.T) {
-	b := peer.Start(t)
-	admin := peer.Admin(t, b.Address)
-	peer.CreateTopic(t, b.Address, "twice", 2)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("twice"), spread(2, 3, "old"))
+	b := harness.Start(t)
+	admin := harness.Admin(t, b.Address)
+	harness.CreateTopic(t, b.Address, "twice", 2)
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("twice"), spread(2, 3, "old"))
 	old, err := admin.ListTopics(t.Context(), "twice")
 	if err != nil {
 		t.Fatal(err)
@@ -127,18 +127,18 @@ func TestDeleteTopics(t *testing.T) {
 	if !errors.Is(responses["missing"].Err, kerr.UnknownTopicOrPartition) || responses["twice"].Err != nil {
 		t.Errorf("missing: %v, twice: %v", responses["missing"].Err, responses["twice"].Err)
 	}
-	peer.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 0) })
-	peer.CreateTopic(t, b.Address, "twice", 1)
-	peer.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 1) })
-	again, err := peer.Admin(t, b.Address).ListTopics(t.Context(), "twice")
+	harness.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 0) })
+	harness.CreateTopic(t, b.Address, "twice", 1)
+	harness.Eventually(t, 10*time.Second, func() error { return hasPartitions(t, b.Address, "twice", 1) })
+	again, err := harness.Admin(t, b.Address).ListTopics(t.Context(), "twice")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if again["twice"].ID == old["twice"].ID || len(again["twice"].Partitions) != 1 {
 		t.Errorf("the new topic is %s with %d partitions, the old one was %s", again["twice"].ID, len(again["twice"].Partitions), old["twice"].ID)
 	}
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("twice"), peer.Lines("new"))
-	if got := peer.Values((peer.Franz{}).Consume(t, b.Address, "", []string{"twice"}, 1)); !slices.Equal(got, []string{"new"}) {
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("twice"), harness.Lines("new"))
+	if got := harness.Values((harness.Franz{}).Consume(t, b.Address, "", []string{"twice"}, 1)); !slices.Equal(got, []string{"new"}) {
 		t.Errorf("the new topic holds %v", got)
 	}
 	byID, err := admin.DeleteTopics(t.Context(), "twice")
@@ -150,11 +150,11 @@ func TestDeleteTopics(t *testing.T) {
 // With every client, writing to a topic that does not exist creates it with the broker's
 // defaults.
 func TestAutoCreation(t *testing.T) {
-	b := peer.Start(t, "num.partitions=2")
-	for _, c := range peer.Clients() {
+	b := harness.Start(t, "num.partitions=2")
+	for _, c := range harness.Clients() {
 		topic := "auto-" + c.Name()
-		peer.Send(t, c, b.Address, peer.To(topic), peer.Lines("x", "y"))
-		topics, err := peer.Admin(t, b.Address).ListTopics(t.Context(), topic)
+		harness.Send(t, c, b.Address, harness.To(topic), harness.Lines("x", "y"))
+		topics, err := harness.Admin(t, b.Address).ListTopics(t.Context(), topic)
 		if err != nil || len(topics[topic].Partitions) != 2 {
 			t.Errorf("%s: %d partitions, %v", topic, len(topics[topic].Partitions), err)
 		}
@@ -162,15 +162,15 @@ func TestAutoCreation(t *testing.T) {
 			t.Errorf("%s: %d records", topic, len(got))
 		}
 	}
-	bad := peer.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(1))
+	bad := harness.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(1))
 	if err := bad.ProduceSync(t.Context(), &kgo.Record{Topic: "$#!", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.InvalidTopicException) {
 		t.Errorf("an illegal name: %v", err)
 	}
 }
 
 func TestAutoCreationOff(t *testing.T) {
-	b := peer.Start(t, "auto.create.topics.enable=false")
-	client := peer.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(2))
+	b := harness.Start(t, "auto.create.topics.enable=false")
+	client := harness.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(2))
 	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "missing", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		t.Errorf("a missing topic: %v", err)
 	}
@@ -181,9 +181,9 @@ func TestAutoCreationOff(t *testing.T) {
 }
 
 func TestAlterConfigs(t *testing.T) {
-	b := peer.Start(t, "log.retention.hours=24", "log.segment.bytes=2000000")
-	admin := peer.Admin(t, b.Address)
-	peer.CreateTopic(t, b.Address, "tuned", 1, "retention.ms=1000")
+	b := harness.Start(t, "log.retention.hours=24", "log.segment.bytes=2000000")
+	admin := harness.Admin(t, b.Address)
+	harness.CreateTopic(t, b.Address, "tuned", 1, "retention.ms=1000")
 	config := func(key string) string {
 		t.Helper()
 		all, err := admin.DescribeTopicConfigs(t.Context(), "tuned")
@@ -203,7 +203,7 @@ func TestAlterConfigs(t *testing.T) {
 	}
 	expect := func(key, want string) {
 		t.Helper()
-		peer.Eventually(t, 10*time.Second, func() error {
+		harness.Eventually(t, 10*time.Second, func() error {
 			if got := config(key); got != want {
 				return fmt.Errorf("%s is %s, want %s", key, got, want)
 			}
@@ -245,17 +245,17 @@ func TestAlterConfigs(t *testing.T) {
 
 // A changed limit takes effect immediately.
 func TestAlteredLimitCounts(t *testing.T) {
-	b := peer.Start(t)
-	admin := peer.Admin(t, b.Address)
-	peer.CreateTopic(t, b.Address, "limited", 1)
-	big := []peer.Record{peer.Text("k", strings.Repeat("x", 20_000))}
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("limited"), big)
+	b := harness.Start(t)
+	admin := harness.Admin(t, b.Address)
+	harness.CreateTopic(t, b.Address, "limited", 1)
+	big := []harness.Record{harness.Text("k", strings.Repeat("x", 20_000))}
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("limited"), big)
 	r, err := admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes", Value: ptr("10000")}}, "limited")
 	if err != nil || r[0].Err != nil {
 		t.Fatal(err, r)
 	}
-	peer.Eventually(t, 10*time.Second, func() error {
-		acks := peer.Franz{}.Produce(t, b.Address, peer.To("limited"), big)
+	harness.Eventually(t, 10*time.Second, func() error {
+		acks := harness.Franz{}.Produce(t, b.Address, harness.To("limited"), big)
 		if !strings.Contains(acks[0].Err, "MESSAGE_TOO_LARGE") {
 			return fmt.Errorf("answered %q", acks[0].Err)
 		}

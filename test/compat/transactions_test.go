@@ -5,38 +5,38 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // Every client copies a topic in transactions, some of which are aborted, and every client
 // reads each copy exactly once. librdkafka, kafkajs and sarama use the old protocol, the
 // others that of KIP-890.
 func TestExactlyOnce(t *testing.T) {
-	b := peer.Start(t)
-	peer.CreateTopic(t, b.Address, "orders", 2)
-	var records []peer.Record
+	b := harness.Start(t)
+	harness.CreateTopic(t, b.Address, "orders", 2)
+	var records []harness.Record
 	var want []string
 	for i := range 20 {
 		value := fmt.Sprint("order ", i)
-		records = append(records, peer.Record{Partition: int32(i % 2), Timestamp: -1, Value: []byte(value)})
+		records = append(records, harness.Record{Partition: int32(i % 2), Timestamp: -1, Value: []byte(value)})
 		want = append(want, value)
 	}
 	slices.Sort(want)
-	peer.Send(t, peer.Franz{}, b.Address, peer.To("orders"), records)
-	for _, c := range append(peer.Clients(), peer.Sarama()) {
+	harness.Send(t, harness.Franz{}, b.Address, harness.To("orders"), records)
+	for _, c := range append(harness.Clients(), harness.Sarama()) {
 		t.Run(c.Name(), func(t *testing.T) {
 			copied := "copied-by-" + c.Name()
-			peer.CreateTopic(t, b.Address, copied, 2)
-			c.Transform(t, b.Address, peer.Transformation{
+			harness.CreateTopic(t, b.Address, copied, 2)
+			c.Transform(t, b.Address, harness.Transformation{
 				Count: len(records), Group: "copier-" + c.Name(), From: "orders", To: copied, TransactionalID: c.Name(),
 			})
-			for _, reader := range []peer.Client{peer.Java(), peer.Librdkafka(), peer.OldJava()} {
-				got := peer.Values(reader.Consume(t, b.Address, "", []string{copied}, len(records), "isolation.level=read_committed"))
+			for _, reader := range []harness.Client{harness.Java(), harness.Librdkafka(), harness.OldJava()} {
+				got := harness.Values(reader.Consume(t, b.Address, "", []string{copied}, len(records), "isolation.level=read_committed"))
 				if slices.Sort(got); !slices.Equal(got, want) {
 					t.Errorf("%s reads %v", reader.Name(), got)
 				}
 			}
-			offsets, err := peer.Admin(t, b.Address).FetchOffsets(t.Context(), "copier-"+c.Name())
+			offsets, err := harness.Admin(t, b.Address).FetchOffsets(t.Context(), "copier-"+c.Name())
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // chromium returns the browser's path. Without one the test is skipped, or fails if CI=true.
@@ -43,7 +43,7 @@ type event struct {
 // runBrowser runs a file of browser tests and reports each as a subtest.
 func runBrowser(t *testing.T, file string, env ...string) {
 	t.Helper()
-	dir := filepath.Join(peer.Root(t), "test/console/browser")
+	dir := filepath.Join(harness.Root(t), "test/console/browser")
 	if _, err := os.Stat(filepath.Join(dir, "node_modules/playwright-core")); err != nil {
 		missing(t, "playwright-core is not installed: make peers")
 	}

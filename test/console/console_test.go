@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -32,17 +32,17 @@ func TestPages(t *testing.T) {
 
 // withMetrics returns the overrides for a broker with metrics, which Apache Kafka has no listener for.
 func withMetrics(t *testing.T) []string {
-	if peer.Kafka() {
+	if harness.Kafka() {
 		return nil
 	}
-	return []string{fmt.Sprintf("metrics.listener=http://127.0.0.1:%d", peer.FreePort(t))}
+	return []string{fmt.Sprintf("metrics.listener=http://127.0.0.1:%d", harness.FreePort(t))}
 }
 
 // screenshots returns the directory in CONSOLE_SCREENSHOTS, if any.
 func screenshots(t *testing.T) string {
 	dir := os.Getenv("CONSOLE_SCREENSHOTS")
 	if dir != "" && !filepath.IsAbs(dir) {
-		dir = filepath.Join(peer.Root(t), dir)
+		dir = filepath.Join(harness.Root(t), dir)
 	}
 	return dir
 }
@@ -90,7 +90,7 @@ func TestFaults(t *testing.T) {
 }
 
 func TestOverview(t *testing.T) {
-	if peer.Kafka() {
+	if harness.Kafka() {
 		t.Skip("Apache Kafka has no metrics.listener")
 	}
 	t.Parallel()
@@ -103,9 +103,9 @@ func TestList(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.fill()
-	peer.CreateTopic(t, w.broker.Address, "packed", 1)
+	harness.CreateTopic(t, w.broker.Address, "packed", 1)
 	packed := &kgo.Record{Topic: "packed", Value: []byte("\x82\xa7compact\xc3\xa6schema\x00")} // the example of msgpack.org
-	if err := peer.NewFranz(t, w.broker.Address).ProduceSync(t.Context(), packed).FirstErr(); err != nil {
+	if err := harness.NewFranz(t, w.broker.Address).ProduceSync(t.Context(), packed).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 	runBrowser(t, "list.test.mjs", w.env()...)
@@ -123,7 +123,7 @@ func TestLive(t *testing.T) {
 
 func TestManyTopics(t *testing.T) {
 	w := newWorld(t)
-	admin := peer.Admin(t, w.broker.Address)
+	admin := harness.Admin(t, w.broker.Address)
 	const topics, perRequest = 10_000, 1000
 	for first := 0; first < topics; first += perRequest {
 		var names []string

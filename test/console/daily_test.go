@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -23,7 +23,7 @@ func TestTenTasks(t *testing.T) {
 	w.deadLetters()
 	w.manyOrders()
 	for _, topic := range []string{"old.1", "old.2"} {
-		peer.CreateTopic(t, w.broker.Address, topic, 1)
+		harness.CreateTopic(t, w.broker.Address, topic, 1)
 	}
 	runBrowser(t, "tasks.test.mjs", w.env()...)
 }
@@ -35,7 +35,7 @@ func (w *world) manyOrders() {
 	for i := range 5000 {
 		records = append(records, &kgo.Record{Topic: "orders", Key: fmt.Appendf(nil, "order-%d", 200+i), Value: fmt.Appendf(nil, `{"id":%d,"customer":"c-%d"}`, 200+i, i%50)})
 	}
-	if err := peer.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
+	if err := harness.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -51,8 +51,8 @@ func TestRedrive(t *testing.T) {
 // payments that could not be processed.
 func (w *world) deadLetters() {
 	w.t.Helper()
-	peer.CreateTopic(w.t, w.broker.Address, "payments", 2)
-	peer.CreateTopic(w.t, w.broker.Address, "payments-dlt", 2)
+	harness.CreateTopic(w.t, w.broker.Address, "payments", 2)
+	harness.CreateTopic(w.t, w.broker.Address, "payments-dlt", 2)
 	var records []*kgo.Record
 	for i := range 6 {
 		records = append(records, &kgo.Record{Topic: "payments-dlt", Key: fmt.Appendf(nil, "key-%d", i), Value: fmt.Appendf(nil, "value-%d", i),
@@ -68,7 +68,7 @@ func (w *world) deadLetters() {
 				{Key: "kafka_dlt-exception-stacktrace", Value: []byte("java.lang.IllegalStateException: no such account\n\tat com.example.Payments.book(Payments.java:42)")},
 			}})
 	}
-	if err := peer.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
+	if err := harness.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)
 	}
 }

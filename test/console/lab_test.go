@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // labBrokers is the default number of brokers in a lab.
@@ -23,10 +23,10 @@ func startLab(t *testing.T) []string {
 	t.Helper()
 	chromium(t)
 	port := freePorts(t, labBrokers)
-	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(peer.FreePort(t)))
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), peer.Binary(t), "lab",
+	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "lab",
 		"--port", strconv.Itoa(port), "--controller-port", strconv.Itoa(freePorts(t, labBrokers)), "--console", url, "--dir", t.TempDir())
-	var out peer.Output
+	var out harness.Output
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func startLab(t *testing.T) []string {
 func freePorts(t *testing.T, n int) int {
 	t.Helper()
 	for range 100 {
-		if first := peer.FreePort(t); allFree(first, n) {
+		if first := harness.FreePort(t); allFree(first, n) {
 			return first
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/console/view"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -26,10 +26,10 @@ import (
 func TestOpenTransactions(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "transaction.partition.verification.enable=false")
-	peer.CreateTopic(t, w.broker.Address, "orders", 3)
-	peer.CreateTopic(t, w.broker.Address, "ledger", 1)
+	harness.CreateTopic(t, w.broker.Address, "orders", 3)
+	harness.CreateTopic(t, w.broker.Address, "ledger", 1)
 	readOrders, readLedger := w.readCommitted("Pizza", "orders"), w.readCommitted("audit", "ledger")
-	plain := peer.NewFranz(t, w.broker.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	plain := harness.NewFranz(t, w.broker.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	write := func(client *kgo.Client, topic, value string, partitions ...int32) {
 		t.Helper()
 		for _, p := range partitions {
@@ -43,7 +43,7 @@ func TestOpenTransactions(t *testing.T) {
 	readOrders("before", 3)
 	readLedger("before", 1)
 
-	shop := peer.NewFranz(t, w.broker.Address, kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	shop := harness.NewFranz(t, w.broker.Address, kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err := shop.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestManyTransactions(t *testing.T) {
 	var all sync.WaitGroup
 	for n := range clients {
 		all.Go(func() {
-			client := peer.NewFranz(t, w.broker.Address)
+			client := harness.NewFranz(t, w.broker.Address)
 			for i := range each {
 				if _, err := initProducer(t.Context(), client, fmt.Sprintf("many-%04d", n*each+i)); err != nil {
 					t.Error(err)
@@ -99,7 +99,7 @@ func initProducer(ctx context.Context, client *kgo.Client, id string) (*kmsg.Ini
 // readCommitted consumes a topic in a group. The returned function waits for a number of
 // records with one value, and fails if there are any with another.
 func (w *world) readCommitted(group, topic string) func(value string, n int) {
-	reader := peer.NewFranz(w.t, w.broker.Address, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+	reader := harness.NewFranz(w.t, w.broker.Address, kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	return func(value string, n int) {
 		w.t.Helper()
@@ -128,7 +128,7 @@ func (w *world) readCommitted(group, topic string) func(value string, n int) {
 // old, so that it cannot belong to an active transaction.
 func (w *world) hang(id, topic string) {
 	w.t.Helper()
-	client := peer.NewFranz(w.t, w.broker.Address, kgo.MaxVersions(kversion.V3_7_0()))
+	client := harness.NewFranz(w.t, w.broker.Address, kgo.MaxVersions(kversion.V3_7_0()))
 	producer, err := initProducer(w.t.Context(), client, id)
 	if err != nil {
 		w.t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -15,7 +15,7 @@ import (
 func TestShareGroup(t *testing.T) {
 	t.Parallel()
 	locked := "3"
-	if peer.Kafka() {
+	if harness.Kafka() {
 		locked = "–" // only brolga's brokers tell
 	}
 	w := newWorld(t, append(withMetrics(t), longLocks...)...)
@@ -27,8 +27,8 @@ func TestShareGroup(t *testing.T) {
 // the third back and keeps the others.
 func (w *world) queue() {
 	w.t.Helper()
-	peer.CreateTopic(w.t, w.broker.Address, "jobs", 1)
-	client := peer.NewFranz(w.t, w.broker.Address)
+	harness.CreateTopic(w.t, w.broker.Address, "jobs", 1)
+	client := harness.NewFranz(w.t, w.broker.Address)
 	setGroup(w.t, client, "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true")
 	for i := range 7 {
 		r := &kgo.Record{Topic: "jobs", Key: fmt.Appendf(nil, "key-%d", i), Value: fmt.Appendf(nil, "job-%d", i)}
@@ -36,7 +36,7 @@ func (w *world) queue() {
 			w.t.Fatal(err)
 		}
 	}
-	worker := peer.NewFranz(w.t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"), kgo.ShareMaxRecordsStrict(), kgo.ConnIdleTimeout(15*time.Minute))
+	worker := harness.NewFranz(w.t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"), kgo.ShareMaxRecordsStrict(), kgo.ConnIdleTimeout(15*time.Minute))
 	for got := 0; got < 7; {
 		fetches := worker.PollFetches(w.t.Context())
 		if err := fetches.Err(); err != nil {

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -26,7 +26,7 @@ func TestTransactions(t *testing.T) {
 	}
 	t.Cleanup(fake.Close)
 	bootstrap := fake.ListenAddrs()[0]
-	client := peer.NewFranz(t, bootstrap, kgo.TransactionalID("writer"), kgo.DefaultProduceTopic(topic))
+	client := harness.NewFranz(t, bootstrap, kgo.TransactionalID("writer"), kgo.DefaultProduceTopic(topic))
 	for _, what := range []string{"committed", "aborted", "open"} {
 		err := client.BeginTransaction()
 		if err == nil {
@@ -46,9 +46,9 @@ func TestTransactions(t *testing.T) {
 // address.
 func startConsole(t *testing.T, bootstrap string) string {
 	t.Helper()
-	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(peer.FreePort(t)))
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), peer.Binary(t), "console", "--bootstrap", bootstrap, "--listener", url, "--state-file", "")
-	var out peer.Output
+	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "console", "--bootstrap", bootstrap, "--listener", url, "--state-file", "")
+	var out harness.Output
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)

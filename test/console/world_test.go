@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
 // world is a broker with a console, and executes what the browser's tests request.
 type world struct {
 	t       *testing.T
-	broker  *peer.Broker
+	broker  *harness.Broker
 	url     string
 	control *httptest.Server
 }
@@ -27,12 +27,12 @@ func newWorld(t *testing.T, overrides ...string) *world {
 	t.Helper()
 	chromium(t)
 	w := &world{t: t}
-	if peer.Kafka() {
-		w.broker = peer.Start(t, overrides...)
+	if harness.Kafka() {
+		w.broker = harness.Start(t, overrides...)
 		w.url = startConsole(t, w.broker.Address)
 	} else {
-		w.url = "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(peer.FreePort(t)))
-		w.broker = peer.Start(t, append(overrides, "console.listener="+w.url)...)
+		w.url = "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
+		w.broker = harness.Start(t, append(overrides, "console.listener="+w.url)...)
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /flood", w.flood)
@@ -46,7 +46,7 @@ func newWorld(t *testing.T, overrides ...string) *world {
 // envOf returns the environment variables that the browser's tests need for a console and its
 // cluster.
 func envOf(t *testing.T, url, bootstrap string) []string {
-	return []string{"CONSOLE_URL=" + url, "BOOTSTRAP=" + bootstrap, "BROLGA_BINARY=" + peer.Binary(t), "SCREENSHOTS=" + screenshots(t)}
+	return []string{"CONSOLE_URL=" + url, "BOOTSTRAP=" + bootstrap, "BROLGA_BINARY=" + harness.Binary(t), "SCREENSHOTS=" + screenshots(t)}
 }
 
 func (w *world) env(more ...string) []string {
@@ -65,7 +65,7 @@ func (w *world) flood(answer http.ResponseWriter, r *http.Request) {
 }
 
 func (w *world) runFlood(messages, seconds int) {
-	client := peer.NewFranz(w.t, w.broker.Address)
+	client := harness.NewFranz(w.t, w.broker.Address)
 	const perSecond = 20
 	turns := seconds * perSecond
 	tick := time.NewTicker(time.Second / perSecond)
@@ -91,9 +91,9 @@ func (w *world) runFlood(messages, seconds int) {
 // read some of them.
 func (w *world) fill() {
 	w.t.Helper()
-	peer.CreateTopic(w.t, w.broker.Address, "orders", 5)
-	peer.CreateTopic(w.t, w.broker.Address, "tail", 3)
-	client := peer.NewFranz(w.t, w.broker.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	harness.CreateTopic(w.t, w.broker.Address, "orders", 5)
+	harness.CreateTopic(w.t, w.broker.Address, "tail", 3)
+	client := harness.NewFranz(w.t, w.broker.Address, kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	var records []*kgo.Record
 	for i := range 200 {
 		r := &kgo.Record{
@@ -114,7 +114,7 @@ func (w *world) fill() {
 	if err := client.ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)
 	}
-	reader := peer.NewFranz(w.t, w.broker.Address, kgo.ConsumerGroup("Pizza"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	reader := harness.NewFranz(w.t, w.broker.Address, kgo.ConsumerGroup("Pizza"), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
 	for read := 0; read < 50; {
 		fetches := reader.PollRecords(w.t.Context(), 50-read)
 		if err := fetches.Err(); err != nil {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // composeFile is an existing compose file that was written for another image.
@@ -83,7 +83,7 @@ func (f composeFile) comesUp(t *testing.T) {
 // awaitClusterPage waits until the page shows the cluster that its environment variables name.
 func awaitClusterPage(t *testing.T) {
 	t.Helper()
-	peer.Eventually(t, limit, func() error {
+	harness.Eventually(t, limit, func() error {
 		if list := page(t, "http://127.0.0.1:8080/api/v1/clusters"); !strings.Contains(list, `"name":"local"`) || !strings.Contains(list, `"status":"online"`) {
 			return fmt.Errorf("the page has %s", list)
 		}

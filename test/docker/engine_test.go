@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // limit is the timeout for everything that a test waits for, on a busy machine.
@@ -170,7 +170,7 @@ func (p *project) do(words ...string) string {
 func awaitHealthy(t *testing.T, containers ...string) {
 	t.Helper()
 	for _, c := range containers {
-		peer.Eventually(t, limit, func() error {
+		harness.Eventually(t, limit, func() error {
 			if state := health(t, c); state != "running healthy" {
 				return fmt.Errorf("%s is %s", c, state)
 			}
@@ -230,7 +230,7 @@ func stopTimes(t *testing.T, container string, since time.Time) (signalled, ende
 func page(t *testing.T, url string) string {
 	t.Helper()
 	var body string
-	peer.Eventually(t, limit, func() error {
+	harness.Eventually(t, limit, func() error {
 		resp, err := http.Get(url)
 		if err != nil {
 			return err

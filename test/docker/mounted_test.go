@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // A mounted server.properties is used wherever Kafka images have it, whether the file or its
@@ -39,7 +39,7 @@ func TestMountedProperties(t *testing.T) {
 		containers[mount] = id
 	}
 	for mount, id := range containers {
-		peer.Eventually(t, limit, func() error {
+		harness.Eventually(t, limit, func() error {
 			r := runInContainer(t, id, "", "kafka-topics", "--create", "--if-not-exists", "--topic", "a", "--bootstrap-server", "localhost:9092")
 			if r.code != 0 {
 				return fmt.Errorf("%s: %s%s", mount, r.stderr, must(t, "docker", "logs", "--tail", "5", id))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const inside = "localhost:19092"
@@ -129,7 +129,7 @@ func committedOffsets(l lab) {
 	l.prints(`^Pizza$`, "kafka-consumer-groups", "--list")
 	l.prints(`^Pizza .* Empty +0$`, "kafka-consumer-groups", "--describe", "--group", "Pizza", "--state")
 	l.prints(`^Pizza +mailbox +0 +1 *$`, "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--topic", "mailbox", "--to-offset", "1", "--execute")
-	peer.Eventually(l.T, limit, func() error {
+	harness.Eventually(l.T, limit, func() error {
 		if r := l.tool("", "kafka-consumer-groups", "--delete", "--group", "Pizza"); !strings.Contains(r.stdout, "Deletion of requested consumer groups ('Pizza') was successful.") {
 			return fmt.Errorf("--delete printed %q %q", r.stdout, r.stderr)
 		}

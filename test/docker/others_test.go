@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // A compose file from the time of ZooKeeper, with one broker and Kafka UI.
@@ -55,7 +55,7 @@ func TestThreeZooKeepers(t *testing.T) {
 	}
 	must(t, "docker", "kill", leader)
 	l := lab{t, "kafka1"}
-	peer.Eventually(t, limit, func() error {
+	harness.Eventually(t, limit, func() error {
 		if r := l.tool("", "kafka-topics", "--create", "--topic", "later", "--if-not-exists"); r.code != 0 {
 			return fmt.Errorf("without %s: %q %q", leader, r.stdout, r.stderr)
 		}
@@ -95,13 +95,13 @@ func TestTestcontainers(t *testing.T) {
 			}
 			must(t, "docker", "cp", local, id+":"+script)
 			started := regexp.MustCompile(`.*Transitioning from RECOVERY to RUNNING.*`)
-			peer.Eventually(t, limit, func() error {
+			harness.Eventually(t, limit, func() error {
 				if logs := must(t, "docker", "logs", id); !started.MatchString(logs) {
 					return fmt.Errorf("the log is\n%s", logs)
 				}
 				return nil
 			})
-			peer.Eventually(t, limit, func() error {
+			harness.Eventually(t, limit, func() error {
 				r := run(t, "", "bin/kafka-topics", "--bootstrap-server", address, "--describe")
 				if !strings.Contains(r.stdout, "Topic: orders\t") || !strings.Contains(r.stdout, "PartitionCount: 6\t") ||
 					!strings.Contains(r.stdout, "cleanup.policy=compact") || !strings.Contains(r.stdout, "Topic: plain\t") {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 var (
@@ -17,7 +17,7 @@ var (
 // removeVariable removes what differs between clusters: topic ids, and the first replica of a
 // partition. The number and set of in-sync replicas is kept.
 func removeVariable(text string) string {
-	text = topicID.ReplaceAllString(peer.Tidied(text), "TopicId: x")
+	text = topicID.ReplaceAllString(harness.Tidied(text), "TopicId: x")
 	return placement.ReplaceAllStringFunc(text, func(s string) string {
 		m := placement.FindStringSubmatch(s)
 		for _, i := range []int{3, 5} {
@@ -34,19 +34,19 @@ func removeVariable(text string) string {
 func TestReadme(t *testing.T) {
 	p := up(t, "docker-compose.yml")
 	awaitHealthy(t, "kafka1")
-	shows := func(c peer.Shown, r result) {
+	shows := func(c harness.Shown, r result) {
 		t.Helper()
 		if got, want := removeVariable(r.stdout+r.stderr), removeVariable(c.Text); got != want {
 			t.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)
 		}
 	}
-	for _, c := range peer.Readme(t, "Five minutes") { // in the shell of docker exec -ti kafka1 bash
+	for _, c := range harness.Readme(t, "Five minutes") { // in the shell of docker exec -ti kafka1 bash
 		if c.CtrlC { // sent by other tests
 			c.Words = append(c.Words, "--max-messages", "2")
 		}
 		shows(c, runInContainer(t, "kafka1", c.Typed, c.Words...))
 	}
-	for _, c := range peer.Readme(t, "Lose a broker") {
+	for _, c := range harness.Readme(t, "Lose a broker") {
 		compose, ok := strings.CutPrefix(strings.Join(c.Words, " "), "docker compose ")
 		if !ok {
 			shows(c, run(t, "", c.Words...))

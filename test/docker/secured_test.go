@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/secure"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // secrets returns a directory with what the secured compose files mount, readable by other users.
@@ -69,7 +69,7 @@ func TestSecuredComposeFiles(t *testing.T) {
 				words := append([]string{"exec", "-T", "broker", "kafka-topics", "--bootstrap-server", "broker:9092", "--list"}, more...)
 				return run(t, "", append(append([]string{}, p.compose...), words...)...)
 			}
-			peer.Eventually(t, limit, func() error {
+			harness.Eventually(t, limit, func() error {
 				if r := list("--command-config", "/etc/kafka/secrets/"+name+".properties"); !strings.Contains(r.stdout, "orders\n") {
 					return fmt.Errorf("ended with %d: %s%s", r.code, r.stdout, r.stderr)
 				}
@@ -155,7 +155,7 @@ for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
 		})
 		must(t, words...)
 	}
-	peer.Eventually(t, limit, func() error {
+	harness.Eventually(t, limit, func() error {
 		r := runInContainer(t, "brolga-0", "", "kafka-topics", "--bootstrap-server", "brolga:9092", "--command-config", "/etc/kafka/secrets/client.properties",
 			"--create", "--if-not-exists", "--topic", "a", "--replication-factor", "3")
 		if r.code != 0 {

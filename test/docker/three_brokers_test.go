@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const multiple = "docker-compose-multiple-kafka.yml"
@@ -52,7 +52,7 @@ done`)
 	runInContainer(l.T, l.container, "", "touch", "/tmp/stop")
 	acked := producer.awaitEnd()
 	checkStored(l, acked)
-	peer.Eventually(l.T, limit, func() error {
+	harness.Eventually(l.T, limit, func() error {
 		seen := consumer.out.String()
 		for _, n := range acked {
 			if !strings.Contains(seen, "Your string message "+n+"\n") {
@@ -68,7 +68,7 @@ done`)
 func awaitPreferredLeaders(l lab) {
 	l.Helper()
 	begun := time.Now()
-	peer.Eventually(l.T, limit, func() error {
+	harness.Eventually(l.T, limit, func() error {
 		for _, m := range leaders.FindAllStringSubmatch(l.tool("", "kafka-topics", "--describe").stdout, -1) {
 			if m[1] != m[2] {
 				return fmt.Errorf("leader %s of preferred %s", m[1], m[2])
@@ -92,7 +92,7 @@ var (
 // awaitISR waits until both partitions have this number of in-sync replicas.
 func awaitISR(l lab, want int) {
 	l.Helper()
-	peer.Eventually(l.T, limit, func() error {
+	harness.Eventually(l.T, limit, func() error {
 		r := l.tool("", "kafka-topics", "--describe", "--topic", "testreplicated")
 		all := inSync.FindAllStringSubmatch(r.stdout, -1)
 		for _, m := range all {
@@ -160,7 +160,7 @@ func begin(l lab, script string) *loop {
 func (p *loop) await(n int) {
 	p.Helper()
 	want := strings.Count(p.out.String(), "\n") + n
-	peer.Eventually(p.T, limit, func() error {
+	harness.Eventually(p.T, limit, func() error {
 		if have := strings.Count(p.out.String(), "\n"); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 //go:embed testdata/opticks.txt
@@ -23,9 +23,9 @@ func lines(n int) []string {
 // Parts C and D with both sets of tools.
 func TestLab(t *testing.T) {
 	records := map[string][]step{}
-	for _, tools := range []peer.Tools{peer.BrolgaTools(), peer.JavaTools()} {
+	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		t.Run(tools.Name, func(t *testing.T) {
-			d := &desk{T: t, broker: peer.Start(t, "log.retention.ms=-1"), tools: tools}
+			d := &desk{T: t, broker: harness.Start(t, "log.retention.ms=-1"), tools: tools}
 			commandLine(d)
 			committedOffsets(d)
 			resets(d)

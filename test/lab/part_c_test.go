@@ -7,7 +7,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // commandLine is part C.
@@ -70,7 +70,7 @@ func consumer(d *desk) {
 		d.Errorf("--from-beginning printed %d lines, not the %d that were written, in their order", len(got), len(want))
 	}
 
-	peer.Send(d, peer.Franz{}, d.broker.Address, peer.To("news"), peer.Lines("old news"))
+	harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("news"), harness.Lines("old news"))
 	fresh := d.start("kafka-console-consumer", "--topic", "news")
 	probe(d, fresh, "news")
 	if strings.Contains(fresh.Stdout.String(), "old news") {
@@ -89,7 +89,7 @@ func consumer(d *desk) {
 }
 
 // interrupt sends Ctrl-C and checks the summary. A negative n accepts any number.
-func interrupt(d *desk, p *peer.Process, n int) {
+func interrupt(d *desk, p *harness.Process, n int) {
 	d.Helper()
 	p.Signal(syscall.SIGINT)
 	p.Wait(d, limit)
@@ -101,13 +101,13 @@ func interrupt(d *desk, p *peer.Process, n int) {
 }
 
 // probe writes lines until a consumer that only shows new records prints one.
-func probe(d *desk, p *peer.Process, topic string) {
+func probe(d *desk, p *harness.Process, topic string) {
 	d.Helper()
 	again := time.NewTicker(500 * time.Millisecond)
 	defer again.Stop()
 	end := time.After(limit)
 	for i := 0; !strings.Contains(p.Stdout.String(), "probe"); i++ {
-		peer.Send(d, peer.Franz{}, d.broker.Address, peer.To(topic), peer.Lines(fmt.Sprint("probe ", i)))
+		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To(topic), harness.Lines(fmt.Sprint("probe ", i)))
 		select {
 		case <-again.C:
 		case <-end:

@@ -6,7 +6,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // committedOffsets is part D: a group remembers its position.
@@ -36,7 +36,7 @@ func committedOffsets(d *desk) {
 	// While no consumer is running, the lag grows. When the group is back, it reads these records
 	// first.
 	missed := []string{"missed one", "missed two", "missed three"}
-	peer.Send(d, peer.Franz{}, d.broker.Address, peer.To("menu"), peer.Lines(missed...))
+	harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("menu"), harness.Lines(missed...))
 	lag := d.tools.Run(d, "", "kafka-consumer-groups", "--describe", "--group", "Margherita", "--bootstrap-server", d.broker.Address)
 	d.expect("lag", lag.Stdout, `^Margherita +menu +0 +\d+ +\d+ +3 +- +- +- *$`)
 	back := d.start("kafka-console-consumer", "--topic", "menu", "--group", "Margherita")
@@ -57,8 +57,8 @@ func committedOffsets(d *desk) {
 // awaitStable waits until a group is stable and has one member.
 func awaitStable(d *desk, group string) {
 	d.Helper()
-	admin := peer.Admin(d, d.broker.Address)
-	peer.Eventually(d, limit, func() error {
+	admin := harness.Admin(d, d.broker.Address)
+	harness.Eventually(d, limit, func() error {
 		groups, err := admin.DescribeGroups(d.Context(), group)
 		if err != nil {
 			return err
@@ -74,7 +74,7 @@ func awaitStable(d *desk, group string) {
 // internal/cli cover all options and errors.
 func resets(d *desk) {
 	for i := range 5 {
-		peer.Send(d, peer.Franz{}, d.broker.Address, peer.To("dated"), []peer.Record{{Timestamp: 1_600_000_000_000 + int64(i)*86_400_000, Value: fmt.Append(nil, "day ", i)}})
+		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("dated"), []harness.Record{{Timestamp: 1_600_000_000_000 + int64(i)*86_400_000, Value: fmt.Append(nil, "day ", i)}})
 	}
 	d.run("", "kafka-console-consumer", "--topic", "dated", "--from-beginning", "--max-messages", "1", "--group", "Pizza")
 	reset := func(args ...string) {

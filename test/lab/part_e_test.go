@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const replicated = "testreplicated"
@@ -21,16 +21,16 @@ const replicated = "testreplicated"
 type lossWatch struct {
 	*testing.T
 	fleet *fleet.Fleet
-	tools peer.Tools
+	tools harness.Tools
 	loop  *producerLoop
 }
 
 // Part E on the host: replication, and a broker that is lost in various ways and comes back.
 func TestReplicationAndHighAvailability(t *testing.T) {
-	if peer.Kafka() {
+	if harness.Kafka() {
 		t.Skip("three processes of brolga")
 	}
-	w := &lossWatch{T: t, tools: peer.BrolgaTools(), fleet: fleet.Start(t, 3,
+	w := &lossWatch{T: t, tools: harness.BrolgaTools(), fleet: fleet.Start(t, 3,
 		"offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0")}
 	created := w.run("kafka-topics", "--create", "--replication-factor", "3", "--partitions", "2", "--topic", replicated)
 	if created.Stdout != "Created topic testreplicated.\n" || created.Code != 0 {
@@ -60,7 +60,7 @@ func TestReplicationAndHighAvailability(t *testing.T) {
 }
 
 // run runs a tool with the first broker.
-func (w *lossWatch) run(tool string, args ...string) peer.Result {
+func (w *lossWatch) run(tool string, args ...string) harness.Result {
 	w.Helper()
 	return w.tools.Run(w, "", tool, append(args, "--bootstrap-server", w.fleet.Node(1).Address)...)
 }
@@ -77,7 +77,7 @@ func (w *lossWatch) lose(name string, begin, mend func(*fleet.Node)) {
 	}
 	begun := time.Now()
 	begin(w.fleet.Node(int32(victim)))
-	peer.Eventually(w, limit, func() error {
+	harness.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
 			if p.leader == victim || slices.Contains(p.isr, victim) || len(p.isr) != 2 {
 				return fmt.Errorf("%s of broker %d: %+v", name, victim, p)
@@ -91,7 +91,7 @@ func (w *lossWatch) lose(name string, begin, mend func(*fleet.Node)) {
 		w.Errorf("%s: under-replicated: %s", name, under)
 	}
 	mend(w.fleet.Node(int32(victim)))
-	peer.Eventually(w, limit, func() error {
+	harness.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
 			if len(p.isr) != 3 || p.leader != p.replicas[0] {
 				return fmt.Errorf("broker %d is back: %+v", victim, p)
@@ -187,9 +187,9 @@ func (w *lossWatch) storedOnceInOrder(acked []int) {
 
 // seen checks that the consumer, which was running all the time, has printed every
 // acknowledged line.
-func (w *lossWatch) seen(reader *peer.Process, acked []int) {
+func (w *lossWatch) seen(reader *harness.Process, acked []int) {
 	w.Helper()
-	peer.Eventually(w, limit, func() error {
+	harness.Eventually(w, limit, func() error {
 		out := reader.Stdout.String()
 		for _, n := range acked {
 			if !strings.Contains(out, fmt.Sprintf("Your string message %d\n", n)) {
@@ -206,7 +206,7 @@ func (w *lossWatch) seen(reader *peer.Process, acked []int) {
 
 // producerLoop is `while true; do echo … | kafka-console-producer …; sleep; done`.
 type producerLoop struct {
-	tools peer.Tools
+	tools harness.Tools
 	stop  chan struct{}
 	ended chan struct{}
 
@@ -214,7 +214,7 @@ type producerLoop struct {
 	acked []int
 }
 
-func startLoop(t *testing.T, tools peer.Tools, address string) *producerLoop {
+func startLoop(t *testing.T, tools harness.Tools, address string) *producerLoop {
 	l := &producerLoop{tools: tools, stop: make(chan struct{}), ended: make(chan struct{})}
 	go l.run(t, address)
 	t.Cleanup(func() { l.end() })
@@ -243,7 +243,7 @@ func (l *producerLoop) run(t *testing.T, address string) {
 func (l *producerLoop) await(t *testing.T, n int) {
 	t.Helper()
 	want := l.count() + n
-	peer.Eventually(t, limit, func() error {
+	harness.Eventually(t, limit, func() error {
 		if have := l.count(); have < want {
 			return fmt.Errorf("%d lines are acknowledged, want %d", have, want)
 		}

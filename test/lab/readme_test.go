@@ -5,17 +5,17 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // The commands in the README's tour produce the output shown there.
 func TestReadme(t *testing.T) {
-	d := &desk{T: t, broker: peer.Start(t), tools: peer.BrolgaTools()}
-	for _, c := range peer.Readme(t, "Five minutes") {
+	d := &desk{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
+	for _, c := range harness.Readme(t, "Five minutes") {
 		for i, w := range c.Words {
 			c.Words[i] = strings.ReplaceAll(w, "localhost:9092", d.broker.Address)
 		}
-		want := peer.Tidied(d.plain(c.Text))
+		want := harness.Tidied(d.plain(c.Text))
 		var got string
 		if c.CtrlC {
 			p := d.tools.Start(t, c.Words[0], c.Words[1:]...)
@@ -28,7 +28,7 @@ func TestReadme(t *testing.T) {
 			r := d.tools.Run(t, c.Typed, c.Words[0], c.Words[1:]...)
 			got = r.Stdout + r.Stderr
 		}
-		if diff := difference(peer.Tidied(d.plain(got)), want); diff != "" {
+		if diff := difference(harness.Tidied(d.plain(got)), want); diff != "" {
 			t.Errorf("%s (- README, + what happens)\n%s", strings.Join(c.Words, " "), diff)
 		}
 	}

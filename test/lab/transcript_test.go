@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // limit is the timeout for the output of a tool. A JVM on a busy machine is slow.
@@ -17,8 +17,8 @@ const limit = 60 * time.Second
 // desk is a user's workplace: a broker, a set of tools, and a transcript of their output.
 type desk struct {
 	*testing.T
-	broker *peer.Broker
-	tools  peer.Tools
+	broker *harness.Broker
+	tools  harness.Tools
 	steps  []step
 
 	unordered bool // sort the lines before they are added, because their order is random
@@ -28,7 +28,7 @@ type desk struct {
 type step struct{ command, printed string }
 
 // run runs a command to its end, adds it to the transcript and returns its output.
-func (d *desk) run(stdin, tool string, args ...string) peer.Result {
+func (d *desk) run(stdin, tool string, args ...string) harness.Result {
 	d.Helper()
 	r := d.tools.Run(d, stdin, tool, append(args, "--bootstrap-server", d.broker.Address)...)
 	d.note(tool+" "+strings.Join(args, " "), fmt.Sprintf("%s%sexit %d\n", r.Stdout, r.Stderr, r.Code))
@@ -36,7 +36,7 @@ func (d *desk) run(stdin, tool string, args ...string) peer.Result {
 }
 
 // start starts a command that runs until it is interrupted.
-func (d *desk) start(tool string, args ...string) *peer.Process {
+func (d *desk) start(tool string, args ...string) *harness.Process {
 	d.Helper()
 	return d.tools.Start(d, tool, append(args, "--bootstrap-server", d.broker.Address)...)
 }

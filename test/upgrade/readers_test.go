@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const group = "readers"
@@ -38,7 +38,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	}
 	f := fleet.New(t, 3, "min.insync.replicas=2")
 	t.Setenv("CLUSTER_ID", f.ClusterID)
-	newer, older := peer.Binary(t), olderBinary(t, release) // the first is what BROLGA says
+	newer, older := harness.Binary(t), olderBinary(t, release) // the first is what BROLGA says
 	t.Setenv("BROLGA", older)
 	for _, n := range f.Nodes {
 		n.Start(t)
@@ -83,7 +83,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 // nodes have been upgraded.
 func awaitConsumerProtocol(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	peer.Eventually(t, patience, func() error {
+	harness.Eventually(t, patience, func() error {
 		nodes, err := admin.ApiVersions(ctx)
 		if err != nil || len(nodes) != 3 {
 			return fmt.Errorf("%d nodes: %w", len(nodes), err)
@@ -145,7 +145,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = r.committed[p].Load()
 	}
-	peer.Eventually(t, patience, func() error {
+	harness.Eventually(t, patience, func() error {
 		for p := range before {
 			if n := r.committed[p].Load(); n <= before[p] {
 				return fmt.Errorf("partition %d is still committed up to %d", p, n)
@@ -159,7 +159,7 @@ func (r *readers) awaitProgress(t *testing.T) {
 func (r *readers) awaitType(t *testing.T, ctx context.Context, want string) {
 	t.Helper()
 	client := r.f.Client(t)
-	peer.Eventually(t, patience, func() error {
+	harness.Eventually(t, patience, func() error {
 		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, client) // asks every broker
 		if err != nil {
 			return err

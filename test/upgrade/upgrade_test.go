@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/test/cluster/fleet"
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 const (
@@ -33,7 +33,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	for line := range strings.Lines(string(text)) {
 		if release := strings.TrimSpace(line); release != "" && release[0] != '#' {
-			t.Run(release, func(t *testing.T) { upgrade(t, olderBinary(t, release), peer.Binary(t)) })
+			t.Run(release, func(t *testing.T) { upgrade(t, olderBinary(t, release), harness.Binary(t)) })
 		}
 	}
 }
@@ -42,7 +42,7 @@ func TestRollingUpgrade(t *testing.T) {
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
 	var why strings.Builder
-	c := exec.CommandContext(t.Context(), filepath.Join(peer.Root(t), "scripts", "older.sh"), release)
+	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "older.sh"), release)
 	c.Stderr = &why
 	out, err := c.Output()
 	if err == nil {
@@ -99,7 +99,7 @@ func upgrade(t *testing.T, from, to string) {
 // awaitInSync waits until all partitions have a leader and all replicas are in sync.
 func awaitInSync(t *testing.T, ctx context.Context, admin *kadm.Client) {
 	t.Helper()
-	peer.Eventually(t, patience, func() error {
+	harness.Eventually(t, patience, func() error {
 		topics, err := admin.ListTopics(ctx)
 		if err != nil {
 			return err
@@ -156,7 +156,7 @@ func (l *load) awaitProgress(t *testing.T) {
 	for p := range before {
 		before[p] = l.acked[p].Load()
 	}
-	peer.Eventually(t, patience, func() error {
+	harness.Eventually(t, patience, func() error {
 		for p := range before {
 			if n := l.acked[p].Load(); n < before[p]+20 {
 				return fmt.Errorf("partition %d: record %d after %d", p, n, before[p])

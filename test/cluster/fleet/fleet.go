@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/brolga-io/brolga/test/compat/peer"
+	"github.com/brolga-io/brolga/test/harness"
 )
 
 // startLimit is how long a cluster may take to form on a busy machine.
@@ -30,7 +30,7 @@ type Node struct {
 	Dir        string
 
 	props   map[string]string
-	process *peer.Process
+	process *harness.Process
 	log     string // output of earlier processes
 }
 
@@ -48,8 +48,8 @@ func New(t testing.TB, n int, overrides ...string) *Fleet {
 	var voters []string
 	for id := 1; id <= n; id++ {
 		node := &Node{ID: id, Dir: t.TempDir(),
-			Address:    fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t)),
-			Controller: fmt.Sprintf("127.0.0.1:%d", peer.FreePort(t)),
+			Address:    fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
+			Controller: fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
 		}
 		f.Nodes = append(f.Nodes, node)
 		voters = append(voters, fmt.Sprintf("%d@%s", id, node.Controller))
@@ -119,12 +119,12 @@ func (n *Node) Config(t testing.TB) string {
 func (f *Fleet) Format(t testing.TB, n *Node, args ...string) {
 	t.Helper()
 	args = append([]string{"--cluster-id", f.ClusterID, "--config", n.Config(t)}, args...)
-	if peer.Kafka() {
-		peer.FormatKafka(t, args...)
+	if harness.Kafka() {
+		harness.FormatKafka(t, args...)
 		return
 	}
 	args = append([]string{"format"}, args...)
-	if r := peer.BrolgaTools().Run(t, "", "kafka-storage", args...); r.Code != 0 {
+	if r := harness.BrolgaTools().Run(t, "", "kafka-storage", args...); r.Code != 0 {
 		t.Fatalf("kafka-storage: %s%s", r.Stdout, r.Stderr)
 	}
 }
@@ -141,10 +141,10 @@ func (n *Node) Start(t testing.TB) {
 			}
 		})
 	}
-	if peer.Kafka() {
-		n.process = peer.RunKafkaServer(t, n.Config(t))
+	if harness.Kafka() {
+		n.process = harness.RunKafkaServer(t, n.Config(t))
 	} else {
-		n.process = peer.RunServer(t, n.Dir, n.Config(t))
+		n.process = harness.RunServer(t, n.Dir, n.Config(t))
 	}
 }
 
@@ -165,7 +165,7 @@ func (n *Node) Freeze(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGSTOP)
 	threads := fmt.Sprintf("/proc/%d/task", n.process.Pid())
-	peer.Eventually(t, 10*time.Second, func() error {
+	harness.Eventually(t, 10*time.Second, func() error {
 		entries, err := os.ReadDir(threads)
 		for _, e := range entries {
 			stat, err := os.ReadFile(filepath.Join(threads, e.Name(), "stat"))
@@ -188,7 +188,7 @@ func (n *Node) Stop(t testing.TB) {
 	t.Helper()
 	n.process.Signal(syscall.SIGTERM)
 	want := 0
-	if peer.Kafka() {
+	if harness.Kafka() {
 		want = 143 // exit code of a JVM after SIGTERM
 	}
 	if code := n.process.Wait(t, 20*time.Second); code != want {
@@ -236,7 +236,7 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 			continue
 		}
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
-		peer.Eventually(t, startLimit, func() error {
+		harness.Eventually(t, startLimit, func() error {
 			if n.ended() {
 				return nil // reported by whoever needs it
 			}

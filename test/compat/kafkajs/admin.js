@@ -1,4 +1,4 @@
-// The admin client of kafkajs as a peer of the tests; test/compat/peer/admin.go
+// The admin client of kafkajs as a peer of the tests; test/harness/admin.go
 // tells what it does and prints.
 'use strict'
 

@@ -1,4 +1,4 @@
-// kafkajs as a peer of the tests; test/compat/peer/driver.go tells the commands
+// kafkajs as a peer of the tests; test/harness/driver.go tells the commands
 // and the form of records.
 'use strict'
 

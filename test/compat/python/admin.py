@@ -1,6 +1,6 @@
 """librdkafka's admin client as a peer of the tests.
 
-test/compat/peer/admin.go tells what it does and prints.
+test/harness/admin.go tells what it does and prints.
 """
 
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, TopicPartition

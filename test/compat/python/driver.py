@@ -1,6 +1,6 @@
 """librdkafka's Python binding as a peer of the tests.
 
-test/compat/peer/driver.go tells the commands and the form of records.
+test/harness/driver.go tells the commands and the form of records.
 """
 
 import base64

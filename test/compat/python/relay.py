@@ -1,6 +1,6 @@
 """librdkafka copying records in transactions, whatever happens to the brokers.
 
-test/compat/peer/driver.go tells the command. What to do after an error is what
+test/harness/driver.go tells the command. What to do after an error is what
 librdkafka's transactions manual asks for: the same call again, an abort, or a new
 producer.
 """

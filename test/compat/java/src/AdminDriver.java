@@ -1,4 +1,4 @@
-// The Java admin client as a peer of the tests; test/compat/peer/admin.go tells
+// The Java admin client as a peer of the tests; test/harness/admin.go tells
 // what it does and prints.
 
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-// The Java clients as a peer of the tests; test/compat/peer/driver.go tells the
+// The Java clients as a peer of the tests; test/harness/driver.go tells the
 // commands and the form of records. Compiled against the pinned clients and
 // against those of the 3.1 time.
 

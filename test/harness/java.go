@@ -1,4 +1,4 @@
-package peer
+package harness
 
 import (
 	"os"

@@ -1,4 +1,4 @@
-// Package peer runs brokers and clients in separate processes for the tests in test/compat and
+// Package harness runs brokers and clients in separate processes for the tests in test/compat and
 // test/lab.
 //
 // Invariants: a broker only listens on free loopback ports and stores its data in the test's
@@ -9,4 +9,4 @@
 //
 // It deliberately uses only brolga's command line. With COMPAT_TARGET=kafka the same tests run
 // against Apache Kafka, which validates the tests.
-package peer
+package harness
