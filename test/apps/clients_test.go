@@ -1,3 +1,5 @@
+//go:build integration
+
 package apps
 
 import (
@@ -10,7 +12,6 @@ import (
 // the consumer's offsets. Every other transaction is aborted. franz-go uses the protocol of
 // KIP-890, the others the one before.
 func TestClients(t *testing.T) {
-	onlyManually(t)
 	f := startThree(t)
 	clients := []harness.Client{harness.Librdkafka(), harness.Franz{}, harness.Sarama()}
 	createTopics(t, f, 3, "orders")

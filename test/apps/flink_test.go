@@ -1,3 +1,5 @@
+//go:build integration
+
 package apps
 
 import (
@@ -12,7 +14,6 @@ import (
 // program is killed, its successor commits what a checkpoint has prepared and aborts
 // everything after the checkpoint.
 func TestFlink(t *testing.T) {
-	onlyManually(t)
 	f := startThree(t)
 	createTopics(t, f, 3, "measured", "copied")
 	checkpoints := t.TempDir()

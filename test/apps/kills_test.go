@@ -1,10 +1,11 @@
+//go:build integration
+
 package apps
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strconv"
 	"sync/atomic"
 	"testing"
@@ -16,14 +17,6 @@ import (
 	"github.com/brolga-io/brolga/test/cluster/fleet"
 	"github.com/brolga-io/brolga/test/harness"
 )
-
-// onlyManually skips a program that is only tested by `make test-apps`.
-func onlyManually(t *testing.T) {
-	t.Helper()
-	if os.Getenv("BROLGA_APPS") != "all" {
-		t.Skip("runs by make test-apps")
-	}
-}
 
 // startThree starts three brokers whose topics have three replicas and need two for writing.
 func startThree(t *testing.T) *fleet.Fleet {

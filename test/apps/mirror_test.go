@@ -1,3 +1,5 @@
+//go:build integration
+
 package apps
 
 import (
@@ -46,7 +48,6 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 // TestMirrorMaker: three brokers of brolga and an Apache Kafka exchange records in both
 // directions, each exactly once, even if MirrorMaker is killed.
 func TestMirrorMaker(t *testing.T) {
-	onlyManually(t)
 	there := fleet.Seen(harness.StartKafka(t).Address)
 	here := startThree(t)
 	createTopics(t, here, 3, "orders")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package apps
 
 import (
@@ -18,7 +20,6 @@ import (
 // TestMoveFromKafka: with the properties in docs/use/moving-from-kafka.md, MirrorMaker copies
 // topics and the committed offsets of their groups from an Apache Kafka.
 func TestMoveFromKafka(t *testing.T) {
-	onlyManually(t)
 	text, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "use", "moving-from-kafka.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package apps
 
 import (
@@ -11,7 +13,6 @@ import (
 // and a parcel. All of them exist exactly once, although some transactions are rolled back
 // first and the program is killed.
 func TestSpring(t *testing.T) {
-	onlyManually(t)
 	f := startThree(t)
 	createTopics(t, f, 3, "orders", "invoices", "parcels")
 	run := func() *harness.Process {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -16,6 +18,7 @@ import (
 // the quorum of the first one (KIP-1186). One of them rejoins with an empty disk, and one is
 // reached at its new address (KIP-853). The tool shows the current addresses.
 func TestControllersJoinByThemselves(t *testing.T) {
+	t.Parallel()
 	f := dynamic(t, 3)
 	first, second, third := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	f.Format(t, first, "--standalone")

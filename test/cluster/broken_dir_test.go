@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -20,6 +22,7 @@ import (
 // broker continues with the other one, while other brokers lead the partitions in the broken
 // directory and accept records for them. After the repair its replicas catch up.
 func TestBrokenDirectory(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 3)
 	broken := f.Nodes[2]
 	bad := filepath.Join(broken.Dir, "bad")

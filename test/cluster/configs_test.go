@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -16,6 +18,7 @@ import (
 // TestFetchersForTheWholeCluster: kafka-configs changes the number of fetchers per leader for
 // all brokers under load, and shows it as a dynamic config.
 func TestFetchersForTheWholeCluster(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 2)
 	pages := map[*fleet.Node]string{}
 	for _, n := range f.Nodes {

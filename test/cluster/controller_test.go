@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -58,6 +60,7 @@ func TestActiveControllerIsKilled(t *testing.T) {
 // TestGroupMovesWithItsCoordinator: when a group's coordinator is killed, another broker takes
 // over with the committed offsets.
 func TestGroupMovesWithItsCoordinator(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	p := produce(t, f, "t")

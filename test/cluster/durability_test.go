@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -12,6 +14,7 @@ import (
 // TestFsync: with log.durability=fsync, no acknowledged record is lost when the leader is
 // killed, and then all three nodes.
 func TestFsync(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3, "log.durability=fsync")
 	oneTopic(t, f, "t")
 	leader := leaderOf(t, f, "t", 3)
@@ -28,6 +31,7 @@ func TestFsync(t *testing.T) {
 // that to the controller. No acknowledged record is lost, and each partition soon has a
 // leader.
 func TestAllAreKilled(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	if _, err := f.Admin(t).CreateTopic(limit(t), 20, 3, nil, "many"); err != nil {
@@ -75,6 +79,7 @@ func killAll(t *testing.T, f *fleet.Fleet) {
 // TestDurabilityForTheWholeCluster: kafka-configs enables fsync on all running nodes and shows
 // the setting. A node with another value in its file logs that it ignores it.
 func TestDurabilityForTheWholeCluster(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	leaderOf(t, f, "t", 3)

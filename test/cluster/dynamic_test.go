@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -89,6 +91,7 @@ func removeController(t *testing.T, f *fleet.Fleet, n *fleet.Node) error {
 // TestControllersAreAddedAndRemoved: one node is formatted as the only voter. Two more join
 // the quorum, and the first one is removed.
 func TestControllersAreAddedAndRemoved(t *testing.T) {
+	t.Parallel()
 	f := dynamic(t, 3)
 	first, second, third := f.Nodes[0], f.Nodes[1], f.Nodes[2]
 	f.Format(t, first, "--standalone")
@@ -143,6 +146,7 @@ func TestControllersAreAddedAndRemoved(t *testing.T) {
 // TestControllerIsRemovedWhileItIsDown: when it restarts, it learns about its removal,
 // continues as a broker, and can be added again.
 func TestControllerIsRemovedWhileItIsDown(t *testing.T) {
+	t.Parallel()
 	f := dynamic(t, 3)
 	first, third := f.Nodes[0], f.Nodes[2]
 	f.Format(t, first, "--standalone")
@@ -174,6 +178,7 @@ func TestControllerIsRemovedWhileItIsDown(t *testing.T) {
 
 // TestInitialControllers: three nodes are formatted with the same list.
 func TestInitialControllers(t *testing.T) {
+	t.Parallel()
 	f := dynamic(t, 3)
 	var list []string
 	for i, n := range f.Nodes {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -34,6 +36,7 @@ func mustAgree(t *testing.T, f *fleet.Fleet) string {
 // kafka-storage. Until all three are running, the others wait and log for whom. If most of
 // them lose their data later, they do not start a new cluster with the same id.
 func TestFirstStart(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 3)
 	f.Nodes[0].Start(t)
 	f.Nodes[1].Start(t)
@@ -81,6 +84,7 @@ func TestFirstStart(t *testing.T) {
 
 // TestFirstStartBesideAFormattedNode: the others adopt its cluster id.
 func TestFirstStartBesideAFormattedNode(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 3)
 	f.Format(t, f.Nodes[1])
 	for _, n := range f.Nodes {
@@ -95,6 +99,7 @@ func TestFirstStartBesideAFormattedNode(t *testing.T) {
 // TestFirstStartOfOtherVoters: a node with a different controller.quorum.voters does not take
 // part.
 func TestFirstStartOfOtherVoters(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 3)
 	odd := f.Nodes[2]
 	odd.Set("controller.quorum.voters=1@" + f.Nodes[0].Controller + ",3@" + odd.Controller)

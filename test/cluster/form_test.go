@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -22,6 +24,7 @@ func limit(t *testing.T) context.Context {
 
 // TestThreeNodesForm: from three server.properties files to records on every replica.
 func TestThreeNodesForm(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	ctx := limit(t)
 	for _, n := range f.Nodes {

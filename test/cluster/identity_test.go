@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -15,14 +17,15 @@ import (
 // that loses its directory learns the id from the others. Old data with another id is rejected
 // with an error that names both.
 func TestUnformattedNodes(t *testing.T) {
+	t.Parallel()
 	f := fleet.New(t, 3)
-	t.Setenv("CLUSTER_ID", f.ClusterID)
+	f.ExportClusterID(f.ClusterID)
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
 	f.AwaitBrokers(t, 3)
 
-	t.Setenv("CLUSTER_ID", "")
+	f.ExportClusterID("")
 	broker := f.Nodes[2]
 	broker.Stop(t)
 	f.AwaitBrokers(t, 2)
@@ -37,7 +40,7 @@ func TestUnformattedNodes(t *testing.T) {
 		t.Errorf("a node without data formatted itself for %s, %v", meta, err)
 	}
 
-	t.Setenv("CLUSTER_ID", "other-cluster-id-0000A")
+	f.ExportClusterID("other-cluster-id-0000A")
 	broker.Stop(t)
 	broker.Start(t)
 	if code := broker.Wait(t, 20*time.Second); code != 1 {
@@ -53,6 +56,7 @@ func TestUnformattedNodes(t *testing.T) {
 // TestUnregisteredWhileItRuns: a broker that is unregistered while running stops and says why.
 // After a restart it is registered again.
 func TestUnregisteredWhileItRuns(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	r := harness.BrolgaTools().Run(t, "", "kafka-cluster", "unregister", "--bootstrap-server", f.Nodes[0].Address, "--id", "3")
 	if r.Code != 0 {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -13,6 +15,7 @@ import (
 // TestWrongIdentitiesAreExplained: a node that does not belong to the cluster says why, and
 // what to do about it.
 func TestWrongIdentitiesAreExplained(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	away := f.Nodes[2]
 	away.Stop(t)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -14,6 +16,7 @@ import (
 // TestConsumersReadInTheirRack: members with the consumer protocol get the partitions in their rack. The
 // first one had all and gives up those that are far away.
 func TestConsumersReadInTheirRack(t *testing.T) {
+	t.Parallel()
 	if harness.Kafka() {
 		t.Skip("the assignors of Kafka 4.4 ignore racks")
 	}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -20,6 +22,7 @@ import (
 // TestRightsInACluster: only the nodes' own user and the admin may do everything. What any broker is
 // told about rights counts on all of them, whoever passes a request on, and after a restart.
 func TestRightsInACluster(t *testing.T) {
+	t.Parallel()
 	const entry = `.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="s";`
 	f := fleet.New(t, 3, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", "inter.broker.listener.name=USERS",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256", "sasl.mechanism.controller.protocol=SCRAM-SHA-256",

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -37,6 +39,7 @@ func separate(t *testing.T, brokers int) *fleet.Fleet {
 // TestSeparateRoles: dedicated brokers follow dedicated controllers as observers, store the
 // metadata on their own disks, and continue when any controller is lost.
 func TestSeparateRoles(t *testing.T) {
+	t.Parallel()
 	f := separate(t, 2)
 	for _, n := range f.Nodes {
 		f.Format(t, n)
@@ -118,6 +121,7 @@ func describeQuorum(t *testing.T, f *fleet.Fleet) (*kmsg.DescribeQuorumResponseT
 // TestRestarts: all nodes at once, one after the other in any order, and one that comes back
 // after the cluster has changed.
 func TestRestarts(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	oneTopic(t, f, "t")
 	p := produce(t, f, "t")
@@ -153,6 +157,7 @@ func TestRestarts(t *testing.T) {
 // TestControllersDescribeThemselves: with --bootstrap-controller, tools find the other
 // controllers.
 func TestControllersDescribeThemselves(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3)
 	client := f.Client(t, kgo.SeedBrokers(f.Nodes[1].Controller))
 	harness.Eventually(t, 30*time.Second, func() error {

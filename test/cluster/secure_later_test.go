@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -65,6 +67,7 @@ func (l *load) end(t *testing.T, name string) {
 // A plain cluster becomes a secured one by rolling restarts, as docs/operate/secure-a-cluster.md
 // describes. Clients write all the time: no application sees an error, and no record is lost.
 func TestFromPlainToSecured(t *testing.T) {
+	t.Parallel()
 	f := fleet.Start(t, 3, "offsets.topic.replication.factor=3", "min.insync.replicas=2")
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute) // twelve restarts, maybe on a busy machine
 	defer cancel()

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -27,6 +29,7 @@ import (
 // certificates or SASL, while clients use a plaintext listener. Requests are forwarded,
 // records are replicated, and leaders change.
 func TestNodesAmongThemselves(t *testing.T) {
+	t.Parallel()
 	t.Run("SSL", func(t *testing.T) { amongThemselves(t, "SSL", "ssl.client.auth=required") })
 	t.Run("SASL_SSL", func(t *testing.T) {
 		const entry = `.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="s";`

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -59,6 +61,7 @@ func slowly(t *testing.T, to string, bytesPerSecond int) (address string) {
 // TestBrokerBehindASlowLink: transferring some of the metadata takes longer than a controller
 // may be silent. Because data keeps arriving, the broker still joins the cluster.
 func TestBrokerBehindASlowLink(t *testing.T) {
+	t.Parallel()
 	f := separate(t, 2)
 	for _, n := range f.Nodes[:4] {
 		f.Format(t, n)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -39,7 +41,7 @@ func (n *nodes) alone(id string, do func()) {
 // run starts nodes in an order, and later stops them together.
 func (n *nodes) run(id string, order []int, do func()) {
 	n.Helper()
-	n.Setenv("CLUSTER_ID", id)
+	n.ExportClusterID(id)
 	for _, i := range order {
 		n.Nodes[i].Start(n.T)
 	}
@@ -89,6 +91,7 @@ func (n *nodes) holds(topic string, want ...string) {
 // again. No acknowledged record is lost, whichever of the three starts first. As in the lab,
 // the first configuration has no cluster id.
 func TestOneNodeAndThree(t *testing.T) {
+	t.Parallel()
 	for name, id := range map[string]string{"the second file names the cluster": "4L6g3nShT-eMCtK--X86sw", "nobody names the cluster": ""} {
 		t.Run(name, func(t *testing.T) {
 			n := onVolumes(t)
@@ -120,6 +123,7 @@ func TestOneNodeAndThree(t *testing.T) {
 // TestNodesWithoutEachOther: a node that is configured to run alone refuses to while the
 // others are running, and its data is never mixed with that of another cluster.
 func TestNodesWithoutEachOther(t *testing.T) {
+	t.Parallel()
 	const id = "4L6g3nShT-eMCtK--X86sw"
 	n := onVolumes(t)
 	first := n.Nodes[0]
@@ -143,7 +147,7 @@ func TestNodesWithoutEachOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.alone("", func() { n.write("mail", "a", 1) })
-	t.Setenv("CLUSTER_ID", id)
+	n.ExportClusterID(id)
 	for _, node := range n.Nodes {
 		node.Start(t)
 	}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -11,6 +13,7 @@ import (
 // TestClientsNeedRights: clients of two libraries log in and may do what kafka-acls has given their
 // user, and before that nothing.
 func TestClientsNeedRights(t *testing.T) {
+	t.Parallel()
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, "sasl.enabled.mechanisms=SCRAM-SHA-256,PLAIN",
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="a";`,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -12,6 +14,7 @@ import (
 
 // The admin clients of all languages do the same and get the same results.
 func TestAdminClients(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
 		t.Run(c.Name(), func(t *testing.T) {

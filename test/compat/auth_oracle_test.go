@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -66,6 +68,7 @@ func anyOf[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 // differences are left out: Kafka compares single addresses as text, and a name that starts
 // with * escapes a DENY on everything. With BROLGA_ACL_ROUNDS=10 it is a million decisions.
 func TestACLOracle(t *testing.T) {
+	t.Parallel()
 	rounds := 1
 	if text := os.Getenv("BROLGA_ACL_ROUNDS"); text != "" {
 		var err error
@@ -143,6 +146,7 @@ func randomDecisions(r *rand.Rand) []comparison {
 // TestNameOracle compares how Java formats the names in certificates, and the results of
 // mapping rules.
 func TestNameOracle(t *testing.T) {
+	t.Parallel()
 	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
 	types := []asn1.ObjectIdentifier{{2, 5, 4, 3}, {2, 5, 4, 3}, {2, 5, 4, 6}, {2, 5, 4, 7}, {2, 5, 4, 8}, {2, 5, 4, 9}, {2, 5, 4, 10}, {2, 5, 4, 11}, {2, 5, 4, 5},
 		{0, 9, 2342, 19200300, 100, 1, 25}, {0, 9, 2342, 19200300, 100, 1, 1}, {1, 2, 840, 113549, 1, 9, 1}}
@@ -190,6 +194,7 @@ func TestNameOracle(t *testing.T) {
 
 // TestJAASOracle compares how entries of sasl.jaas.config are parsed.
 func TestJAASOracle(t *testing.T) {
+	t.Parallel()
 	const plain, scram = auth.PlainModule, auth.ScramModule
 	var questions []comparison
 	for _, text := range []string{

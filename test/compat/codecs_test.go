@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -12,6 +14,7 @@ import (
 
 // Every client writes with every codec and reads the records of all others.
 func TestCodecsBetweenClients(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	const perTopic = 20
 	want := map[string]int{} // topic and value
@@ -63,6 +66,7 @@ func TestCodecsBetweenClients(t *testing.T) {
 
 // kcat writes with every codec, and franz-go reads the records.
 func TestCodecsOfKcat(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, codec := range harness.Codecs() {
 		t.Run(codec, func(t *testing.T) {

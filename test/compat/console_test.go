@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -64,6 +66,7 @@ func ask[A any](a *api, method, path string, body any) A {
 // Part B of the lab through the console's API, and the other requests of its pages, with
 // brolga and with Apache Kafka.
 func TestConsole(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	a := openConsole(t, b)
 	ask[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})

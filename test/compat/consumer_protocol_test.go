@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -38,6 +40,7 @@ const newProtocol = "group.protocol=consumer"
 // once, and go on when one of them crashes and the broker restarts. The broker finds the topics of a
 // pattern, also later ones, but none that the member may not see.
 func TestConsumerProtocol(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, append([]string{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true",
 	}, shortest...)...)
@@ -86,6 +89,7 @@ func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 
 // A group gets the consumer protocol and loses it again while its members work.
 func TestGroupChangesItsProtocol(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, shortest...)
 	for _, c := range []struct {
 		older, newer harness.Client
@@ -117,6 +121,7 @@ func TestGroupChangesItsProtocol(t *testing.T) {
 
 // consumer.assignment.interval.ms is the time between two assignments, also when it is changed while a member waits.
 func TestAssignmentInterval(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortest...)...)
 	shortGroup(t, b, "patient")
 	interval := func(ms string) {
@@ -146,6 +151,7 @@ func TestAssignmentInterval(t *testing.T) {
 // A static member of the consumer protocol that leaves keeps its partitions for its successor, in
 // whatever language that is written. While it lives nobody can take its name.
 func TestStaticConsumers(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")
 	harness.CreateTopic(t, b.Address, "static", 4)
 	join := func(c harness.Client, instance string) *harness.Member {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -75,6 +77,7 @@ func killCount() int {
 // A broker that is killed at a random moment comes back with every acknowledged record at its
 // offset, and an idempotent producer that continues causes no duplicates.
 func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "acks-all", 3)
 	harness.CreateTopic(t, b.Address, "acks-1", 3)
@@ -161,6 +164,7 @@ func readAll(t *testing.T, address string, topics ...string) map[string]string {
 
 // What a broker knows survives a clean stop as well as a kill.
 func TestRestartKeepsEverything(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "kept", 3, "retention.ms=123456789")
 	harness.Send(t, harness.Franz{}, b.Address, harness.To("kept"), spread(3, 10, "x"))

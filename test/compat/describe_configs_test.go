@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -24,6 +26,7 @@ var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: record testda
 // DescribeConfigs returns the same as Kafka for a broker, a topic and a group: values,
 // sources, synonyms, types, and which configs are sensitive or read-only.
 func TestDescribeConfigs(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "log.retention.hours=24", "log.cleanup.policy=compact", "ssl.keystore.password=secret", "vendor.key=1",
 		"listener.name.plaintext.ssl.client.auth=requested", "listener.name.plaintext.ssl.key.password=secret")
 	harness.CreateTopic(t, b.Address, "described", 1, "retention.ms=1000", "min.insync.replicas=1")

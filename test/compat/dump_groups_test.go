@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -65,6 +67,7 @@ type groupValue struct {
 // Kafka's kafka-dump-log can decode the records that the group coordinator writes: offsets and
 // classic groups.
 func TestKafkaDumpsOurGroups(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	harness.CreateTopic(t, b.Address, "read", 3)
 	harness.Send(t, harness.Franz{}, b.Address, harness.To("read"), spread(3, 5, "x"))

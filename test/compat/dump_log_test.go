@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -47,6 +49,7 @@ func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) [
 // Kafka's kafka-dump-log can read every file of a partition, and shows the same records as
 // clients get.
 func TestKafkaDumpsOurFiles(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	d := fillDisk(t, b)
 	held := map[string][]harness.Record{}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -84,6 +86,7 @@ func agrees(got, want, ops string) bool {
 // an empty one. Rules that involve several keys are included. brolga accepts what Kafka
 // accepts and rejects everything else with the same error code and message.
 func TestDynamicConfigs(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "altered", 1)
 	client := harness.NewFranz(t, b.Address)

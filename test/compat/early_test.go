@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -27,6 +29,7 @@ var startsEarly = []struct {
 // TestConsumerBeforeTopic: a consumer that starts before its topic exists still gets the
 // records.
 func TestConsumerBeforeTopic(t *testing.T) {
+	t.Parallel()
 	if harness.Kafka() {
 		t.Skip("Kafka has the topic some time after it answered; kafka-go and kafkajs do not always read there")
 	}
@@ -62,6 +65,7 @@ func checkJoined(t *testing.T, b *harness.Broker, m *harness.Member, group strin
 
 // TestProducerBeforeTopic: the first record creates the topic and is not lost.
 func TestProducerBeforeTopic(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, c := range append([]harness.Client{harness.KafkaGo(), harness.Sarama()}, harness.Clients()...) {
 		topic := "made-by-" + c.Name()

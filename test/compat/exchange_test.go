@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -17,6 +19,7 @@ import (
 
 // brolga can use partition directories that Apache Kafka has written and closed.
 func TestOpensKafkasDirectories(t *testing.T) {
+	t.Parallel()
 	from, to := harness.StartKafka(t, diskOverrides...), harness.Start(t, diskOverrides...)
 	d := fillDisk(t, from)
 	for _, b := range []*harness.Broker{from, to} {
@@ -30,6 +33,7 @@ func TestOpensKafkasDirectories(t *testing.T) {
 // Apache Kafka can use partition directories that brolga has written and closed, and finds
 // nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
+	t.Parallel()
 	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)
 	d := fillDisk(t, from)
 	said := exchange(t, from, to, diskTopics())

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -15,6 +17,7 @@ import (
 // What admin clients are told about groups with a member, without members, and that do not
 // exist.
 func TestGroupAdmin(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	admin := harness.Admin(t, b.Address)
 	ctx := t.Context()

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -71,6 +73,7 @@ func awaitRecords(t *testing.T, members []*harness.Member, prefix string, n int)
 }
 
 func TestGroupSplitsAndRejoins(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
 		t.Run(c.Name(), func(t *testing.T) {
@@ -104,6 +107,7 @@ func TestGroupSplitsAndRejoins(t *testing.T) {
 
 // Members written in different languages agree on an assignor that all of them support.
 func TestMixedGroup(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	harness.CreateTopic(t, b.Address, "mixed", 6)
 	javaRange := "partition.assignment.strategy=org.apache.kafka.clients.consumer.RangeAssignor"
@@ -123,6 +127,7 @@ func TestMixedGroup(t *testing.T) {
 // A static member (KIP-345) that comes back in time keeps its partitions without a rebalance.
 // A second member with the same name fences the first.
 func TestStaticMembers(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	fenced := map[string]string{"java": "FencedInstanceId", "librdkafka": "_FATAL"}
 	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
@@ -160,6 +165,7 @@ func TestStaticMembers(t *testing.T) {
 
 // A group continues where it stopped, regardless of which client committed the offsets.
 func TestGroupContinues(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	for _, c := range harness.Clients() {
 		t.Run(c.Name(), func(t *testing.T) {

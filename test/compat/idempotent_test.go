@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -15,6 +17,7 @@ import (
 // broker was killed or stopped in between. After a restart Kafka only remembers a producer's
 // last batch and may reject earlier ones.
 func TestDuplicatesAreRemembered(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "once", 1)
 	client := harness.NewFranz(t, b.Address)
@@ -62,6 +65,7 @@ func TestDuplicatesAreRemembered(t *testing.T) {
 }
 
 func TestSequencesAreChecked(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "checked", 1)
 	client := harness.NewFranz(t, b.Address)
@@ -100,6 +104,7 @@ func TestSequencesAreChecked(t *testing.T) {
 
 // The idempotent producer of every client works with its default settings.
 func TestIdempotentClients(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, c := range harness.Clients() {
 		topic := "idempotent-" + c.Name()

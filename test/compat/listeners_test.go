@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -13,6 +15,7 @@ import (
 // Clients are told the advertised address of the listener that they have connected to. The
 // lab's containers depend on this.
 func TestListenerDecidesTheAddress(t *testing.T) {
+	t.Parallel()
 	inside, outside := harness.FreePort(t), harness.FreePort(t)
 	listeners := fmt.Sprintf("INSIDE://127.0.0.1:%d,OUTSIDE://127.0.0.1:%d", inside, outside)
 	b := harness.Start(t,

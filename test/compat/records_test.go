@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -38,6 +40,7 @@ func oddRecords() []harness.Record {
 // Null and empty values, arbitrary bytes, headers and timestamps are returned unchanged, for
 // all combinations of clients.
 func TestRecordsComeBack(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	want := oddRecords()
 	var topics []string
@@ -69,6 +72,7 @@ func TestRecordsComeBack(t *testing.T) {
 
 // A header without a value is null, not empty.
 func TestNullHeader(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, writer := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka(), harness.OldJava()} {
 		topic := "null-header-" + writer.Name()
@@ -86,6 +90,7 @@ func TestNullHeader(t *testing.T) {
 
 // With LogAppendTime the broker's time replaces the producer's.
 func TestLogAppendTime(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	for _, c := range harness.Clients() {
 		topic := "append-time-" + c.Name()
@@ -109,6 +114,7 @@ var bigProps = map[string][2][]string{
 
 // A record may be larger than a consumer's fetch size (KIP-74).
 func TestBigRecords(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	value := []byte(strings.Repeat("All mimsy were the borogoves. ", 100_000)) // 3 MB
 	for _, c := range harness.Clients() {
@@ -130,6 +136,7 @@ func TestBigRecords(t *testing.T) {
 
 // A batch larger than max.message.bytes is rejected, and the client reports the reason.
 func TestTooBigRecords(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	names := map[string]string{
 		"franz-go":   "MESSAGE_TOO_LARGE",

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -72,6 +74,7 @@ func (r *registry) close(t *testing.T) {
 // The storage of a Schema Registry: one instance writes, all read, the topic is compacted to
 // the latest record of each key, and every restart reads it to the end.
 func TestSchemaStore(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001", "log.cleaner.delete.retention.ms=100")
 	r := openRegistry(t, b, map[string]string{})
 	for i := range 50 {
@@ -137,6 +140,7 @@ func compacted(t *testing.T, b *harness.Broker, r *registry) {
 // The registry elects its leader in a group with its own protocol type. The metadata is JSON,
 // which the broker must pass on unchanged.
 func TestSchemaRegistryElection(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	client := harness.NewFranz(t, b.Address)
 	identity := []byte(`{"version":1,"host":"localhost","port":8081,"scheme":"http","master_eligibility":true}`)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -15,6 +17,7 @@ import (
 // TestSecureCommand: a newcomer runs `brolga secure`, starts the node, and every client file
 // works as it is. The certificate is renewed while the node runs.
 func TestSecureCommand(t *testing.T) {
+	t.Parallel()
 	dir, port := t.TempDir(), harness.FreePort(t)
 	address := fmt.Sprintf("localhost:%d", port)
 	brolga := func(args ...string) string {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -66,6 +68,7 @@ func mustTalk(t *testing.T, c harness.Client, address, topic string, props []str
 
 // TestClientsOverTLS: all clients and tools, with their own certificates.
 func TestClientsOverTLS(t *testing.T) {
+	t.Parallel()
 	b, at := secured(t, []string{"SSL"}, "ssl.client.auth=required", "inter.broker.listener.name=SSL")
 	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka()} {
 		t.Run(c.Name(), func(t *testing.T) {
@@ -123,6 +126,7 @@ func loginOf(client, protocol, mechanism, user, password string) []string {
 // TestClientsLogIn: all mechanisms, with and without TLS. A wrong password is reported, and
 // requests without a login are not answered.
 func TestClientsLogIn(t *testing.T) {
+	t.Parallel()
 	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="n" user_node="n" user_alice="pa,ss=";`
 	b, at := secured(t, []string{"SASL_PLAINTEXT", "SASL_SSL"}, "inter.broker.listener.name=SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.mechanism.inter.broker.protocol=PLAIN",

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -29,6 +31,7 @@ func server(t *testing.T, args ...string) *harness.Process {
 
 // A configuration error is reported in one sentence, with exit code 1.
 func TestServerRefusesBadConfig(t *testing.T) {
+	t.Parallel()
 	onlyBrolga(t)
 	file := filepath.Join(t.TempDir(), "server.properties")
 	if err := os.WriteFile(file, []byte("process.roles=broker\nnode.id=1\n"), 0o600); err != nil {
@@ -61,6 +64,7 @@ func TestServerRefusesBadConfig(t *testing.T) {
 
 // Unknown keys are listed in one line and have no effect.
 func TestServerToleratesUnknownKeys(t *testing.T) {
+	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t, "jmx.port=9999", "confluent.support.customer.id=anonymous", "zookeeper.connect=zoo1:2181")
 	lines := 0
@@ -79,6 +83,7 @@ func TestServerToleratesUnknownKeys(t *testing.T) {
 
 // Scripts and containers wait for these lines.
 func TestServerSaysThatItIsReady(t *testing.T) {
+	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
 	harness.Eventually(t, 5*time.Second, func() error { // the server is ready before it logs this
@@ -106,6 +111,7 @@ func TestServerSaysThatItIsReady(t *testing.T) {
 
 // Two processes never use the same data directory.
 func TestServerLocksItsData(t *testing.T) {
+	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
 	dir := filepath.Join(b.Dir, "data")
@@ -122,6 +128,7 @@ func TestServerLocksItsData(t *testing.T) {
 
 // A node never uses the data directory of another node.
 func TestServerKeepsItsIdentity(t *testing.T) {
+	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
 	b.Stop(t)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -68,6 +70,7 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 // The settings of a group limit how many records of a partition are locked, whether locks may be renewed, and how long a
 // member that has died is one.
 func TestShareGroupLimits(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
 	harness.CreateTopic(t, b.Address, "pile", 1)
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "holders", "--add-config",
@@ -96,6 +99,7 @@ func TestShareGroupLimits(t *testing.T) {
 // A Java member accepts, releases, rejects and renews, under the settings of its group. What it gives
 // up goes to the dead-letter topic.
 func TestShareConsumer(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.", "num.partitions=8",
 		"group.share.min.heartbeat.interval.ms=100")
 	harness.CreateTopic(t, b.Address, "work", 1)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -71,6 +73,7 @@ func restored(p *harness.Process) int {
 // continues after restarts of Streams and of the broker, even if the local store is lost and
 // only the changelog is left.
 func TestStreamsWordCount(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000", "log.cleaner.backoff.ms=500")
 	harness.CreateTopic(t, b.Address, "lines", 3)
 	harness.CreateTopic(t, b.Address, "totals", 2)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -29,16 +31,20 @@ func checked(p *oauthtest.Provider) []string {
 
 // tokenOf returns the client settings for a login with a token of the provider. The secret of each
 // user is his name.
-func tokenOf(t *testing.T, p *oauthtest.Provider, client, user, secret string) []string {
+func tokenOf(p *oauthtest.Provider, client, user, secret string) []string {
 	all := []string{"security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER"}
 	if !strings.HasPrefix(client, "java") {
 		return append(all, "sasl.oauthbearer.method=oidc", "sasl.oauthbearer.client.id="+user, "sasl.oauthbearer.client.secret="+secret,
 			"sasl.oauthbearer.token.endpoint.url="+p.TokenURL())
 	}
-	t.Setenv("JAVA_TOOL_OPTIONS", "-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls="+p.TokenURL())
 	return append(all, "sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
 		"sasl.login.callback.handler.class="+oauthPackage+"OAuthBearerLoginCallbackHandler",
 		fmt.Sprintf("sasl.jaas.config=%sOAuthBearerLoginModule required clientId=%q clientSecret=%q;", oauthPackage, user, secret))
+}
+
+// allowTokenURL returns the environment variable that lets a JVM request tokens from the provider.
+func allowTokenURL(p *oauthtest.Provider) string {
+	return "JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + p.TokenURL()
 }
 
 // franzToken logs franz-go in with tokens of the provider.
@@ -51,6 +57,7 @@ func franzToken(p *oauthtest.Provider, user string) sasl.Mechanism {
 
 // TestClientsWithTokens: tools and clients log in with tokens of an identity provider. Whoever has none, or one for another cluster, is refused.
 func TestClientsWithTokens(t *testing.T) {
+	t.Parallel()
 	p := oauthtest.Start(t, time.Hour)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "inter.broker.listener.name=SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
@@ -58,8 +65,8 @@ func TestClientsWithTokens(t *testing.T) {
 	address := at["SASL_PLAINTEXT"]
 	harness.CreateTopic(t, b.Address, "t", 1)
 	list := func(tools harness.Tools, secret string) harness.Result {
-		config := commandConfig(t, tokenOf(t, p, "java", "alice", secret)...)
-		return tools.Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", config, "--list")
+		config := commandConfig(t, tokenOf(p, "java", "alice", secret)...)
+		return tools.WithEnv(allowTokenURL(p)).Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", config, "--list")
 	}
 	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		if r := list(tools, "alice"); r.Code != 0 || r.Stdout != "t\n" {
@@ -89,6 +96,7 @@ func TestClientsWithTokens(t *testing.T) {
 // same connection (KIP-368): tokens end by themselves, passwords by connections.max.reauth.ms. A
 // token is accepted for as long again as it is valid, so that a slow machine gets new ones in time.
 func TestClientsLogInAgain(t *testing.T) {
+	t.Parallel()
 	const life = 4 * time.Second
 	p := oauthtest.Start(t, life)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
@@ -102,10 +110,10 @@ func TestClientsLogInAgain(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "t", 1)
 	users := []string{"token-franz", "plain-franz"}
 	var members []*harness.Member
-	for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
+	for _, c := range []harness.Client{harness.Java(allowTokenURL(p)), harness.Librdkafka()} {
 		token, password := "token-"+c.Name(), "plain-"+c.Name()
 		users = append(users, token, password)
-		members = append(members, harness.Join(t, c, address, token, []string{"t"}, tokenOf(t, p, c.Name(), token, token)...),
+		members = append(members, harness.Join(t, c, address, token, []string{"t"}, tokenOf(p, c.Name(), token, token)...),
 			harness.Join(t, c, address, password, []string{"t"}, loginOf(c.Name(), "SASL_PLAINTEXT", "PLAIN", password, "x")...))
 	}
 	var writers []*kgo.Client

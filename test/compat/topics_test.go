@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -18,6 +20,7 @@ import (
 func ptr(s string) *string { return &s }
 
 func TestCreateTopics(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "num.partitions=3")
 	admin := harness.Admin(t, b.Address)
 	harness.CreateTopic(t, b.Address, "there", 1)
@@ -68,6 +71,7 @@ func TestCreateTopics(t *testing.T) {
 }
 
 func TestCreatePartitions(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	admin := harness.Admin(t, b.Address)
 	harness.CreateTopic(t, b.Address, "grows", 3)
@@ -112,6 +116,7 @@ func hasPartitions(t *testing.T, address, topic string, want int) error {
 
 // A topic that was deleted and created again is a different topic.
 func TestDeleteTopics(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	admin := harness.Admin(t, b.Address)
 	harness.CreateTopic(t, b.Address, "twice", 2)
@@ -150,6 +155,7 @@ func TestDeleteTopics(t *testing.T) {
 // With every client, writing to a topic that does not exist creates it with the broker's
 // defaults.
 func TestAutoCreation(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "num.partitions=2")
 	for _, c := range harness.Clients() {
 		topic := "auto-" + c.Name()
@@ -169,6 +175,7 @@ func TestAutoCreation(t *testing.T) {
 }
 
 func TestAutoCreationOff(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "auto.create.topics.enable=false")
 	client := harness.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(2))
 	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "missing", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
@@ -181,6 +188,7 @@ func TestAutoCreationOff(t *testing.T) {
 }
 
 func TestAlterConfigs(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t, "log.retention.hours=24", "log.segment.bytes=2000000")
 	admin := harness.Admin(t, b.Address)
 	harness.CreateTopic(t, b.Address, "tuned", 1, "retention.ms=1000")
@@ -245,6 +253,7 @@ func TestAlterConfigs(t *testing.T) {
 
 // A changed limit takes effect immediately.
 func TestAlteredLimitCounts(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	admin := harness.Admin(t, b.Address)
 	harness.CreateTopic(t, b.Address, "limited", 1)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -12,6 +14,7 @@ import (
 // reads each copy exactly once. librdkafka, kafkajs and sarama use the old protocol, the
 // others that of KIP-890.
 func TestExactlyOnce(t *testing.T) {
+	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "orders", 2)
 	var records []harness.Record

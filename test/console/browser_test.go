@@ -1,3 +1,5 @@
+//go:build integration
+
 package console
 
 import (
@@ -12,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// chromium returns the browser's path. Without one the test is skipped, or fails if CI=true.
+// chromium returns the browser's path.
 func chromium(t *testing.T) string {
 	t.Helper()
 	for _, name := range []string{"chromium", "chromium-headless-shell"} {
@@ -20,16 +22,8 @@ func chromium(t *testing.T) string {
 			return path
 		}
 	}
-	missing(t, "Chromium is not installed")
+	harness.Missing(t, "Chromium")
 	return ""
-}
-
-func missing(t *testing.T, what string) {
-	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatal(what)
-	}
-	t.Skip(what)
 }
 
 // event is a line that report.mjs prints for a test, or for a note of one.
@@ -45,7 +39,7 @@ func runBrowser(t *testing.T, file string, env ...string) {
 	t.Helper()
 	dir := filepath.Join(harness.Root(t), "test/console/browser")
 	if _, err := os.Stat(filepath.Join(dir, "node_modules/playwright-core")); err != nil {
-		missing(t, "playwright-core is not installed: make peers")
+		harness.Missing(t, "playwright-core")
 	}
 	cmd := exec.CommandContext(t.Context(), "node", "--test", "--test-reporter", "./report.mjs", file)
 	cmd.Dir = dir

@@ -1,8 +1,9 @@
+//go:build integration
+
 package console
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"os/exec"
 	"strconv"
@@ -22,10 +23,10 @@ const labBrokers = 3
 func startLab(t *testing.T) []string {
 	t.Helper()
 	chromium(t)
-	port := freePorts(t, labBrokers)
+	port := harness.FreePorts(t, labBrokers)
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "lab",
-		"--port", strconv.Itoa(port), "--controller-port", strconv.Itoa(freePorts(t, labBrokers)), "--console", url, "--dir", t.TempDir())
+		"--port", strconv.Itoa(port), "--controller-port", strconv.Itoa(harness.FreePorts(t, labBrokers)), "--console", url, "--dir", t.TempDir())
 	var out harness.Output
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
@@ -47,27 +48,4 @@ func startLab(t *testing.T) []string {
 	})
 	out.Until(t, time.Minute, "the lab's console", func(text string) bool { return strings.Contains(text, url) })
 	return envOf(t, url, net.JoinHostPort("localhost", strconv.Itoa(port)))
-}
-
-// freePorts returns the first of n consecutive free ports.
-func freePorts(t *testing.T, n int) int {
-	t.Helper()
-	for range 100 {
-		if first := harness.FreePort(t); allFree(first, n) {
-			return first
-		}
-	}
-	t.Fatal("no free ports in a row")
-	return 0
-}
-
-func allFree(first, n int) bool {
-	for port := first; port < first+n; port++ {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			return false
-		}
-		l.Close()
-	}
-	return true
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -23,7 +25,6 @@ type composeFile struct {
 // down and up or, for files without volumes, stop and start. Files that publish different
 // ports run at the same time.
 func TestComposeFiles(t *testing.T) {
-	needEngine(t)
 	const started = "started (kafka.server.KafkaServer)"
 	for ports, files := range map[string][]composeFile{
 		"bitnami": {

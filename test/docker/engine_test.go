@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -21,9 +23,6 @@ import (
 // limit is the timeout for everything that a test waits for, on a busy machine.
 const limit = 60 * time.Second
 
-// noEngine returns why there is no container engine, or "".
-var noEngine string
-
 func TestMain(m *testing.M) {
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	if err == nil {
@@ -33,10 +32,12 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	code := 1
 	if out, err := exec.Command("scripts/docker.sh", "up").CombinedOutput(); err != nil {
-		noEngine = strings.TrimSpace(fmt.Sprintf("%s (%v)", bytes.TrimSpace(out), err))
+		fmt.Fprintf(os.Stderr, "scripts/docker.sh up: %v: %s\n", err, out)
+	} else {
+		code = m.Run()
 	}
-	code := m.Run()
 	if out, err := exec.Command("scripts/docker.sh", "down").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "scripts/docker.sh down: %v: %s\n", err, out)
 		code = max(code, 1)
@@ -44,28 +45,12 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// needEngine skips a test if there is no engine.
-func needEngine(t *testing.T) {
-	t.Helper()
-	if noEngine == "" {
-		return
-	}
-	if os.Getenv("CI") == "true" {
-		t.Fatal("no Docker engine: ", noEngine)
-	}
-	t.Skip("no Docker engine: ", noEngine)
-}
-
-// needFile skips a test if make peers has not created a file. In CI the test fails.
+// needFile fails a test if make deps has not created a file.
 func needFile(t *testing.T, path string) {
 	t.Helper()
-	if _, err := os.Stat(path); err == nil {
-		return
+	if _, err := os.Stat(path); err != nil {
+		harness.Missing(t, path)
 	}
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("%s is missing: make peers", path)
-	}
-	t.Skipf("%s is missing: make peers", path)
 }
 
 // result is the output of a command.
@@ -124,7 +109,6 @@ func up(t *testing.T, files ...string) *project {
 // upAs is like up, with a project name, so that several projects can run at the same time.
 func upAs(t *testing.T, name string, files ...string) *project {
 	t.Helper()
-	needEngine(t)
 	p := &project{T: t, name: name, compose: []string{"docker-compose"}}
 	if exec.Command("docker", "compose", "version").Run() == nil {
 		p.compose = []string{"docker", "compose"}

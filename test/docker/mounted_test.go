@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -14,7 +16,6 @@ import (
 // A mounted server.properties is used wherever Kafka images have it, whether the file or its
 // directory is mounted.
 func TestMountedProperties(t *testing.T) {
-	needEngine(t)
 	dir := t.TempDir()
 	const text = "process.roles=broker,controller\nnode.id=7\ncontroller.quorum.voters=7@localhost:9093\ncontroller.listener.names=CONTROLLER\n" +
 		"listeners=PLAINTEXT://:9092,CONTROLLER://:9093\nadvertised.listeners=PLAINTEXT://localhost:9092\nnum.partitions=4\n"

@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -69,7 +71,6 @@ func TestThreeZooKeepers(t *testing.T) {
 // Testcontainers starts the image with a command that waits for a script. It then asks for the
 // mapped port, copies the script into the container, and waits for a log line.
 func TestTestcontainers(t *testing.T) {
-	needEngine(t)
 	const script = "/tmp/testcontainers_start.sh"
 	for _, c := range []struct{ image, run string }{{"apache", "/etc/kafka/docker/run"}, {"confluent", "/etc/confluent/docker/run"}} {
 		t.Run(c.image, func(t *testing.T) {
@@ -122,7 +123,6 @@ func TestTestcontainers(t *testing.T) {
 
 // Settings that cannot be supported are rejected at once, with a single sentence.
 func TestRefusals(t *testing.T) {
-	needEngine(t)
 	for _, c := range []struct {
 		env  []string
 		want string

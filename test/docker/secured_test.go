@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -59,7 +61,6 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="x
 // Compose files with TLS and SASL, written for each of the images, start with only the image name
 // changed. The topics of BROLGA_TOPICS are made without a plaintext listener.
 func TestSecuredComposeFiles(t *testing.T) {
-	needEngine(t)
 	t.Setenv("SECRETS", secrets(t))
 	for _, name := range []string{"secured-confluent", "secured-apache", "secured-bitnami"} {
 		t.Run(name, func(t *testing.T) {
@@ -84,7 +85,6 @@ func TestSecuredComposeFiles(t *testing.T) {
 
 // `brolga secure`, which needs nothing but the image, secures the compose files of this repository.
 func TestSecureComposeFile(t *testing.T) {
-	needEngine(t)
 	here := t.TempDir()
 	must(t, "docker", "run", "--rm", "--user", fmt.Sprint(os.Getuid()), "--volume", here+":"+here, "--workdir", here, "brolga/brolga", "brolga", "secure")
 	dir := filepath.Join(here, "brolga-secure")
@@ -120,7 +120,6 @@ type pod struct {
 // The pods of deploy/kubernetes form a secured cluster. An engine runs them here, with the
 // manifest's own command and environment and with the names that Kubernetes gives them.
 func TestKubernetesPods(t *testing.T) {
-	needEngine(t)
 	const python = "test/compat/python/venv/bin/python"
 	needFile(t, python)
 	var spec pod

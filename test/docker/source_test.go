@@ -1,3 +1,5 @@
+//go:build integration
+
 package docker
 
 import (
@@ -11,7 +13,6 @@ import (
 // no registry is reachable, the two base images are built here. The image has a separate name,
 // so that other tests keep theirs.
 func TestBuildFromSource(t *testing.T) {
-	needEngine(t)
 	args := ""
 	for line := range strings.Lines(must(t, "scripts/docker.sh", "bases")) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")

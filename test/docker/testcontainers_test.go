@@ -1,7 +1,8 @@
+//go:build integration
+
 package docker
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,7 +14,6 @@ import (
 // one. For Confluent's image, the libraries interpret the tag as a version, and start versions
 // before 7.4 differently.
 func TestTestcontainersLibraries(t *testing.T) {
-	needEngine(t)
 	const image = "brolga/brolga"
 	for _, tag := range []string{":7.6.0", ":7.3.0"} {
 		must(t, "docker", "tag", image, image+tag)
@@ -46,10 +46,7 @@ func TestTestcontainersLibraries(t *testing.T) {
 			t.Parallel()
 			needFile(t, c.needs)
 			if r := run(t, "", slices.Concat(env, c.there)...); r.code != 0 {
-				if os.Getenv("CI") == "true" {
-					t.Fatal("make peers: ", r.stderr)
-				}
-				t.Skip("not installed: make peers")
+				t.Fatal("the library is not installed; run make deps: ", r.stderr)
 			}
 			r := run(t, "", slices.Concat(env, c.run, []string{image})...)
 			if got := regexp.MustCompile(` after \d+ ms`).ReplaceAllString(r.stdout, ""); got != c.want || r.code != 0 {

@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
 	"os/exec"
 	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -155,31 +153,12 @@ func (b *Broker) Restart(t testing.TB, overrides ...string) {
 	b.run(t)
 }
 
-// givenPorts has the ports that FreePort has returned: the system may offer one again.
-var givenPorts sync.Map
-
-// FreePort returns a free port of 127.0.0.1, another one each time.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	for {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.Close()
-		port := l.Addr().(*net.TCPAddr).Port
-		if _, given := givenPorts.LoadOrStore(port, true); !given {
-			return port
-		}
-	}
-}
-
 // brolga runs the built executable.
 type brolga struct{}
 
-func (brolga) startLimit() time.Duration { return 15 * time.Second }
+func (brolga) startLimit() time.Duration { return time.Minute }
 
-func (brolga) stopLimit() (time.Duration, int) { return 2 * time.Second, 0 }
+func (brolga) stopLimit() (time.Duration, int) { return 20 * time.Second, 0 }
 
 func (brolga) command(t testing.TB, dir string, props map[string]string) *exec.Cmd {
 	t.Helper()
@@ -196,19 +175,6 @@ func (brolga) command(t testing.TB, dir string, props map[string]string) *exec.C
 	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), Binary(t), args...)
 	cmd.Dir = dir
 	return cmd
-}
-
-// Binary returns the path of the built executable. BROLGA can name another one.
-func Binary(t testing.TB) string {
-	t.Helper()
-	path := os.Getenv("BROLGA")
-	if path == "" {
-		path = Root(t) + "/bin/brolga"
-	}
-	if _, err := os.Stat(path); err != nil {
-		t.Fatalf("%s is not built: make build", path)
-	}
-	return path
 }
 
 func cut(override string) (key, value string) {

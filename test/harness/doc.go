@@ -1,12 +1,11 @@
-// Package harness runs brokers and clients in separate processes for the tests in test/compat and
-// test/lab.
+// Package harness runs brokers, tools and clients as separate processes for the end-to-end tests.
 //
-// Invariants: a broker only listens on free loopback ports and stores its data in the test's
-// directory. All processes are killed at the end of the test, or with the test's process. If a
-// client is not installed, the test is skipped with a message, or fails if CI=true.
+// A broker listens only on free loopback ports and stores its data in the test's directory, so
+// tests can run in parallel. All processes are killed at the end of the test, or with the test's
+// process. A test fails if a client that it needs is not installed.
 //
-// Concurrency: a Broker belongs to one test. Several drivers may run at the same time.
+// A Broker belongs to one test. Several clients may use it at the same time.
 //
-// It deliberately uses only brolga's command line. With COMPAT_TARGET=kafka the same tests run
+// The package uses only brolga's command line. With COMPAT_TARGET=kafka the same tests run
 // against Apache Kafka, which validates the tests.
 package harness

@@ -35,16 +35,19 @@ type driver struct {
 	cmd  func(t testing.TB, args ...string) *exec.Cmd
 }
 
-// Java is the Java client of the pinned release.
-func Java() Client { return javaDriver("java", "broker") }
+// Java is the Java client of the pinned release. Env has additional environment variables for
+// its JVM, as KEY=value.
+func Java(env ...string) Client { return javaDriver("java", "broker", env...) }
 
 // OldJava is the Java client of Kafka 3.1.
 func OldJava() Client { return javaDriver("java-3.1", "old") }
 
-func javaDriver(name, profile string) driver {
+func javaDriver(name, profile string, env ...string) driver {
 	return driver{name, func(t testing.TB, args ...string) *exec.Cmd {
 		file(t, "java/target/driver-"+profile, "the Java driver")
-		return java(t, profile, "Driver", args...)
+		cmd := java(t, profile, "Driver", args...)
+		cmd.Env = append(cmd.Environ(), env...)
+		return cmd
 	}}
 }
 

@@ -26,13 +26,18 @@ func Root(t testing.TB) string {
 	}
 }
 
-// missing ends a test whose client is not installed.
-func missing(t testing.TB, what string) {
+// Missing fails a test because a program that it needs is not installed.
+func Missing(t testing.TB, what string) {
 	t.Helper()
-	if os.Getenv("CI") == "true" {
-		t.Fatalf("%s is not installed, and CI=true: make peers", what)
+	t.Fatalf("%s is not installed; run make deps", what)
+}
+
+// NightlyOnly skips a test that is too slow for CI, unless BROLGA_TEST_FULL=1 as in make nightly.
+func NightlyOnly(t testing.TB) {
+	t.Helper()
+	if os.Getenv("BROLGA_TEST_FULL") != "1" {
+		t.Skip("runs in make nightly (BROLGA_TEST_FULL=1)")
 	}
-	t.Skipf("%s is not installed: make peers", what)
 }
 
 // command returns the path of a program.
@@ -40,7 +45,7 @@ func command(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
 	if err != nil {
-		missing(t, name)
+		Missing(t, name)
 	}
 	return path
 }
@@ -50,7 +55,7 @@ func file(t testing.TB, path, what string) string {
 	t.Helper()
 	full := filepath.Join(Root(t), "test", "compat", path)
 	if _, err := os.Stat(full); err != nil {
-		missing(t, what)
+		Missing(t, what)
 	}
 	return full
 }

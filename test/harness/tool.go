@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -31,6 +32,15 @@ func JavaTools() Tools {
 			t.Fatalf("no Java class for %s", tool)
 		}
 		return java(t, "tools", class, args...)
+	}}
+}
+
+// WithEnv returns the same tools with additional environment variables, given as KEY=value.
+func (s Tools) WithEnv(env ...string) Tools {
+	return Tools{s.Name, func(t testing.TB, tool string, args ...string) *exec.Cmd {
+		cmd := s.cmd(t, tool, args...)
+		cmd.Env = append(cmd.Environ(), env...)
+		return cmd
 	}}
 }
 
@@ -86,7 +96,22 @@ func Kcat(t testing.TB, stdin string, args ...string) Result {
 // RunServer runs `brolga server` with these arguments in a directory. It may end immediately.
 func RunServer(t testing.TB, dir string, args ...string) *Process {
 	t.Helper()
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), Binary(t), append([]string{"server"}, args...)...)
-	cmd.Dir = dir
+	return Server{}.Run(t, dir, args...)
+}
+
+// Server describes how `brolga server` is run.
+type Server struct {
+	Binary string   // path of the executable; "" for the one under test
+	Env    []string // KEY=value, added to the test's environment
+}
+
+// Run starts the server with these arguments in a directory. It may end immediately.
+func (s Server) Run(t testing.TB, dir string, args ...string) *Process {
+	t.Helper()
+	if s.Binary == "" {
+		s.Binary = Binary(t)
+	}
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), s.Binary, append([]string{"server"}, args...)...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), s.Env...)
 	return start(t, cmd)
 }

@@ -20,19 +20,19 @@ func lines(n int) []string {
 	return all[:n]
 }
 
-// Parts C and D with both sets of tools.
-func TestLab(t *testing.T) {
-	records := map[string][]step{}
-	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
-		t.Run(tools.Name, func(t *testing.T) {
-			d := &desk{T: t, broker: harness.Start(t, "log.retention.ms=-1"), tools: tools}
-			commandLine(d)
-			committedOffsets(d)
-			resets(d)
-			records[tools.Name] = d.steps
-		})
-	}
-	t.Run("both print the same", func(t *testing.T) {
-		compare(t, records["brolga"], records["java"])
-	})
+func TestMain(m *testing.M) { harness.Main(m) }
+
+// runPartsCAndD runs the command line and consumer group parts on a new broker and returns the
+// transcript.
+func runPartsCAndD(t *testing.T, tools harness.Tools) []step {
+	d := &desk{T: t, broker: harness.Start(t, "log.retention.ms=-1"), tools: tools}
+	commandLine(d)
+	committedOffsets(d)
+	resets(d)
+	return d.steps
+}
+
+func TestCommandLineAndConsumerGroups(t *testing.T) {
+	t.Parallel()
+	runPartsCAndD(t, harness.BrolgaTools())
 }

@@ -27,6 +27,7 @@ type lossWatch struct {
 
 // Part E on the host: replication, and a broker that is lost in various ways and comes back.
 func TestReplicationAndHighAvailability(t *testing.T) {
+	t.Parallel()
 	if harness.Kafka() {
 		t.Skip("three processes of brolga")
 	}

@@ -10,6 +10,7 @@ import (
 
 // The commands in the README's tour produce the output shown there.
 func TestReadme(t *testing.T) {
+	t.Parallel()
 	d := &desk{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
 	for _, c := range harness.Readme(t, "Five minutes") {
 		for i, w := range c.Words {

@@ -81,22 +81,6 @@ func (d *desk) plain(text string) string {
 	return text
 }
 
-// compare reports each step for which two transcripts differ.
-func compare(t *testing.T, got, want []step) {
-	t.Helper()
-	if len(got) != len(want) {
-		t.Fatalf("%d steps and %d", len(got), len(want))
-	}
-	for i := range got {
-		if got[i].command != want[i].command {
-			t.Fatalf("step %d: %s and %s", i, got[i].command, want[i].command)
-		}
-		if d := difference(got[i].printed, want[i].printed); d != "" {
-			t.Errorf("step %d: %s (- Kafka's tool, + brolga's)\n%s", i, got[i].command, d)
-		}
-	}
-}
-
 // difference returns the lines from the first to the last difference.
 func difference(got, want string) string {
 	g, w := strings.SplitAfter(got, "\n"), strings.SplitAfter(want, "\n")

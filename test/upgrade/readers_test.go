@@ -1,9 +1,10 @@
+//go:build integration
+
 package upgrade
 
 import (
 	"context"
 	"fmt"
-	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,18 +29,17 @@ type readers struct {
 	members   sync.WaitGroup
 }
 
-// TestGroupAcrossAnUpgrade is run by hand: BROLGA_UPGRADE_GROUP=3a4d381 names the earlier release. A group
-// reads on while the nodes and its members are replaced. It gets the new protocol when the last node has been
-// upgraded. On the way back its members have the classic protocol first, as docs/operate/upgrades.md says.
+// TestGroupAcrossAnUpgrade: a group keeps consuming while the nodes and its members are replaced. It gets the
+// consumer protocol when the last node has been upgraded. Before the rollback its members return to the classic
+// protocol, as docs/operate/upgrades.md says.
 func TestGroupAcrossAnUpgrade(t *testing.T) {
-	release := os.Getenv("BROLGA_UPGRADE_GROUP")
-	if release == "" {
-		t.Skip("BROLGA_UPGRADE_GROUP names no release")
-	}
+	t.Parallel()
+	harness.NightlyOnly(t)
+	const release = "3a4d381" // does not offer the consumer protocol
 	f := fleet.New(t, 3, "min.insync.replicas=2")
-	t.Setenv("CLUSTER_ID", f.ClusterID)
-	newer, older := harness.Binary(t), olderBinary(t, release) // the first is what BROLGA says
-	t.Setenv("BROLGA", older)
+	f.ExportClusterID(f.ClusterID)
+	newer, older := harness.Binary(t), olderBinary(t, release)
+	f.Server.Binary = older
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
@@ -53,7 +53,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	load, r := begin(t, ctx, f), &readers{f: f}
 	r.replace(t, ctx, kgo.ServerSideBalancer())
 	r.awaitProgress(t)
-	t.Setenv("BROLGA", newer)
+	f.Server.Binary = newer
 	for i, n := range f.Nodes {
 		n.Stop(t)
 		n.Start(t)
@@ -68,7 +68,7 @@ func TestGroupAcrossAnUpgrade(t *testing.T) {
 	r.awaitType(t, ctx, "consumer")
 	r.replace(t, ctx)
 	r.awaitType(t, ctx, "classic")
-	t.Setenv("BROLGA", older)
+	f.Server.Binary = older
 	for _, n := range f.Nodes {
 		n.Stop(t)
 		n.Start(t)

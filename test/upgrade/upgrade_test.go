@@ -1,3 +1,5 @@
+//go:build integration
+
 package upgrade
 
 import (
@@ -27,13 +29,17 @@ const (
 
 // TestRollingUpgrade: from each release in releases.txt to this one and back.
 func TestRollingUpgrade(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("releases.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(text)) {
 		if release := strings.TrimSpace(line); release != "" && release[0] != '#' {
-			t.Run(release, func(t *testing.T) { upgrade(t, olderBinary(t, release), harness.Binary(t)) })
+			t.Run(release, func(t *testing.T) {
+				t.Parallel()
+				upgrade(t, olderBinary(t, release), harness.Binary(t))
+			})
 		}
 	}
 }
@@ -45,20 +51,16 @@ func olderBinary(t *testing.T, release string) string {
 	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "older.sh"), release)
 	c.Stderr = &why
 	out, err := c.Output()
-	if err == nil {
-		return strings.TrimSpace(string(out))
-	}
-	if os.Getenv("CI") == "true" {
+	if err != nil {
 		t.Fatalf("release %s cannot be built: %v: %s", release, err, why.String())
 	}
-	t.Skipf("release %s cannot be built: %v: %s", release, err, why.String())
-	return ""
+	return strings.TrimSpace(string(out))
 }
 
 func upgrade(t *testing.T, from, to string) {
 	f := fleet.New(t, 3, "min.insync.replicas=2")
-	t.Setenv("CLUSTER_ID", f.ClusterID)
-	t.Setenv("BROLGA", from)
+	f.ExportClusterID(f.ClusterID)
+	f.Server.Binary = from
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
@@ -71,7 +73,7 @@ func upgrade(t *testing.T, from, to string) {
 	}
 	load := begin(t, ctx, f)
 	for step, program := range []string{to, from} {
-		t.Setenv("BROLGA", program)
+		f.Server.Binary = program
 		for _, n := range f.Nodes {
 			n.Stop(t)
 			n.Start(t)

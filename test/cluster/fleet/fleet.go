@@ -29,6 +29,7 @@ type Node struct {
 	Controller string // of the controller listener; "" without the controller role
 	Dir        string
 
+	server  *harness.Server // the Fleet's
 	props   map[string]string
 	process *harness.Process
 	log     string // output of earlier processes
@@ -38,6 +39,7 @@ type Node struct {
 type Fleet struct {
 	Nodes     []*Node
 	ClusterID string
+	Server    harness.Server // applies to the next start of each node
 }
 
 // New prepares n combined nodes with controller.quorum.voters. Overrides are key=value for
@@ -47,7 +49,7 @@ func New(t testing.TB, n int, overrides ...string) *Fleet {
 	f := &Fleet{ClusterID: "4L6g3nShT-eMCtK--X86sw"}
 	var voters []string
 	for id := 1; id <= n; id++ {
-		node := &Node{ID: id, Dir: t.TempDir(),
+		node := &Node{ID: id, Dir: t.TempDir(), server: &f.Server,
 			Address:    fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
 			Controller: fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t)),
 		}
@@ -90,6 +92,9 @@ func Start(t testing.TB, n int, overrides ...string) *Fleet {
 	f.AwaitBrokers(t, n)
 	return f
 }
+
+// ExportClusterID sets the environment variable CLUSTER_ID for the next start of each node.
+func (f *Fleet) ExportClusterID(id string) { f.Server.Env = []string{"CLUSTER_ID=" + id} }
 
 // Set changes properties for the next start. An empty value removes the key.
 func (n *Node) Set(overrides ...string) {
@@ -144,7 +149,7 @@ func (n *Node) Start(t testing.TB) {
 	if harness.Kafka() {
 		n.process = harness.RunKafkaServer(t, n.Config(t))
 	} else {
-		n.process = harness.RunServer(t, n.Dir, n.Config(t))
+		n.process = n.server.Run(t, n.Dir, n.Config(t))
 	}
 }
 

@@ -1,0 +1,11 @@
+//go:build integration
+
+package apps
+
+import (
+	"testing"
+
+	"github.com/brolga-io/brolga/test/harness"
+)
+
+func TestMain(m *testing.M) { harness.Main(m) }

@@ -1,0 +1,81 @@
+package harness
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// built is the executable of a test process that was not given one in BROLGA.
+var built struct {
+	dir  string // set by Main
+	once sync.Once
+	err  error
+}
+
+// Main runs the tests of a package that uses Binary, and exits. Call it from TestMain.
+func Main(m *testing.M) {
+	dir, err := os.MkdirTemp("", "brolga-bin")
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+	built.dir = dir
+	code := m.Run()
+	os.RemoveAll(dir)
+	os.Exit(code)
+}
+
+// Binary returns the path of the brolga executable, in a directory that also has the kafka-*
+// links. The make targets build it once and name it in the environment variable BROLGA.
+// Otherwise the first call builds it from the checkout.
+func Binary(t testing.TB) string {
+	t.Helper()
+	if path := os.Getenv("BROLGA"); path != "" {
+		if _, err := os.Stat(path); err != nil {
+			t.Fatalf("BROLGA: %v", err)
+		}
+		return path
+	}
+	if built.dir == "" {
+		t.Fatal("TestMain must call harness.Main")
+	}
+	root, path := Root(t), filepath.Join(built.dir, "brolga")
+	built.once.Do(func() { built.err = build(root, path) })
+	if built.err != nil {
+		t.Fatal(built.err)
+	}
+	return path
+}
+
+// build compiles the checkout in root to path and creates the links next to it.
+func build(root, path string) error {
+	// go test caches a result until a file or directory that the test process has opened changes.
+	// It does not see what the compiler reads, so the process lists the sources itself.
+	for _, sources := range []string{"cmd", "internal"} {
+		err := filepath.WalkDir(filepath.Join(root, sources), func(_ string, entry fs.DirEntry, err error) error {
+			if err == nil && entry.Name() == "node_modules" {
+				return fs.SkipDir
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	for _, args := range [][]string{
+		{"go", "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./cmd/brolga"},
+		{"sh", "scripts/link-tools.sh", filepath.Dir(path)},
+	} {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Dir = root
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+	}
+	return nil
+}

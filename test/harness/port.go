@@ -1,0 +1,55 @@
+package harness
+
+import (
+	"math/rand/v2"
+	"net"
+	"testing"
+)
+
+// The range of FreePort lies below the ephemeral ports of Linux (from 32768), so the kernel
+// does not give one to a client connection while its server is down.
+const (
+	firstPort = 20000
+	portCount = 12000
+)
+
+// FreePort returns a free TCP port of 127.0.0.1 that is reserved until the end of the test,
+// also against tests in other processes.
+func FreePort(t testing.TB) int {
+	t.Helper()
+	return FreePorts(t, 1)
+}
+
+// FreePorts is like FreePort for n consecutive ports. It returns the first one.
+func FreePorts(t testing.TB, n int) int {
+	t.Helper()
+	for range 1000 {
+		first, reserved := firstPort+rand.IntN(portCount-n), 0
+		for reserved < n && reserve(t, first+reserved) {
+			reserved++
+		}
+		if reserved == n {
+			return first
+		}
+	}
+	t.Fatalf("no %d free ports from %d to %d", n, firstPort, firstPort+portCount-1)
+	return 0
+}
+
+// reserve binds the UDP port of the same number, which excludes other tests, and reports whether
+// that succeeded and the TCP port is unused.
+func reserve(t testing.TB, port int) bool {
+	loopback := net.IPv4(127, 0, 0, 1)
+	reservation, err := net.ListenUDP("udp", &net.UDPAddr{IP: loopback, Port: port})
+	if err != nil {
+		return false
+	}
+	t.Cleanup(func() { reservation.Close() })
+	// Connect instead of listening: a process that another test forks at this moment would inherit
+	// the listener and keep the port in use until it calls exec.
+	conn, err := net.DialTCP("tcp", nil, &net.TCPAddr{IP: loopback, Port: port})
+	if err == nil {
+		conn.Close()
+	}
+	return err != nil
+}
