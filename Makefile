@@ -1,13 +1,22 @@
-# brolga: what can be made. `make run` needs Go and make, nothing else.
+# `make run` and `make test` need Go and make, nothing else. `make help` lists all targets.
 
 GO ?= go
-# What stands in test/ is of two kinds: what runs in the test's own process, and what starts
-# bin/brolga beside real clients. test/docker needs an engine and has a target of its own.
-IN_PROCESS = $(patsubst %,test/%/,mutation simulator testcluster tidy torture)
-ROOMS = $(patsubst %,./%...,bench/ cmd/ internal/ $(IN_PROCESS))
-PEERS = $(patsubst %,./%...,$(filter-out test/docker/ $(IN_PROCESS),$(sort $(dir $(wildcard test/*/*.go)))))
 
-.PHONY: run build console test test-rooms test-peers test-apps peers lab-docker dist check race generate bench bench-kafka bench-guard bench-controller bench-rooms churn soak torture torture-long simulate mutants crash-points fuzz clean
+# The tests are compiled like the binary, so that they share the build cache and need no C compiler.
+export CGO_ENABLED := 0
+GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg -- -trimpath -count=1
+WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
+EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
+
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console controller daemon group logdir logging membership node oauth \
+	peer quorum replica security server shard share txn) ./test/testcluster
+INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/lab ./test/upgrade ./test/torture/cluster ./test/torture/disk
+BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
+NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
+	mutants fuzz simulate-new bench-guard vulncheck
+
+.PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console \
+	bench bench-kafka bench-controller bench-packages soak churn build-torture torture torture-long simulate crash-points clean
 
 ## run: build and start one broker on localhost:9092, data in ./brolga-data
 run: build
@@ -15,45 +24,80 @@ run: build
 
 ## build: bin/brolga and a link to it for each tool
 build:
-	CGO_ENABLED=0 $(GO) build -trimpath -ldflags '-s -w' -o bin/brolga ./cmd/brolga
+	$(GO) build -trimpath -ldflags '-s -w' -o bin/brolga ./cmd/brolga
 	scripts/link-tools.sh bin
 
-## test: everything, real clients included; with CI=true a missing one is a failure
-test: peers build
-	scripts/test.sh $(ROOMS) -- $(PEERS)
+## help: this list
+help:
+	@sed -n 's/^## //p' Makefile
 
-## test-rooms: the tests beside the code
-test-rooms:
-	scripts/test.sh $(ROOMS)
+## test: all in-process tests, and the lab through bin/brolga; needs only Go
+test: build
+	$(WITH_BINARY) $(GOTEST) -p 4 -parallel 4 -timeout 15m ./...
 
-## test-peers: real clients and tools against bin/brolga; COMPAT_TARGET=kafka runs them against Kafka
-test-peers: peers build
-	scripts/test.sh -- $(PEERS)
+## deps: install what the other tiers need; DEPS="lint apps" for some groups of scripts/deps.sh
+deps:
+	scripts/deps.sh $(DEPS)
 
-## test-apps: the programs that use transactions, each while the brokers are killed in turn; TEST=Streams for one, COMPAT_TARGET=kafka
+## lint: linters, import rules, generated files, all build tags
+lint:
+	scripts/lint.sh
+
+## test-race: the short tests of the concurrent packages under the race detector
+test-race: build
+	CGO_ENABLED=1 $(WITH_BINARY) $(GOTEST) -race -short -p 3 -timeout 15m $(RACE_PACKAGES)
+
+## test-integration: clusters, upgrades, real clients, the tools' golden output, four browser flows
+test-integration: build
+	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
+	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
+
+## smoke: one torture round and one Compose file
+smoke: build
+	scripts/torture.sh 1
+	$(EXTERNAL) ./test/docker -timeout 10m -run '^TestOneBroker$$'
+
+## nightly: everything that is too slow for CI; each of the following parts can be run alone
+nightly:
+	$(MAKE) deps
+	$(MAKE) deps DEPS=apps
+	$(MAKE) -j 1 --keep-going $(NIGHTLY)
+
+## test-full: make test with full matrices instead of samples
+test-full: build
+	BROLGA_TEST_FULL=1 $(WITH_BINARY) $(GOTEST) -timeout 60m ./...
+
+## test-race-full: all in-process tests under the race detector
+test-race-full: build
+	BROLGA_TEST_FULL=1 CGO_ENABLED=1 $(WITH_BINARY) $(GOTEST) -race -timeout 120m ./...
+
+## test-integration-full: the integration tests with all clients; COMPAT_TARGET=kafka runs them against Kafka
+test-integration-full: build
+	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 3 -timeout 60m
+
+## test-browser: all browser tests of the console
+test-browser: build
+	$(EXTERNAL) ./test/console -timeout 30m
+
+## test-apps: Streams, Connect, MirrorMaker, Spring and Flink while brokers are killed (make deps DEPS=apps); TEST=Streams for one
 test-apps: build
-	scripts/peers.sh java_peers python_peer go_peer app_peers
-	BROLGA_APPS=all TIMEOUT=60m scripts/test.sh $(if $(TEST),-run $(TEST)) -- ./test/apps
+	$(EXTERNAL) ./test/apps -timeout 60m $(if $(TEST),-run $(TEST))
 
-## lab-docker: the lab in containers; starts Debian's Docker engine where none runs and it may
-lab-docker: build
-	scripts/test.sh -- ./test/docker/...
+## test-images: the image with all Compose files, Testcontainers and the Kubernetes manifest
+test-images: build
+	$(EXTERNAL) ./test/docker -timeout 30m
+
+## simulate-new: SEEDS (1000) simulator seeds that depend on the date
+simulate-new:
+	$(MAKE) simulate FIRST=$$(date -u +%Y%m%d)00000
+
+## vulncheck: known vulnerabilities in the code that the binary calls; needs Go's vulnerability database
+vulncheck:
+	$(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
 ## dist: archives for linux and darwin on amd64 and arm64 in dist/
 dist:
 	scripts/dist.sh
-
-## peers: install the clients and tools that the tests use
-peers:
-	scripts/peers.sh
-
-## check: format, vet, the rules of the house, the race detector
-check:
-	scripts/check.sh
-
-## race: every test of the rooms under the race detector; check leaves out what takes longest
-race:
-	$(GO) test -race -timeout 60m $(ROOMS)
 
 ## generate: internal/wire from Kafka's message definitions, KAFKA_VERSION=… for another release
 generate:
@@ -68,9 +112,8 @@ bench: build
 	$(GO) build -o bin/bench ./bench
 	bin/bench $(ROWS)
 
-## bench-kafka: bin/brolga beside Apache Kafka, ROWS="a1 d" for some rows, REPEATS (5), QUICK=1, REPORT=file
+## bench-kafka: bin/brolga beside Apache Kafka (make deps), ROWS="a1 d" for some rows, REPEATS (5), QUICK=1, REPORT=file
 bench-kafka: build
-	scripts/peers.sh java_peers python_peer
 	$(GO) build -o bin/bench ./bench
 	bin/bench kafka -pairs $(or $(REPEATS),5) $(if $(QUICK),-quick) $(if $(REPORT),-report $(REPORT)) $(ROWS)
 
@@ -94,9 +137,9 @@ churn: build
 	$(GO) build -o bin/churn ./bench/churn
 	bin/churn -members $(or $(MEMBERS),500) -changes $(or $(CHANGES),200) -minutes $(or $(MINUTES),2) -seed $(or $(SEED),1)
 
-## bench-rooms: benchmarks of the rooms
-bench-rooms:
-	$(GO) test -run '^$$' -bench . -benchmem $(ROOMS)
+## bench-packages: the Go benchmarks of all packages
+bench-packages:
+	$(GO) test -run '^$$' -bench . -benchmem ./...
 
 # The programs that torture runs: this one, and the one whose clock can be set.
 build-torture: build
@@ -114,7 +157,7 @@ torture: build-torture
 torture-long: build-torture
 	$(TORTURE) -rounds $(or $(ROUNDS),200) -parallel $(or $(PARALLEL),2) -tries 2
 
-## torture-short: a short round of each family of faults, as CI runs it
+## torture-short: a short round of each family of faults
 torture-short: build
 	scripts/torture.sh
 

@@ -20,7 +20,7 @@ func jvmOptions() []string {
 		"-XX:InitiatingHeapOccupancyPercent=35", "-XX:+ExplicitGCInvokesConcurrent", "-XX:MaxInlineLevel=15", "-Djava.awt.headless=true"}
 }
 
-// kafkaKind runs Apache Kafka from jars that scripts/peers.sh has downloaded from Maven. Like
+// kafkaKind runs Apache Kafka from jars that scripts/deps.sh has downloaded from Maven. Like
 // brolga's, its nodes have both roles.
 func kafkaKind(jars, logging string) kind {
 	return kind{name: "kafka", nodes: 1, auto: true,
@@ -35,7 +35,7 @@ func kafkaKind(jars, logging string) kind {
 func kafkaVersion(jars string) (string, error) {
 	names, err := filepath.Glob(filepath.Join(jars, "kafka-server-[0-9]*.jar"))
 	if err == nil && len(names) != 1 {
-		err = fmt.Errorf("%d jars of Kafka's server in %s: scripts/peers.sh java_peers", len(names), jars)
+		err = fmt.Errorf("%d jars of Kafka's server in %s: make deps DEPS=kafka", len(names), jars)
 	}
 	if err != nil {
 		return "", err

@@ -4,17 +4,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/../internal/console/ui"
 
-if ! command -v npm >/dev/null; then
-  echo "console: npm is missing: install npm"
-  [ "${CI:-}" != true ]
-  exit
-fi
-
-stamp=node_modules/.stamp
-lock=$(sha256sum package-lock.json | cut -d' ' -f1)
-if [ ! -f $stamp ] || [ "$(cat $stamp)" != "$lock" ]; then
-  npm ci --silent --ignore-scripts --no-audit --no-fund
-  printf %s "$lock" >$stamp
+if [ "$(cat node_modules/.stamp 2>/dev/null)" != "$(sha256sum package-lock.json | cut -d' ' -f1)" ]; then
+  echo "console: the npm packages are missing or outdated; run make deps DEPS=console" >&2
+  exit 1
 fi
 
 if [ "${1:-}" != check ]; then

@@ -1,21 +1,37 @@
 #!/usr/bin/env bash
 # A Docker engine and the image, for the tests of test/docker.
 #
-#   scripts/docker.sh up      find an engine, or as root install Debian's and start it;
-#                             make the base image where none can be had; build brolga/brolga
+#   scripts/docker.sh install install Debian's engine, Compose and debootstrap where they are missing
+#   scripts/docker.sh start   find an engine, or as root start one; make the base image if it
+#                             cannot be pulled; build brolga/brolga from bin/brolga
+#   scripts/docker.sh up      install, then start
 #   scripts/docker.sh bases   the build arguments of Dockerfile, one a line; images that
 #                             cannot be pulled are made from Debian and this machine's Go
-#   scripts/docker.sh down    stop the engine that up started, and no other
+#   scripts/docker.sh down    stop the engine that start started, and no other
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 state=${TMPDIR:-/tmp}/brolga-docker
 base=debian:bookworm-slim
 
-install() { # packages…
-  DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" >>"$state/apt.log" 2>&1 && return
-  apt-get update >>"$state/apt.log" 2>&1
-  DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@" >>"$state/apt.log" 2>&1
+apt_install() { # packages…
+  if ! { apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } >>"$state/apt.log" 2>&1; then
+    echo "cannot install $*: $(tail -n 1 "$state/apt.log")" >&2
+    return 1
+  fi
+}
+
+install() {
+  mkdir -p "$state"
+  if ! docker info >/dev/null 2>&1; then
+    command -v dockerd >/dev/null || apt_install docker.io iptables
+    command -v debootstrap >/dev/null || apt_install debootstrap
+  fi
+  docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null || apt_install docker-compose
+}
+
+need() { # command
+  command -v "$1" >/dev/null || { echo "$1 is not installed; run make deps" >&2; return 1; }
 }
 
 engine() {
@@ -24,12 +40,7 @@ engine() {
     echo "no Docker engine answers, and only root may start one" >&2
     return 1
   fi
-  if ! command -v dockerd >/dev/null; then
-    if ! command -v apt-get >/dev/null || ! install docker.io iptables; then
-      echo "there is no Docker engine, and Debian's docker.io cannot be installed" >&2
-      return 1
-    fi
-  fi
+  need dockerd
   setsid dockerd >"$state/dockerd.log" 2>&1 </dev/null &
   echo $! >"$state/dockerd.pid"
   for _ in $(seq 100); do
@@ -38,10 +49,6 @@ engine() {
   done
   echo "dockerd does not come up: $(tail -n 1 "$state/dockerd.log")" >&2
   return 1
-}
-
-compose() {
-  docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null || install docker-compose
 }
 
 # The mirror from which this machine has its packages.
@@ -55,7 +62,7 @@ base_image() {
   timeout 60 docker pull -q "$base" >/dev/null 2>&1 && return
   base=brolga/base:bookworm
   docker image inspect "$base" >/dev/null 2>&1 && return
-  command -v debootstrap >/dev/null || install debootstrap
+  need debootstrap
   rm -rf "$state/base"
   debootstrap --variant=minbase bookworm "$state/base" "$(mirror)" >"$state/debootstrap.log" 2>&1
   rm -rf "$state"/base/var/cache/apt/archives/*.deb "$state"/base/var/lib/apt/lists/*
@@ -119,10 +126,9 @@ image() {
   docker image prune --force --filter label=org.opencontainers.image.title=brolga >/dev/null # those of earlier builds
 }
 
-up() {
+start() {
   mkdir -p "$state"
   engine
-  compose
   image
 }
 
@@ -140,8 +146,10 @@ down() {
 }
 
 case ${1:-} in
-  up) up ;;
+  install) install ;;
+  start) start ;;
+  up) install; start ;;
   bases) bases ;;
   down) down ;;
-  *) sed -n '2,9s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,10s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# What CI runs of torture: short rounds, each with other families of faults, under eight
-# minutes together. A round that was too short for this machine to say anything is run
-# again, longer, once. What needs root is told and left out without it.
+# Short torture rounds, each with other families of faults. If a round is inconclusive because
+# this machine did too little in it, it runs once more, for longer. Rounds 2 and 3 need root.
+#
+#   scripts/torture.sh [ROUND…]   default: all four
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
-go build -o bin/torture ./test/torture || exit 1
+go build -trimpath -o bin/torture ./test/torture || exit 1
 dir=$(mktemp -d)
 failed=()
 trap '[ ${#failed[@]} -gt 0 ] || rm -rf "$dir"' EXIT # what failed is kept
@@ -23,14 +24,20 @@ round() { # seed faults [flag…]
   [ $code = 0 ] || failed+=("$faults: exit code $code")
 }
 
-round 1 kill,pause,topics -durability os -library librdkafka
-if [ "$(id -u)" = 0 ]; then
-  round 2 partition,slow,kill -durability os -library franz-go
-  round 3 blackout -durability fsync -library franz-go
-else
-  echo "torture: partitions, narrow links and power losses need root: left out"
-fi
-round 4 damage,proxy -durability os -library franz-go
+[ $# -gt 0 ] || set -- 1 2 3 4
+for number in "$@"; do
+  if [[ $number = [23] && $(id -u) != 0 ]]; then
+    echo "torture: skipping round $number: network faults and power losses need root"
+    continue
+  fi
+  case $number in
+    1) round 1 kill,pause,topics -durability os -library librdkafka ;;
+    2) round 2 partition,slow,kill -durability os -library franz-go ;;
+    3) round 3 blackout -durability fsync -library franz-go ;;
+    4) round 4 damage,proxy -durability os -library franz-go ;;
+    *) failed+=("there is no round $number") ;;
+  esac
+done
 
 for f in "${failed[@]}"; do
   echo "torture: $f"

@@ -8,6 +8,6 @@
 // Concurrency: only one program runs at a time, because a small machine cannot cope with more
 // than one JVM.
 //
-// It deliberately runs only two of the programs unless BROLGA_APPS=all (`make test-apps`).
+// The tests run in make test-apps, which is part of make nightly.
 // With COMPAT_TARGET=kafka the same tests run against Apache Kafka, which validates the tests.
 package apps

@@ -4,7 +4,7 @@
 // Invariants: every timeout is long enough for a busy machine. Measured times are logged, but
 // only compared with a limit if that is a promise.
 //
-// Concurrency: the tests in this package run one after the other.
+// Concurrency: tests run in parallel, except those that assert a latency.
 //
 // It deliberately uses the built executable and a client library that shares no code with
 // brolga.

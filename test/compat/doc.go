@@ -2,6 +2,6 @@
 // current ones and those of Kafka 3.1), librdkafka, kcat, kafkajs, Kafka Streams, Connect, and
 // the storage of a Schema Registry.
 //
-//	make test-peers                       against bin/brolga
-//	COMPAT_TARGET=kafka make test-peers   the same tests against Apache Kafka
+//	go test -tags integration ./test/compat                       against brolga
+//	COMPAT_TARGET=kafka go test -tags integration ./test/compat   the same tests against Apache Kafka
 package compat

@@ -4,6 +4,7 @@
 // restart a broker), and reports each of them as a subtest. Tests that mostly wait run in
 // parallel; those that measure run alone.
 //
-//	CONSOLE_SCREENSHOTS=dir go test ./test/console   stores a picture of every page
-//	CONSOLE_LONG=1 go test ./test/console            100,000 messages in 60 s instead of 20 s, real frame rates, 300 ms until a page is ready
+//	CONSOLE_SCREENSHOTS=dir make test-browser   stores a picture of every page
+//	CONSOLE_LONG=1 make test-browser            100,000 messages in 60 s instead of 20 s, real frame rates,
+//	                                            300 ms until a page is ready
 package console

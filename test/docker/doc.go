@@ -3,6 +3,6 @@
 // Kafka images, such as Testcontainers.
 //
 // scripts/docker.sh finds or starts a container engine and builds the image from bin/brolga.
-// Without an engine the tests are skipped with a message, or fail if CI=true. The containers
-// use the lab's ports: 9092 to 9094, 8080 and 2181.
+// The containers use the lab's ports: 9092 to 9094, 8080 and 2181. make smoke runs one Compose
+// file, make test-images all tests.
 package docker

@@ -33,8 +33,8 @@ func TestMain(m *testing.M) {
 		os.Exit(1)
 	}
 	code := 1
-	if out, err := exec.Command("scripts/docker.sh", "up").CombinedOutput(); err != nil {
-		fmt.Fprintf(os.Stderr, "scripts/docker.sh up: %v: %s\n", err, out)
+	if out, err := exec.Command("scripts/docker.sh", "start").CombinedOutput(); err != nil {
+		fmt.Fprintf(os.Stderr, "scripts/docker.sh start: %v: %s\n", err, out)
 	} else {
 		code = m.Run()
 	}

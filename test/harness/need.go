@@ -50,7 +50,7 @@ func command(t testing.TB, name string) string {
 	return path
 }
 
-// file returns the path of a file or directory in test/compat that scripts/peers.sh creates.
+// file returns the path of a file or directory in test/compat that scripts/deps.sh creates.
 func file(t testing.TB, path, what string) string {
 	t.Helper()
 	full := filepath.Join(Root(t), "test", "compat", path)

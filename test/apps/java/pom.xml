@@ -5,7 +5,7 @@
     spring  Spring for Apache Kafka
     flink   Flink with its Kafka connector, a whole cluster in one process
     mirror  Connect with MirrorMaker 2
-  scripts/peers.sh app_peers copies each into target/<profile>, which git ignores.
+  scripts/deps.sh apps copies each into target/<profile>, which git ignores.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"

@@ -9,7 +9,7 @@
     streams  Kafka Streams
     old      the clients of the 3.1 time
     testcontainers  Testcontainers with its two Kafka containers, for test/docker
-  scripts/peers.sh copies each into target/<profile>, which git ignores.
+  scripts/deps.sh copies each into target/<profile>, which git ignores.
 -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"

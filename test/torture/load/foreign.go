@@ -42,7 +42,7 @@ func CheckForeign(library string) error {
 	return err
 }
 
-// foreignCommand returns the program for a library, whose files are in dir. make peers installs
+// foreignCommand returns the program for a library, whose files are in dir. make deps installs
 // its dependencies.
 func foreignCommand(library, dir, topic string, seeds []string) (*exec.Cmd, error) {
 	const peers = "test/compat"
@@ -62,7 +62,7 @@ func foreignCommand(library, dir, topic string, seeds []string) (*exec.Cmd, erro
 	}
 	for _, need := range needs {
 		if _, err := os.Stat(need); err != nil {
-			return nil, fmt.Errorf("%s is not installed (make peers): %w", library, err)
+			return nil, fmt.Errorf("%s is not installed (make deps): %w", library, err)
 		}
 	}
 	return exec.Command(args[0], append(args[1:], strings.Join(seeds, ","), topic)...), nil

@@ -1,0 +1,147 @@
+#!/usr/bin/env bash
+# Installs what the test tiers need besides Go. It is the only script that the make targets use
+# to install anything; a second run only checks that everything is current.
+#
+#   scripts/deps.sh            everything that .ci/run needs
+#   scripts/deps.sh GROUP…     only these groups
+#
+#   console   what builds and checks the console, in internal/console/ui/node_modules
+#   lint      console; golangci-lint and actionlint in bin/tools
+#   kafka     Kafka's broker, tools, clients, Streams and Connect in test/compat/java/target
+#   python    librdkafka's binding and Testcontainers in test/compat/python/venv
+#   clients   kafka, python, kcat, kafkajs, kafka-go and sarama
+#   browser   Chromium; Playwright and axe in test/console/browser/node_modules
+#   network   nft and ip, for network faults
+#   docker    a Docker engine and Compose
+#   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
+#
+# Missing system programs are installed from Debian's packages, which needs root or sudo.
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+cd "$root/test/compat"
+
+# program COMMAND PACKAGE…: installs the packages unless the command exists.
+program() {
+  local command=$1 sudo=()
+  shift
+  command -v "$command" >/dev/null && return
+  [ "$(id -u)" = 0 ] || sudo=(sudo)
+  echo "deps: installing $*"
+  if ! { "${sudo[@]}" apt-get update -qq &&
+    "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y "$@"; } >/dev/null; then
+    echo "deps: $command is missing and could not be installed; on Debian it is in: $*" >&2
+    exit 1
+  fi
+}
+
+# once STAMP DIGEST COMMAND…: runs a command unless it has succeeded with the same digest.
+once() {
+  local stamp=$1 digest=$2
+  shift 2
+  [ -f "$stamp" ] && [ "$(cat "$stamp")" = "$digest" ] && return
+  rm -f "$stamp"
+  echo "deps: $*"
+  "$@"
+  mkdir -p "$(dirname "$stamp")"
+  printf %s "$digest" >"$stamp"
+}
+
+digest() { cat "$@" | sha256sum | cut -d' ' -f1; }
+
+# jars DIRECTORY PROFILE copies the class path of a profile of DIRECTORY/pom.xml.
+jars() {
+  rm -rf "$1/target/$2"
+  (cd "$1" && mvn -q -B -Dstyle.color=never -P "$2" dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=target/$2")
+}
+
+# The test programs that run on each profile's jars.
+declare -A programs=(
+  [broker]="java/src/Driver.java java/src/AdminDriver.java java/src/SchemaStore.java java/src/AuthOracle.java java/src/ShareWorker.java"
+  [tools]=""
+  [connect]=""
+  [streams]="java/src/WordCount.java ../apps/java/src/Ledger.java"
+  [old]="java/src/Driver.java java/src/AdminDriver.java"
+  [testcontainers]="java/src/Containers.java"
+  [flink]="../apps/java/src/Copier.java"
+  [mirror]=""
+  [spring]="../apps/java/src/Relay.java"
+)
+
+classes() { # directory profile source…
+  local dir=$1 profile=$2
+  shift 2
+  rm -rf "$dir/target/driver-$profile"
+  javac -nowarn -Xlint:none -cp "$dir/target/$profile/*" -d "$dir/target/driver-$profile" "$@"
+}
+
+profiles() { # directory profile…
+  local dir=$1 profile sources
+  shift
+  program mvn maven
+  program javac default-jdk-headless
+  for profile in "$@"; do
+    once "$dir/target/$profile.stamp" "$(digest "$dir/pom.xml")" jars "$dir" "$profile"
+    read -ra sources <<<"${programs[$profile]}"
+    [ ${#sources[@]} -gt 0 ] || continue
+    once "$dir/target/driver-$profile.stamp" "$(digest "$dir/pom.xml" "${sources[@]}")" classes "$dir" "$profile" "${sources[@]}"
+  done
+}
+
+node_modules() { # directory
+  program npm npm
+  once "$1/node_modules/.stamp" "$(digest "$1/package-lock.json")" npm --prefix "$1" ci --loglevel error --ignore-scripts --no-audit --no-fund
+}
+
+venv() {
+  python3 -m venv python/venv
+  python/venv/bin/pip install -q --disable-pip-version-check -r python/requirements.txt
+}
+
+install_console() { node_modules ../../internal/console/ui; }
+
+install_lint() {
+  local tool
+  for tool in golangci-lint actionlint; do
+    CGO_ENABLED=0 GOBIN=$root/bin/tools go -C "$root/tools/$tool" install -trimpath -buildvcs=false tool
+  done
+  install_console
+}
+
+install_kafka() { profiles java broker tools connect streams old testcontainers; }
+
+install_python() {
+  program python3 python3 python3-venv
+  once python/venv/.stamp "$(digest python/requirements.txt)" venv
+}
+
+install_clients() {
+  install_kafka
+  install_python
+  program kcat kcat
+  node_modules kafkajs
+  once golang/target/driver.stamp "$(digest golang/driver.sum golang/*.go)" \
+    go build -trimpath -modfile golang/driver.mod -o golang/target/driver golang/{main,kafkago,sarama,sarama_relay}.go
+}
+
+install_browser() {
+  program chromium chromium
+  node_modules ../console/browser
+}
+
+install_network() {
+  program ip iproute2
+  program nft nftables
+}
+
+install_docker() { "$root/scripts/docker.sh" install; }
+
+install_apps() { profiles ../apps/java spring mirror flink; }
+
+[ $# -gt 0 ] || set -- lint clients browser network docker
+for group in "$@"; do
+  if ! declare -F "install_$group" >/dev/null; then
+    echo "deps: unknown group $group; the groups are listed in scripts/deps.sh" >&2
+    exit 2
+  fi
+  "install_$group"
+done
