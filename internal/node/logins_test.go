@@ -130,7 +130,7 @@ func TestBad119LoginsEnd(t *testing.T) {
 	}
 	same.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	if resp := other.logsIn("bob", "pw"); resp.ErrorCode != wire.SaslAuthenticationFailed {
-		t.Errorf("another user takes the connection over: %+v", resp)
+		t.Fatalf("another user takes the connection over: %+v", resp)
 	}
 	other.mustBeClosed("another user")
 }
