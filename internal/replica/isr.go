@@ -1,8 +1,6 @@
 package replica
 
-import (
-	"github.com/brolga-io/brolga/internal/wire"
-)
+import "github.com/brolga-io/brolga/internal/wire"
 
 // isrChange is an ISR change that was requested from the controller. A partition has at most
 // one at a time. It ends with metadata of a higher partition epoch, or with a response that
