@@ -69,9 +69,6 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 		return exitFailed
 	}
 	defer behave()
-	over := make(chan struct{})
-	defer close(over)
-	go watchBusy(over)
 	for {
 		err := runOnce(cfg, o, s)
 		switch {

@@ -1,6 +1,0 @@
-//go:build !linux
-
-package node
-
-func forgetProgramText() {}
-func trimProgramText()   {}
