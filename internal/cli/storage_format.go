@@ -209,9 +209,6 @@ func (p *formatPlan) write(dir string, id wire.UUID) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return fmt.Errorf("Unable to create storage directory %s: %w", dir, err)
 	}
-	if err := logdir.DiscardFirstStart(vfs.OS, dir); err != nil {
-		return err
-	}
 	switch _, err := logdir.ReadMetaProperties(vfs.OS, dir); {
 	case err == nil:
 		return formatError("Log directory " + dir + " was formatted by another process in the meantime.")

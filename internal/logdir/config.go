@@ -21,9 +21,6 @@ type Config struct {
 	Format bool
 	// Provisional means that this node generated ClusterID itself; see MetaProperties.
 	Provisional bool
-	// Last, if not nil, writes the identity of a new directory under the name mark, and gives it its
-	// name when everything else in the directory is durable. It is vfs.LateSync.Last.
-	Last func(mark, name string, data []byte) error
 
 	// Log are the settings of partitions that LogConfig does not know, or of all if LogConfig is
 	// nil.

@@ -68,7 +68,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 	if isNew {
 		m.Version, m.DirectoryID = 1, NewDirectoryID(cfg.NewID)
 		dd.id = m.DirectoryID
-		return dd.format(fsys, cfg, &m, unsynced)
+		return dd.format(fsys, m, unsynced)
 	}
 	if m.Version != 1 || m.DirectoryID == (UUID{}) {
 		m.Version = 1
@@ -84,12 +84,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 }
 
 // format writes the identity of a new directory.
-func (dd *dataDir) format(fsys vfs.FS, cfg *Config, m *MetaProperties, unsynced []string) error {
-	if cfg.Last != nil {
-		if err := cfg.Last(filepath.Join(dd.path, firstStartName), filepath.Join(dd.path, metaName), m.bytes()); err != nil {
-			return err
-		}
-	}
+func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) error {
 	// From now on a missing file means that it was lost, not that nothing was ever flushed. The
 	// identity's sync of the directory is this one's too.
 	if err := vfs.ReplaceFile(fsys, filepath.Join(dd.path, recoveryPointName), new(checkpoint).bytes()); err != nil {
@@ -103,10 +98,7 @@ func (dd *dataDir) format(fsys vfs.FS, cfg *Config, m *MetaProperties, unsynced 
 			return err
 		}
 	}
-	if cfg.Last != nil {
-		return fsys.SyncDir(dd.path)
-	}
-	return WriteMetaProperties(fsys, dd.path, *m)
+	return WriteMetaProperties(fsys, dd.path, m)
 }
 
 // mayFormat reports whether a directory without an identity may get one. If it contains logs,

@@ -40,6 +40,12 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 	path := filepath.Join(dir, metaName)
 	b, err := vfs.ReadFile(fsys, path, maxMetaFile)
 	if errors.Is(err, fs.ErrNotExist) {
+		// Some earlier builds postponed the syncs of a first start and kept this marker until they were done.
+		// Any other file in such a directory may be incomplete, so it must not be formatted as it is.
+		if _, err := fsys.Stat(filepath.Join(dir, firstStartName)); err == nil {
+			return MetaProperties{}, fmt.Errorf("the data directory %s has %s but no %s: its first start was interrupted "+
+				"before any change was acknowledged to a client; empty the directory and start again", dir, firstStartName, metaName)
+		}
 		return MetaProperties{}, fmt.Errorf("%s: %w", dir, ErrNotFormatted)
 	}
 	if err != nil {
@@ -108,10 +114,6 @@ func parseProperties(b []byte) map[string]string {
 
 // WriteMetaProperties writes and syncs m as the identity of dir, in version 1.
 func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
-	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, metaName), m.bytes())
-}
-
-func (m *MetaProperties) bytes() []byte {
 	var b strings.Builder
 	b.WriteString("#\n")
 	if m.Provisional {
@@ -122,7 +124,7 @@ func (m *MetaProperties) bytes() []byte {
 		fmt.Fprintf(&b, "directory.id=%s\n", FormatID(m.DirectoryID))
 	}
 	fmt.Fprintf(&b, "node.id=%d\nversion=1\n", m.NodeID)
-	return []byte(b.String())
+	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, metaName), []byte(b.String()))
 }
 
 // check compares the identity of a directory with this node's.

@@ -46,7 +46,6 @@ type Node struct {
 	listeners, controllerListeners []bound
 	security                       *security
 
-	late     *vfs.LateSync // of the first start; nil later
 	dirs     *logdir.Dirs
 	metadata metadataDir
 	runtime  *shard.Runtime
@@ -126,7 +125,7 @@ func Start(cfg *config.Static, o Options) (n *Node, err error) {
 		}
 	}()
 	n.watchDisks()
-	for _, step := range []func() error{n.openSecurity, n.openStorage, n.beginSync, n.listen, n.build, n.join, n.settle, n.serve, n.serveMetrics, n.serveConsole} {
+	for _, step := range []func() error{n.openSecurity, n.openStorage, n.listen, n.build, n.join, n.serve, n.serveMetrics, n.serveConsole} {
 		if err := step(); err != nil {
 			return n, err
 		}

@@ -150,9 +150,6 @@ func (n *Node) Close() error {
 	if n.security != nil {
 		n.security.close()
 	}
-	if n.dirs != nil && n.late != nil {
-		errs = append(errs, n.late.Settle()())
-	}
 	if n.dirs != nil {
 		until := max(syncUntil, time.Since(begin)+syncAtLeast)
 		late := func() bool { return time.Since(begin) > until }

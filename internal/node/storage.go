@@ -10,7 +10,6 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
-	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // lateTransactionBufferMs is how long after the maximum time-out a transaction counts as
@@ -22,24 +21,15 @@ const metadataLogName = metadata.ClusterMetadataTopic + "-0"
 
 // openStorage opens the data directories and recovers their logs.
 func (n *Node) openStorage() error {
-	for _, dir := range n.ownDirs() {
-		if err := logdir.DiscardFirstStart(n.o.FS, dir); err != nil {
-			return err
-		}
-	}
 	id, isNew, err := n.findClusterID()
 	if err != nil {
 		return err
 	}
 	n.clusterID, n.mayFormat = id, isNew || n.neverRan()
-	if isNew && n.hasOneDir() {
-		n.late = vfs.NewLateSync(n.o.FS)
-		n.o.FS = n.late
-	}
 	movers, window := moveLimits(n.cfg)
 	n.dirs, err = logdir.Open(logdir.Config{
 		MoveThreads: movers, MoveWindow: window,
-		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id, Format: n.mayFormat, Provisional: n.provisional, Last: n.identityLast(),
+		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id, Format: n.mayFormat, Provisional: n.provisional,
 		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,

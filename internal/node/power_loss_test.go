@@ -1,0 +1,145 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+const crashDir = "parent/data"
+
+// crash is what a power loss leaves of a data directory.
+type crash struct {
+	files   *vfs.Mem
+	at      string // the operation that was about to run
+	started bool   // Start had returned
+	acked   bool   // the creation of the topic "acked" had been acknowledged
+}
+
+// TestFirstStartSurvivesPowerLoss loses power before every operation that changes a file, from the first start
+// of a node to its shutdown. The next start must succeed and keep everything that clients have seen.
+func TestFirstStartSurvivesPowerLoss(t *testing.T) {
+	t.Parallel()
+	crashes, clusterID := crashesOfFirstStart(t)
+	during := 0
+	for i, c := range crashes {
+		if !c.started {
+			during++
+		}
+		r, err := startOn(t, c.files)
+		if err != nil {
+			t.Fatalf("crash %d, before %s: Start() = %v, want no error\n%s", i, c.at, err, r.text)
+		}
+		if c.started && r.clusterID != clusterID {
+			t.Errorf("crash %d, before %s: cluster id = %s, want %s", i, c.at, r.clusterID, clusterID)
+		}
+		if c.acked && r.Image().TopicByName("acked") == nil {
+			t.Errorf("crash %d, before %s: the acknowledged topic is lost", i, c.at)
+		}
+		r.create("new")
+		if text := r.text.String(); strings.Contains(text, "ERROR") {
+			t.Errorf("crash %d, before %s: log = %s, want no error", i, c.at, text)
+		}
+		r.stop()
+	}
+	t.Logf("%d crashes, %d of them during Start", len(crashes), during)
+	if during < 40 {
+		t.Errorf("got %d crashes during Start, want at least 40", during)
+	}
+}
+
+// crashesOfFirstStart starts a new node, creates topics and stops it. It returns two crashes for each change to
+// a file: one loses everything that was not synced, the other a random part of it.
+func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
+	var mu sync.Mutex
+	var started, acked atomic.Bool
+	m := vfs.NewMem()
+	record := func(at string) {
+		mu.Lock()
+		defer mu.Unlock()
+		c := crash{at: at, started: started.Load(), acked: acked.Load()}
+		for _, o := range []vfs.CrashOptions{{}, vfs.RandomCrash(uint64(len(all)))} {
+			c.files = m.CrashClone(o)
+			all = append(all, c)
+		}
+	}
+	r, err := startOn(t, vfs.NewErrorFS(m, func(op vfs.Op, name string) error {
+		if op.Changes() {
+			record(fmt.Sprint(op, " ", name))
+		}
+		return nil
+	}))
+	if err != nil {
+		t.Fatalf("%v\n%s", err, r.text)
+	}
+	started.Store(true)
+	record("the first request")
+	r.create("acked")
+	acked.Store(true)
+	r.create("another")
+	r.stop()
+	return all, r.clusterID
+}
+
+func startOn(t *testing.T, fsys vfs.FS) (*running, error) {
+	cfg := must(config.Load(config.Standalone(), settings(crashDir)))(t)
+	text := &logText{}
+	n, err := Start(cfg, Options{Log: slog.New(newLogHandler(text)), FS: fsys})
+	return &running{n, t, crashDir, text}, err
+}
+
+// TestFirstStartMarkerDeletesNothing: earlier builds left a marker file if their first start was interrupted.
+// Such a directory is rejected unchanged. Next to meta.properties the marker has no meaning.
+func TestFirstStartMarkerDeletesNothing(t *testing.T) {
+	t.Parallel()
+	const marker = ".brolga_first_start"
+	contents := func(dir string) map[string]string {
+		all := map[string]string{}
+		for _, pattern := range []string{"*", "*/*"} {
+			for _, path := range must(filepath.Glob(filepath.Join(dir, pattern)))(t) {
+				data, _ := os.ReadFile(path) // empty for a directory
+				all[path] = string(data)
+			}
+		}
+		return all
+	}
+	empty, withLog, used := t.TempDir(), t.TempDir(), t.TempDir()
+	start(t, withLog).stop()
+	n := start(t, used)
+	n.create("kept")
+	n.stop()
+	if err := errors.Join(
+		os.WriteFile(filepath.Join(empty, marker), nil, 0o600),
+		os.Rename(filepath.Join(withLog, "meta.properties"), filepath.Join(withLog, marker)),
+		os.WriteFile(filepath.Join(used, marker), nil, 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{empty, withLog} {
+		before := contents(dir)
+		n, err := tryStart(t, dir)
+		if err == nil {
+			n.stop()
+			t.Fatal("Start() succeeded after an interrupted first start, want an error")
+		}
+		mustSay(t, err.Error(), "its first start was interrupted")
+		if after := contents(dir); !maps.Equal(after, before) {
+			t.Errorf("files = %q, want them unchanged: %q", after, before)
+		}
+	}
+	n = start(t, used)
+	defer n.stop()
+	if n.Image().TopicByName("kept") == nil {
+		t.Error("the topic is lost, want a marker next to meta.properties to be ignored")
+	}
+}
