@@ -4,6 +4,7 @@
 //	bench [-brolga bin/brolga] [-pairs 5] [row …]   the table (make bench)
 //	bench kafka [-pairs 5] [-warm 1m] [row …]       beside Apache Kafka (make bench-kafka)
 //	bench guard                                     what CI runs (make bench-guard)
+//	bench guard -record [-pairs 5]                  prints a new baseline.json
 //	bench floor -addr HOST:PORT -dir DIR            the floor itself (-leader: a follower)
 //
 // For each row, bench runs the two brokers alternately, A B A B, each time as a new process with

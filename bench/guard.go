@@ -4,7 +4,9 @@ import (
 	_ "embed"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
+	"math"
 	"os"
 	"os/exec"
 	"slices"
@@ -36,8 +38,9 @@ var guarded = []string{"a1", "a4", "a5", "a6", "b1", "b2", "d", "e1"}
 
 // guard fails when a row got clearly worse than its baseline.
 func guard(args []string) error {
-	o, err := parse("guard", args)
-	if err != nil {
+	o := &options{flags: flag.NewFlagSet("guard", flag.ContinueOnError)}
+	record := o.flags.Bool("record", false, "measure the guarded rows and print a new baseline.json")
+	if err := o.parse(args); err != nil {
 		return err
 	}
 	recorded := map[string]float64{}
@@ -51,6 +54,9 @@ func guard(args []string) error {
 	now, err := calibrate()
 	if err != nil {
 		return err
+	}
+	if *record {
+		return printBaseline(a, b, o, now)
 	}
 	// On a machine that is much slower the parts of the work have other shares, and the
 	// same binary another ratio to the floor: 1.05 became 1.4. There the last release is a
@@ -95,6 +101,25 @@ func guard(args []string) error {
 		}
 	}
 	return errors.Join(failed...)
+}
+
+// printBaseline measures the guarded rows and prints their median ratios in the format of baseline.json.
+func printBaseline(a, b kind, o *options, c calibration) error {
+	ratios := map[string]float64{"echo": math.Round(c.EchoMicros)}
+	for _, r := range rows() {
+		if !slices.Contains(guarded, r.name) {
+			continue
+		}
+		res, err := r.run(a, b, o.dir, o.pairs)
+		if err != nil {
+			return err
+		}
+		if res.unsteady {
+			fmt.Fprintf(os.Stderr, "%s: the speed of the machine changed during the measurement\n", r.name)
+		}
+		ratios[r.name] = math.Round(100*res.median(ratioOf)) / 100
+	}
+	return json.NewEncoder(os.Stdout).Encode(ratios)
 }
 
 // lastRelease builds the newest release in test/upgrade, once.

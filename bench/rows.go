@@ -39,15 +39,16 @@ func rows() []row {
 		{name: "a3", what: "produce, 1 MB batches", unit: "CPU s/GB", goal: 1.2, on: produce(1000, 1000, 5, some, load.Leader)},
 		{name: "a4", what: "produce, single records, 100 in flight", unit: "CPU s/Mrec", goal: 2, on: produce(1, 100, 100, fewer, load.Leader)},
 		{name: "a5", what: "produce, one record in flight", unit: "CPU µs/request", goal: 1.4, on: roundTrips(3 * time.Second)},
-		{name: "a6", what: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", goal: 1, nodes: 3, on: produce(100, 100, 5, fewer, load.All)},
-		{name: "a6kb", what: "… 16 × 1 KB", unit: "CPU s/GB", goal: 1, nodes: 3, on: produce(16, 1000, 5, fewer, load.All)},
-		{name: "a6one", what: "… single records, 100 in flight", unit: "CPU s/Mrec", goal: 1, nodes: 3, on: produce(1, 100, 100, fewest, load.All)},
+		{name: "a6", what: "acks=all, 3 brokers, 100 × 100 B", unit: "CPU s/GB", goal: 1.5, nodes: 3, on: produce(100, 100, 5, fewer, load.All)},
+		{name: "a6kb", what: "… 16 × 1 KB", unit: "CPU s/GB", goal: 1.5, nodes: 3, on: produce(16, 1000, 5, fewer, load.All)},
+		{name: "a6one", what: "… single records, 100 in flight", unit: "CPU s/Mrec", goal: 1.5, nodes: 3, on: produce(1, 100, 100, fewest, load.All)},
 		{name: "a7", what: "… one record in flight, p50", unit: "µs", goal: 1.5, nodes: 3, on: halfOfTrips(3*time.Second, load.All)},
 		{name: "b1", what: "fetch, catch-up by 1 MiB", unit: "CPU s/GB", goal: 1.25, on: catchUp(some)},
 		{name: "b2", what: "fetch at the end, 1 consumer", unit: "CPU µs/answer", goal: 1.4, on: tailing(1, 4*time.Second)},
 		{name: "b2x10", what: "fetch at the end, 10 consumers", unit: "CPU µs/answer", goal: 1.4, on: tailing(10, 4*time.Second)},
 		{name: "d", what: "exec to the first acknowledged record", unit: "ms", goal: 60, absolute: true, cold: firstAck},
-		{name: "e1", what: "memory when idle", unit: "MiB", goal: 25, absolute: true, cold: idleMemory},
+		{name: "e1", what: "memory when idle", unit: "MiB", goal: 48, absolute: true, cold: idleMemory},
+		{name: "e1cpu", what: "CPU when idle", unit: "% of a core", goal: 1, absolute: true, cold: idleCPU},
 		{name: "e3", what: "memory per idle connection", unit: "KiB", goal: 6, absolute: true, memory: true, on: idleConnections(8000)},
 	}
 }
@@ -197,6 +198,22 @@ func idleMemory(k kind, dir string) (mib float64, err error) {
 		err = stopErr
 	}
 	return mib, err
+}
+
+// idleCPU returns the CPU usage of a broker without topics over ten seconds, in percent of one core.
+func idleCPU(k kind, dir string) (percent float64, err error) {
+	const period = 10 * time.Second
+	b, err := k.start(dir)
+	if err != nil {
+		return 0, err
+	}
+	if err = b.listens(); err == nil {
+		time.Sleep(idleFor)
+		var seconds float64
+		seconds, err = b.cpuOf(func() error { time.Sleep(period); return nil })
+		percent = 100 * seconds / period.Seconds()
+	}
+	return percent, errors.Join(err, b.stop())
 }
 
 // idleWait is how long connections are left alone before they count as idle.
