@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/url"
 	"regexp"
-	"strconv"
 	"strings"
 	"sync"
 )
@@ -50,59 +49,8 @@ func hostOnly(hostPort string) string {
 // maxConns is the default maximum number of connections.
 const maxConns = 1024
 
-// limitedListener limits the number of connections.
-type limitedListener struct {
-	net.Listener
-	slots chan struct{}
-}
-
-// LimitConns limits l to n connections.
-func LimitConns(l net.Listener, n int) net.Listener {
-	return &limitedListener{l, make(chan struct{}, n)}
-}
-
-// Accept accepts the next connection. Connections above the limit are closed immediately.
-func (l *limitedListener) Accept() (net.Conn, error) {
-	for {
-		conn, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		select {
-		case l.slots <- struct{}{}:
-			return &limitedConn{Conn: conn, slots: l.slots}, nil
-		default:
-			conn.Close()
-		}
-	}
-}
-
-// limitedConn frees its place once.
-type limitedConn struct {
-	net.Conn
-	slots chan struct{}
-	once  sync.Once
-}
-
-// Close closes the connection.
-func (c *limitedConn) Close() error {
-	c.once.Do(func() { <-c.slots })
-	return c.Conn.Close()
-}
-
 // secured is the scheme of addresses with TLS.
 const secured = "https"
 
 // isSecured reports whether an address is one with TLS.
 func isSecured(address string) bool { return strings.HasPrefix(address, secured+":") }
-
-// URL returns the address of a listener for users. configured is what it was opened with. If it
-// listens on all interfaces, the host is localhost.
-func URL(configured string, a net.Addr, path string) string {
-	address := a.String()
-	if tcp, ok := a.(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {
-		address = net.JoinHostPort("localhost", strconv.Itoa(tcp.Port))
-	}
-	scheme, _, _ := strings.Cut(configured, ":")
-	return scheme + "://" + address + path
-}

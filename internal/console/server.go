@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/ui"
+	"github.com/brolga-io/brolga/internal/server"
 )
 
 // Server is the web console.
@@ -81,9 +82,9 @@ func New(o Options) (*Server, error) {
 func (s *Server) Serve(l net.Listener) {
 	s.begun.Do(func() {
 		s.clusters.start()
-		l = LimitConns(l, s.o.MaxConns)
+		l = server.LimitConns(l, s.o.MaxConns)
 		if s.o.TLS != nil {
-			l = Secure(l, s.o.TLS)
+			l = server.Secure(l, s.o.TLS)
 		}
 		go s.run(l)
 	})
@@ -129,5 +130,5 @@ func Listen(address string, o Options) (s *Server, where string, err error) {
 		return nil, "", fmt.Errorf("%w: %w", ErrListen, err)
 	}
 	s.Serve(l)
-	return s, URL(address, l.Addr(), s.o.BasePath), nil
+	return s, server.URL(address, l.Addr(), s.o.BasePath), nil
 }

@@ -2,19 +2,10 @@ package console
 
 import (
 	"crypto/tls"
-	"net"
 	"os"
 	"sync"
 	"time"
 )
-
-// Secure adds TLS to a listener. New connections use the settings that current returns.
-func Secure(l net.Listener, current func() *tls.Config) net.Listener {
-	return tls.NewListener(l, &tls.Config{
-		MinVersion:         tls.VersionTLS12,
-		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return current(), nil },
-	})
-}
 
 // CertificateFile returns the settings for a file with a key and its certificate in the PEM
 // format. A new certificate in the file is used at once.

@@ -1,7 +1,7 @@
 // Package membership brings a node into its cluster and keeps it there. A broker registers,
 // sends heartbeats and shuts down in order (KIP-631). A controller registers (KIP-919) and
 // keeps its entry in the quorum up to date (KIP-853, KIP-1186). The active controller detects
-// dead brokers.
+// dead brokers. Channel and Forwarder carry requests to the active controller.
 //
 // Invariants. A broker considers itself fenced if the controller has not answered for the
 // length of a session. A broker is only considered dead if its port refuses two connections,

@@ -80,10 +80,10 @@ func (n *Node) buildServers() {
 		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: loggersOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.authorizer, Audit: n.logger(loggerAuthorizer), Events: n.security.audit.logger(), Log: n.logger(loggerAPI),
 	}
 	if !n.cfg.Alone() {
-		n.forwarder = newForwarder(func() *peer.Conn {
+		n.forwarder = membership.NewForwarder(func() *peer.Conn {
 			return peer.NewConn(n.peerOptions("forwarding", membership.ForwardTimeout), n.channel.Address)
 		})
-		o.Forward = n.forwarder.forward
+		o.Forward = n.forwarder.Forward
 		o.ControllerVersions = n.channel.Heartbeats.Serves
 		o.AwaitOffset = n.await
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/server"
 )
 
 // metricsServer serves /metrics, /healthz and /readyz (metrics.listener).
@@ -38,16 +38,16 @@ func (n *Node) serveMetrics() error {
 		n.log.Warn("There are no metrics and no health checks: their port cannot be opened ("+key+")", "err", err)
 		return nil
 	}
-	m := &metricsServer{conns: console.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
+	m := &metricsServer{conns: server.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
 	if current := n.security.webTLS(metricsName); current != nil {
-		m.conns = console.Secure(m.conns, current)
+		m.conns = server.Secure(m.conns, current)
 	}
 	const patience = 10 * time.Second
 	m.http = &http.Server{Handler: n.metricsHandler(), ReadTimeout: patience, WriteTimeout: 3 * patience, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
 	n.metricsHTTP = m
 	go m.run()
-	n.log.Info("Metrics are on " + console.URL(where, socket.Addr(), "/metrics"))
+	n.log.Info("Metrics are on " + server.URL(where, socket.Addr(), "/metrics"))
 	return nil
 }
 

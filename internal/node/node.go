@@ -68,7 +68,7 @@ type Node struct {
 	unobserve   func()
 
 	channel   *membership.Channel
-	forwarder *forwarder // nil without other nodes
+	forwarder *membership.Forwarder // nil without other nodes
 	registrar *membership.Registrar
 	// heartbeatWanted, of capacity 1, sends the next heartbeat at once.
 	heartbeatWanted chan struct{}

@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -37,7 +38,7 @@ func (o Options) withDefaults() Options {
 		}
 	}
 	if o.Listen == nil {
-		o.Listen = listen
+		o.Listen = server.Listen
 	}
 	if o.Dial == nil {
 		o.Dial = peer.DialTCP

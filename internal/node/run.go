@@ -31,7 +31,7 @@ func Run(args []string, stdout, stderr io.Writer) int {
 
 // Surroundings are what the process around the server may provide. Zero fields have defaults.
 type Surroundings struct {
-	// Listen opens a listener's address. nil is the default, see listen.
+	// Listen opens a listener's address. nil is the default, server.Listen.
 	Listen func(address string) (net.Listener, error)
 	// Started is called whenever the node is ready for clients.
 	Started func()

@@ -163,8 +163,8 @@ func (n *Node) Close() error {
 // forwarded requests are given up earlier.
 func (n *Node) stopServer(grace time.Duration) {
 	if n.forwarder != nil {
-		late := time.AfterFunc(forwardGrace, n.forwarder.close)
-		defer n.forwarder.close()
+		late := time.AfterFunc(forwardGrace, n.forwarder.Close)
+		defer n.forwarder.Close()
 		defer late.Stop()
 	}
 	if n.txnSender != nil {

@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"net"
@@ -30,7 +30,18 @@ func TestAcceptedConnectionsInheritKeepAlive(t *testing.T) {
 		return values
 	}
 	want := options(must(net.Listen("tcp", "127.0.0.1:0"))(t))
-	if got := options(must(listen("127.0.0.1:0"))(t)); got != want {
+	if got := options(must(Listen("127.0.0.1:0"))(t)); got != want {
 		t.Errorf("keep-alive, idle, interval, probes and no delay are %v, with package net %v", got, want)
+	}
+}
+
+// must returns a function that fails the test if there is an error.
+func must[T any](value T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return value
 	}
 }

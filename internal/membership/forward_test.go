@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"bytes"
@@ -25,8 +25,8 @@ type envelopes struct {
 	arrived chan struct{}
 }
 
-func (e *envelopes) forwarder() *forwarder {
-	return newForwarder(func() *peer.Conn {
+func (e *envelopes) forwarder() *Forwarder {
+	return NewForwarder(func() *peer.Conn {
 		return peer.NewConn(peer.Options{Dial: e.dial}, func() (string, bool) { return "x", true })
 	})
 }
@@ -76,12 +76,12 @@ func (e *envelopes) serve(nc net.Conn) {
 func TestForwarding(t *testing.T) {
 	e := &envelopes{t: t}
 	f := e.forwarder()
-	defer f.close()
+	defer f.Close()
 	var wg sync.WaitGroup
 	for i := range 100 {
 		wg.Go(func() {
 			data := bytes.Repeat([]byte{byte(i)}, 1000)
-			resp, err := f.forward(&wire.EnvelopeRequest{RequestData: data})
+			resp, err := f.Forward(&wire.EnvelopeRequest{RequestData: data})
 			if err != nil || !bytes.Equal(resp.ResponseData, data) {
 				t.Errorf("request %d: %v", i, err)
 			}
@@ -101,12 +101,12 @@ func TestForwardingToNobody(t *testing.T) {
 		"unknown": func() (string, bool) { return "", false },
 		"dead":    func() (string, bool) { return "x", true },
 	} {
-		f := newForwarder(func() *peer.Conn { return peer.NewConn(peer.Options{Dial: refuse}, address) })
-		if _, err := f.forward(&wire.EnvelopeRequest{}); !errors.Is(err, wire.NotController) {
+		f := NewForwarder(func() *peer.Conn { return peer.NewConn(peer.Options{Dial: refuse}, address) })
+		if _, err := f.Forward(&wire.EnvelopeRequest{}); !errors.Is(err, wire.NotController) {
 			t.Errorf("%s: %v", name, err)
 		}
-		f.close()
-		if _, err := f.forward(&wire.EnvelopeRequest{}); !errors.Is(err, wire.NotController) {
+		f.Close()
+		if _, err := f.Forward(&wire.EnvelopeRequest{}); !errors.Is(err, wire.NotController) {
 			t.Errorf("%s, closed: %v", name, err)
 		}
 	}
@@ -117,9 +117,9 @@ func TestForwardingToNobody(t *testing.T) {
 func TestForwardingIsCutOff(t *testing.T) {
 	e := &envelopes{t: t, hold: make(chan struct{})}
 	f := e.forwarder()
-	defer f.close()
+	defer f.Close()
 	close(e.hold)
-	if _, err := f.forward(&wire.EnvelopeRequest{}); err == nil || errors.Is(err, wire.NotController) {
+	if _, err := f.Forward(&wire.EnvelopeRequest{}); err == nil || errors.Is(err, wire.NotController) {
 		t.Errorf("cut off: %v", err)
 	}
 }
@@ -132,11 +132,11 @@ func TestForwardingEnds(t *testing.T) {
 	f := e.forwarder()
 	told := make(chan error, 1)
 	go func() {
-		_, err := f.forward(&wire.EnvelopeRequest{RequestData: []byte("x")})
+		_, err := f.Forward(&wire.EnvelopeRequest{RequestData: []byte("x")})
 		told <- err
 	}()
 	<-e.arrived
-	f.close()
+	f.Close()
 	select {
 	case err := <-told:
 		if err == nil || errors.Is(err, wire.NotController) {

@@ -1,4 +1,4 @@
-package node
+package membership
 
 import (
 	"bytes"
@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -18,9 +17,9 @@ const (
 	maxForwardIdle = time.Minute
 )
 
-// forwarder sends clients' requests to the active controller (KIP-590). Each request uses one
+// Forwarder sends clients' requests to the active controller (KIP-590). Each request uses one
 // of a few connections exclusively.
-type forwarder struct {
+type Forwarder struct {
 	connect func() *peer.Conn
 	turns   chan struct{} // one token per running request
 	stop    chan struct{}
@@ -36,16 +35,17 @@ type idleConn struct {
 	since time.Time
 }
 
-func newForwarder(connect func() *peer.Conn) *forwarder {
-	return &forwarder{
+// NewForwarder returns a Forwarder that calls connect whenever it needs another connection.
+func NewForwarder(connect func() *peer.Conn) *Forwarder {
+	return &Forwarder{
 		connect: connect, turns: make(chan struct{}, maxForwarding), stop: make(chan struct{}),
 		busy: make(map[*peer.Conn]struct{}),
 	}
 }
 
-// forward is api.Options.Forward. It returns NotController only if the request was certainly
+// Forward is api.Options.Forward. It returns NotController only if the request was certainly
 // not sent.
-func (f *forwarder) forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
+func (f *Forwarder) Forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
 	select {
 	case f.turns <- struct{}{}:
 	case <-f.stop:
@@ -57,7 +57,7 @@ func (f *forwarder) forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, 
 		return nil, fmt.Errorf("%w: %w", wire.NotController, err)
 	}
 	resp := new(wire.EnvelopeResponse)
-	err = conn.RoundTrip(req, membership.NewestVersion(req), resp)
+	err = conn.RoundTrip(req, NewestVersion(req), resp)
 	switch {
 	case err == nil:
 		resp.ResponseData = bytes.Clone(resp.ResponseData) // the next request reuses the connection's buffer
@@ -70,7 +70,7 @@ func (f *forwarder) forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, 
 	return nil, err
 }
 
-func (f *forwarder) acquire() (*peer.Conn, error) {
+func (f *Forwarder) acquire() (*peer.Conn, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {
@@ -93,7 +93,7 @@ func (f *forwarder) acquire() (*peer.Conn, error) {
 	return conn, nil
 }
 
-func (f *forwarder) put(conn *peer.Conn) {
+func (f *Forwarder) put(conn *peer.Conn) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.busy, conn)
@@ -102,15 +102,15 @@ func (f *forwarder) put(conn *peer.Conn) {
 	}
 }
 
-func (f *forwarder) drop(conn *peer.Conn) {
+func (f *Forwarder) drop(conn *peer.Conn) {
 	_ = conn.Close() // it failed already
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.busy, conn)
 }
 
-// close interrupts running requests; their outcome is unknown.
-func (f *forwarder) close() {
+// Close interrupts running requests; their outcome is unknown.
+func (f *Forwarder) Close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.closed {

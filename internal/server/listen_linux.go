@@ -1,4 +1,4 @@
-package node
+package server
 
 import (
 	"context"
@@ -15,10 +15,10 @@ const (
 	keepAliveProbes  = 9
 )
 
-// listen opens a listener whose connections inherit their keep-alive from it. Package net would make four
+// Listen opens a listener whose connections inherit their keep-alive from it. Package net would make four
 // system calls for it on each of them, and would offer Multipath TCP, which Kafka does not and which
 // makes accepting slower.
-func listen(address string) (net.Listener, error) {
+func Listen(address string) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1, Control: func(_, _ string, socket syscall.RawConn) error {
 		var failed error
 		err := socket.Control(func(fd uintptr) {
