@@ -7,12 +7,9 @@ import (
 	"net/netip"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/wire"
 )
-
-// AuditKey is the attribute with the fields of an event. Only JSON logs write it: the message
-// already says the same in the words of Kafka's authorizer, which people have tools for.
-const AuditKey = "audit"
 
 // logDecision logs a decision of the authorizer at Kafka's levels: INFO if refused, DEBUG if
 // allowed. Allowed changes are logged at INFO too, because they are rare and people ask later who
@@ -42,7 +39,7 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Ve
 	}
 	log.LogAttrs(context.Background(), level,
 		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = %s with resourceRefCount = 1 based on rule %s",
-			q.Principal, word, q.Operation, host, q.Resource, q.Name, api.Name, rule), slog.GroupAttrs(AuditKey, fields...))
+			q.Principal, word, q.Operation, host, q.Resource, q.Name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
 // logLogin logs a successful login at DEBUG, because clients connect often. The audit file has them
@@ -68,7 +65,7 @@ func (s *Logins) logLogin(who auth.Principal, from netip.Addr, listener, mechani
 		what += " again" // on its connection (KIP-368)
 	}
 	s.Audit.LogAttrs(context.Background(), slog.LevelDebug, fmt.Sprintf("Principal = %s %s from host = %s on listener = %s with mechanism = %s", who, what, host, listener, mechanism),
-		slog.GroupAttrs(AuditKey, fields...))
+		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
 // changes reports whether an operation is for changing something other than records and offsets.

@@ -3,7 +3,6 @@ package node
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -43,6 +42,7 @@ func auditEvents(t *testing.T, path string) []string {
 
 // TestAuditFile: audit.log.file has logins, refusals and changes, but no reads. Repeats are counted.
 func TestAuditFile(t *testing.T) {
+	const repeatsShown = 5 // how often package logging writes the same line
 	path := filepath.Join(t.TempDir(), "audit.json")
 	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice", "audit.log.file="+path)...)
 	n.raw().logsIn("bob", "wrong")
@@ -72,34 +72,5 @@ func TestAuditFile(t *testing.T) {
 	}
 	if _, err := tryStart(t, t.TempDir(), "audit.log.file=/no/such/directory/file"); err == nil || !strings.Contains(err.Error(), "configuration audit.log.file") {
 		t.Errorf("a directory that is not there: %v", err)
-	}
-}
-
-// TestAuditFileIsFull: events that nobody can write in time are counted, and nobody waits for them.
-// A file that was renamed is followed by a new one.
-func TestAuditFileIsFull(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "audit.json")
-	f, err := openAuditFile(path, 1, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	close(f.stop) // as if the disk was hanging
-	f.done.Wait()
-	for i := range auditQueue + 3 {
-		f.events.Info("login", "principal", i)
-	}
-	if err := os.Rename(path, path+".1"); err != nil {
-		t.Fatal(err)
-	}
-	f.looked = time.Time{}
-	for len(f.queue) > 0 {
-		f.write(<-f.queue)
-	}
-	events := auditEvents(t, path)
-	if len(events) != auditQueue+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
-		t.Errorf("%d events, the first is %q", len(events), events[0])
-	}
-	if old := auditEvents(t, path+".1"); len(old) != 0 {
-		t.Errorf("%d events are in the renamed file", len(old))
 	}
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -55,7 +55,7 @@ func (b *brokenDir) start(t *testing.T, fs vfs.FS, more ...string) {
 	t.Helper()
 	cfg := must(config.Load(config.Standalone(), settings(b.good, append(more, "log.dirs="+b.good+","+b.bad)...)))(t)
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: slog.New(newLogHandler(text)), FS: fs})
+	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{}), FS: fs})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

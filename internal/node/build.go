@@ -7,6 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/group"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -45,7 +46,7 @@ func (n *Node) buildBroker() {
 		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Settings: n.topicSettings, RandomInt32: rand.Int32,
 		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
-		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(loggerReplica),
+		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica),
 	}
 	if !n.cfg.Alone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
@@ -61,7 +62,7 @@ func (n *Node) buildBroker() {
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
 		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics { return group.TopicsOf(n.publisher.Image()) }, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
-		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: newUUID, Log: n.logger(loggerGroup),
+		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: newUUID, Log: n.logger(logging.Group),
 		Metrics: &n.metrics.Group, Alive: n.alive,
 	})
 	n.buildTransactions()
@@ -77,7 +78,7 @@ func (n *Node) buildServers() {
 		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
 		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
 		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, Metrics: &n.metrics.Requests,
-		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: loggersOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.authorizer, Audit: n.logger(loggerAuthorizer), Events: n.security.audit.logger(), Log: n.logger(loggerAPI),
+		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.authorizer, Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
 	}
 	if !n.cfg.Alone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {
@@ -93,7 +94,7 @@ func (n *Node) buildServers() {
 		MaxMemory:       requestMemory(n.cfg),
 		MaxIdle:         time.Duration(n.cfg.Long("connections.max.idle.ms")) * time.Millisecond,
 		Trim:            trimMemory,
-		Log:             n.logger(loggerServer),
+		Log:             n.logger(logging.Server),
 	}
 	if len(n.controllerListeners) > 0 {
 		cfg.MaxOpen = n.descriptors.controllers

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
 )
@@ -58,7 +59,7 @@ func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 // openController opens this node's part in the quorum, and the controller.
 func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error) {
 	relay := &role{}
-	o := n.quorumOptions(n.logger(loggerQuorum))
+	o := n.quorumOptions(n.logger(logging.Quorum))
 	o.RaftID, o.Voters = raftID, voters
 	o.Fixed, o.Trivial = n.cfg.Alone() || len(n.cfg.Voters()) > 0, endsCluster
 	o.Role, o.Failed = relay, n.quorumFailed
@@ -81,7 +82,7 @@ func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error)
 		Runtime: n.runtime, MetadataLog: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: newUUID, Bootstrap: first,
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
-		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(loggerController),
+		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})
 	relay.controller = n.controller
 	return nil
@@ -142,7 +143,7 @@ func (n *Node) newNetwork() *quorum.Network {
 		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
 		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },
 		Unreachable: func(raftID uint64) { n.quorum.Unreachable(raftID) },
-		Logger:      n.logger(loggerQuorum), RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
+		Logger:      n.logger(logging.Quorum), RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
 	})
 }
 

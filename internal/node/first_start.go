@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/server"
@@ -40,7 +41,7 @@ func (n *Node) agreeOnClusterID() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	greeter := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(loggerServer)}, &undecided{answer: n.undecidedAnswer(), logins: n.apiLoginsEarly()})
+	greeter := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, &undecided{answer: n.undecidedAnswer(), logins: n.apiLoginsEarly()})
 	for _, s := range sockets {
 		greeter.ServeSecured(s.Name, s.socket, n.security.serverSecurity(s.Name))
 	}

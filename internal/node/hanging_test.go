@@ -12,6 +12,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -52,7 +53,7 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, Options) {
 		t.Fatal(err)
 	}
 	h := &hangingFS{came: make(chan struct{}, 1)}
-	return cfg, h, Options{Log: slog.New(newLogHandler(&logText{})), FS: vfs.NewErrorFS(vfs.OS, h.before)}
+	return cfg, h, Options{Log: logging.New(&logText{}, logging.Options{}), FS: vfs.NewErrorFS(vfs.OS, h.before)}
 }
 
 // TestStopWhileTheDiskHangs: SIGTERM ends a process whose disk hangs, whether the node has

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 )
 
 // logText collects a node's log.
@@ -59,7 +59,7 @@ func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
 		t.Fatal(err)
 	}
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: slog.New(newLevelHandler(newLogHandler(text), newLoggers(slog.LevelInfo)))})
+	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{})})
 	return &running{n, t, dir, text}, err
 }
 

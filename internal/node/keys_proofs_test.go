@@ -3,7 +3,6 @@ package node
 import (
 	"bytes"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -19,6 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -350,7 +350,7 @@ var keyProofs = map[string]proof{
 	}),
 	"log.format": reaches("json", func(c *config.Static) any {
 		var out bytes.Buffer
-		slog.New(newHandler(c, &out)).Info("a line")
+		logging.New(&out, logging.Options{JSON: c.String("log.format") == "json"}).Info("a line")
 		return out.String()[:1]
 	}),
 }

@@ -2,13 +2,13 @@ package node
 
 import (
 	"errors"
-	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -30,7 +30,7 @@ func TestCloseWithin(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				text := &logText{}
 				begin := time.Now()
-				_, err := closeWithin(stopLimit, slog.New(newLogHandler(text)), func() error {
+				_, err := closeWithin(stopLimit, logging.New(text, logging.Options{}), func() error {
 					time.Sleep(c.takes)
 					return c.want
 				})

@@ -1,57 +1,14 @@
 package node
 
 import (
-	"bytes"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/wire"
 )
-
-func TestLoggerLevelsAreInherited(t *testing.T) {
-	for _, form := range []string{"text", "json"} {
-		var out bytes.Buffer
-		cfg := must(config.Load(config.Standalone(), settings(t.TempDir(), "log.format="+form)))(t)
-		log := slog.New(newHandler(cfg, &out))
-		all := loggersOf(log)
-		all.level("kafka")
-		api := log.With(loggerKey, loggerAPI)
-		logged := func(what string, want bool) {
-			t.Helper()
-			out.Reset()
-			api.Debug("a word")
-			if got := strings.Contains(out.String(), "a word"); got != want {
-				t.Errorf("%s, %s: logged %v", form, what, got)
-			}
-		}
-		logged("at first", false)
-		all.Set("kafka", "DEBUG")
-		logged("the ancestor is turned up", true)
-		all.Set(loggerAPI, "ERROR")
-		logged("its own level counts", false)
-		all.Unset(loggerAPI)
-		logged("the ancestor's counts again", true)
-		all.Unset("kafka")
-		all.Unset(rootLogger)
-		logged("the root's counts", false)
-		all.Set(rootLogger, "TRACE")
-		logged("the root is turned up", true)
-		all.Set(rootLogger, "LOUD")
-		all.Set("no.such.logger", "FATAL")
-		logged("what does not exist changes nothing", true)
-		all.Set("kafka.x", "FATAL")
-		out.Reset()
-		log.Info("named by the record", loggerKey, "kafka.x")
-		all.Set("kafka.x", "FATAL")
-		log.Error("named by the record", loggerKey, "kafka.x")
-		if strings.Count(out.String(), "named by the record") != 1 {
-			t.Errorf("%s: %s", form, out.String())
-		}
-	}
-}
 
 type loggerOp = wire.IncrementalAlterConfigsRequestAlterableConfig
 
@@ -97,24 +54,24 @@ func TestBrokerLoggers(t *testing.T) {
 			op       loggerOp
 			want     string
 		}{
-			{true, set(loggerAPI, "DEBUG"), "INFO"}, {false, set(loggerAPI, "DEBUG"), "DEBUG"},
-			{true, loggerOp{Name: loggerAPI, ConfigOperation: 1}, "DEBUG"}, {false, loggerOp{Name: loggerAPI, ConfigOperation: 1}, "INFO"},
+			{true, set(logging.API, "DEBUG"), "INFO"}, {false, set(logging.API, "DEBUG"), "DEBUG"},
+			{true, loggerOp{Name: logging.API, ConfigOperation: 1}, "DEBUG"}, {false, loggerOp{Name: logging.API, ConfigOperation: 1}, "INFO"},
 		} {
 			if code, message := n.alterLoggers(version, "1", op.validate, op.op); code != wire.None {
 				t.Errorf("version %d: %v %s", version, code.Name(), message)
 			}
 			n.everyVersion(wire.APIKeyDescribeConfigs, func(v int16) {
-				if got := n.loggerLevels(v)[loggerAPI]; got != op.want {
+				if got := n.loggerLevels(v)[logging.API]; got != op.want {
 					t.Errorf("DescribeConfigs %d after %+v: %s, want %s", v, op.op, got, op.want)
 				}
-				if got := n.loggerLevels(v, rootLogger); len(got) != 1 || got[rootLogger] != "INFO" {
+				if got := n.loggerLevels(v, logging.Root); len(got) != 1 || got[logging.Root] != "INFO" {
 					t.Errorf("DescribeConfigs %d of root: %v", v, got)
 				}
 			})
 		}
 	})
-	if log := n.text.String(); !strings.Contains(log, "WARN Updated the log level of "+loggerAPI+" to DEBUG ("+loggerAPI+")") ||
-		!strings.Contains(log, "WARN Unset the log level of "+loggerAPI) {
+	if log := n.text.String(); !strings.Contains(log, "WARN Updated the log level of "+logging.API+" to DEBUG ("+logging.API+")") ||
+		!strings.Contains(log, "WARN Unset the log level of "+logging.API) {
 		t.Errorf("log:\n%s", log)
 	}
 	listed := ask(n, &wire.ListConfigResourcesRequest{ResourceTypes: []int8{8}}, 1, &wire.ListConfigResourcesResponse{})
@@ -156,7 +113,7 @@ func TestBrokerLoggersAreRefused(t *testing.T) {
 			}
 		}
 	})
-	if level := n.loggerLevels(4)[rootLogger]; level != "INFO" {
+	if level := n.loggerLevels(4)[logging.Root]; level != "INFO" {
 		t.Errorf("the root logger is at %s", level)
 	}
 	for broker, want := range map[string]string{
@@ -177,7 +134,7 @@ func TestBrokerLoggersBesideTopics(t *testing.T) {
 	defer n.stop()
 	level, retention := "WARN", "5000"
 	type resource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
-	logger := resource{ResourceType: 8, ResourceName: "1", Configs: []loggerOp{{Name: loggerGroup, Value: &level}}}
+	logger := resource{ResourceType: 8, ResourceName: "1", Configs: []loggerOp{{Name: logging.Group, Value: &level}}}
 	topic := resource{ResourceType: 2, ResourceName: worksTopic, Configs: []loggerOp{{Name: "retention.ms", Value: &retention}}}
 	unknown := resource{ResourceType: 2, ResourceName: "nope", Configs: topic.Configs}
 	other := resource{ResourceType: 8, ResourceName: "9", Configs: logger.Configs}
@@ -190,22 +147,7 @@ func TestBrokerLoggersBesideTopics(t *testing.T) {
 	if want := "2 nope UNKNOWN_TOPIC_OR_PARTITION; 8 1 NONE; 2 works NONE; 8 9 INVALID_REQUEST; 8 9 INVALID_REQUEST; "; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if n.loggerLevels(4)[loggerGroup] != level || n.publisher.Image().Config(2, worksTopic)["retention.ms"] != retention {
+	if n.loggerLevels(4)[logging.Group] != level || n.publisher.Image().Config(2, worksTopic)["retention.ms"] != retention {
 		t.Errorf("%v %v", n.loggerLevels(4), n.publisher.Image().Config(2, worksTopic))
-	}
-}
-
-// TestLevelsAtTheStart: loggers start with the configured levels, or with that of the root
-// logger.
-func TestLevelsAtTheStart(t *testing.T) {
-	all := newLoggers(slog.LevelInfo)
-	all.start(map[string]string{"root": "ERROR", "kafka": "INFO", loggerController: "TRACE", "state.change.logger": "WARN"})
-	got := all.Levels()
-	for name, want := range map[string]string{
-		"root": "ERROR", loggerAPI: "INFO", loggerController: "TRACE", loggerQuorum: "ERROR", "state.change.logger": "WARN",
-	} {
-		if got[name] != want {
-			t.Errorf("%s has %s, want %s", name, got[name], want)
-		}
 	}
 }

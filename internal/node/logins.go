@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/oauth"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -160,7 +161,7 @@ func (s *security) loginsOf(listener string) *auth.Logins {
 // apiLogins returns how clients log in.
 func (n *Node) apiLogins() *api.Logins {
 	return &api.Logins{
-		Of: n.security.loginsOf, Image: n.publisher.Image, Log: n.logger(loggerServer), Audit: n.logger(loggerAuthorizer), Events: n.security.audit.logger(),
+		Of: n.security.loginsOf, Image: n.publisher.Image, Log: n.logger(logging.Server), Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(),
 		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
 		Metrics:      &n.metrics.Server,
 	}

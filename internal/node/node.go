@@ -15,6 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/directories"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/metrics"
@@ -45,6 +46,7 @@ type Node struct {
 
 	listeners, controllerListeners []bound
 	security                       *security
+	audit                          *logging.AuditFile // nil without audit.log.file
 
 	dirs     *logdir.Dirs
 	metadata metadataDir
@@ -125,7 +127,7 @@ func Start(cfg *config.Static, o Options) (n *Node, err error) {
 		}
 	}()
 	n.watchDisks()
-	for _, step := range []func() error{n.openSecurity, n.openStorage, n.listen, n.build, n.join, n.serve, n.serveMetrics, n.serveConsole} {
+	for _, step := range []func() error{n.openAudit, n.openSecurity, n.openStorage, n.listen, n.build, n.join, n.serve, n.serveMetrics, n.serveConsole} {
 		if err := step(); err != nil {
 			return n, err
 		}
@@ -166,4 +168,21 @@ func (n *Node) listen() (err error) {
 	}
 	n.controllerListeners, err = n.bindAll(n.cfg.ControllerListeners())
 	return err
+}
+
+// logger returns the log with a logger's name.
+func (n *Node) logger(name string) *slog.Logger { return n.log.With(logging.LoggerKey, name) }
+
+// openAudit opens audit.log.file, if there is to be one.
+func (n *Node) openAudit() error {
+	const key = "audit.log.file"
+	path := n.cfg.String(key)
+	if path == "" {
+		return nil
+	}
+	var err error
+	if n.audit, err = logging.OpenAuditFile(path, n.cfg.NodeID(), n.log); err != nil {
+		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
+	}
+	return nil
 }

@@ -3,7 +3,6 @@ package node
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -94,7 +94,7 @@ func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
 func startOn(t *testing.T, fsys vfs.FS) (*running, error) {
 	cfg := must(config.Load(config.Standalone(), settings(crashDir)))(t)
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: slog.New(newLogHandler(text)), FS: fsys})
+	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
 	return &running{n, t, crashDir, text}, err
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
@@ -25,7 +26,7 @@ func (n *Node) logReplicaChanges(image *metadata.Image, d *metadata.Delta) {
 	}
 	leader, _ := n.metadataLog.Leader()
 	news := replicaChangesOf(image, d, n.cfg.NodeID(), leader == n.cfg.NodeID())
-	news.log(n.logger(loggerReplica))
+	news.log(n.logger(logging.Replica))
 }
 
 // replicaChangesOf finds the changes that are worth a log line. If no broker is left, for

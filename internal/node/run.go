@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 )
 
@@ -53,9 +54,8 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
-	log := slog.New(newHandler(cfg, stdout))
-	defer writeRepeats(log)
-	loggersOf(log).start(s.Levels)
+	log := logging.New(stdout, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
+	defer logging.Flush(log)
 	slog.SetDefault(log)
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
@@ -94,7 +94,7 @@ func runOnce(cfg *config.Static, o Options, s Surroundings) error {
 	}
 	select {
 	case got := <-s.Signals:
-		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), loggerKey, "org.apache.kafka.common.utils.LoggingSignalHandler")
+		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey, "org.apache.kafka.common.utils.LoggingSignalHandler")
 		_, err = closeWithin(stopLimit, log, n.Close)
 		return err
 	case err = <-n.Failed():
@@ -208,15 +208,6 @@ func readProperties(file string) (config.Properties, error) {
 		return nil, fmt.Errorf("Cannot read the configuration %s: %w", file, err)
 	}
 	return props, nil
-}
-
-// newHandler returns the log handler for log.format.
-func newHandler(cfg *config.Static, w io.Writer) slog.Handler {
-	var form slog.Handler = newLogHandler(w)
-	if cfg.String("log.format") == "json" {
-		form = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: logLevels["TRACE"]})
-	}
-	return newLevelHandler(newRepeatHandler(form), newLoggers(slog.LevelInfo))
 }
 
 func signalName(s os.Signal) string {

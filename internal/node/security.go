@@ -32,7 +32,6 @@ type security struct {
 	logins map[string]*listenerLogins
 	// authorizer is nil without authorizer.class.name.
 	authorizer *auth.Authorizer
-	audit      *auditFile
 
 	mu   sync.Mutex // held while settings are reloaded
 	stop chan struct{}
@@ -60,10 +59,7 @@ const expiryWarning = 30 * 24 * time.Hour
 func (n *Node) openSecurity() error {
 	s := &security{n: n, tls: map[string]*listenerTLS{}, logins: map[string]*listenerLogins{}, stop: make(chan struct{})}
 	n.security = s
-	err := s.openAudit()
-	if err != nil {
-		return err
-	}
+	var err error
 	if s.rules, err = auth.ParseNameRules(n.cfg.String("ssl.principal.mapping.rules")); err != nil {
 		return fmt.Errorf("Invalid value for configuration ssl.principal.mapping.rules: %w", err)
 	}
@@ -222,7 +218,6 @@ func (s *security) close() {
 	for _, l := range s.logins {
 		l.closeKeys()
 	}
-	s.audit.close()
 }
 
 // serverSecurity returns the requirements for connections to a listener.

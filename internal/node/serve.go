@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/server"
 )
@@ -28,10 +29,10 @@ func (n *Node) serve() error {
 			n.log.Info(fmt.Sprintf("Clients on listener %s are told to connect to %s:%d", e.Name, e.Host, e.Port))
 		}
 		n.log.Info(fmt.Sprintf("[BrokerLifecycleManager id=%d] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.", id),
-			loggerKey, "kafka.server.BrokerLifecycleManager")
-		n.log.Info(fmt.Sprintf("[KafkaServer id=%d] started", id), loggerKey, "kafka.server.KafkaServer")
+			logging.LoggerKey, "kafka.server.BrokerLifecycleManager")
+		n.log.Info(fmt.Sprintf("[KafkaServer id=%d] started", id), logging.LoggerKey, "kafka.server.KafkaServer")
 	}
-	n.log.Info(fmt.Sprintf("[KafkaRaftServer nodeId=%d] Kafka Server started", id), loggerKey, "kafka.server.KafkaRaftServer")
+	n.log.Info(fmt.Sprintf("[KafkaRaftServer nodeId=%d] Kafka Server started", id), logging.LoggerKey, "kafka.server.KafkaRaftServer")
 	return nil
 }
 
@@ -150,12 +151,13 @@ func (n *Node) Close() error {
 	if n.security != nil {
 		n.security.close()
 	}
+	n.audit.Close()
 	if n.dirs != nil {
 		until := max(syncUntil, time.Since(begin)+syncAtLeast)
 		late := func() bool { return time.Since(begin) > until }
 		errs = append(errs, n.dirs.CloseUntil(late), n.metadata.close())
 	}
-	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), loggerKey, "kafka.server.KafkaServer")
+	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
 	return errors.Join(errs...)
 }
 

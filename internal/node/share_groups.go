@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -32,7 +33,7 @@ func (n *Node) sharePartitions() int32 {
 // buildShareGroups creates the share coordinator and the way to those of all brokers.
 func (n *Node) buildShareGroups() {
 	n.shareStates = share.New(share.Options{
-		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Alive: n.alive, Log: n.logger(loggerShare),
+		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Alive: n.alive, Log: n.logger(logging.Share),
 		Exists: func(topic wire.UUID, partition int32) bool {
 			t := n.publisher.Image().TopicByID(topic)
 			return t != nil && t.Partition(partition) != nil

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/share"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -21,7 +22,7 @@ func (n *Node) buildShareLeader() {
 			return p, nil
 		},
 		States: n.sharePersister, Group: n.sharedRecordsConfig, MaxSessions: n.cfg.Int("group.share.max.share.sessions"),
-		MaxBytes: n.cfg.Int("fetch.max.bytes"), DeadLetters: deadLetters{n}, Metrics: &n.metrics.Share, Log: n.logger(loggerShare),
+		MaxBytes: n.cfg.Int("fetch.max.bytes"), DeadLetters: deadLetters{n}, Metrics: &n.metrics.Share, Log: n.logger(logging.Share),
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 )
@@ -40,7 +41,7 @@ func (n *Node) openStorage() error {
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
 		Replicated:              !n.cfg.Alone(),
 		MaxOpenFiles:            n.descriptors.files,
-		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush, Logger: n.logger(loggerLogs), NewID: newID,
+		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush, Logger: n.logger(logging.Logs), NewID: newID,
 	}, n.dataFS(), n.nowMs)
 	if errors.Is(err, logdir.ErrNotFormatted) {
 		return fmt.Errorf("%w, and others of this node are: mount its disk, or if it is a new one format it by "+

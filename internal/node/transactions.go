@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -39,7 +40,7 @@ func (n *Node) buildTransactions() {
 	n.txnSender = &txnSender{n, newBrokerConns(n, txnRequestTimeout)}
 	n.transactions = txn.New(txn.Options{
 		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
-		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(loggerTxn),
+		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(logging.Txn),
 	})
 	pause, patience := verifyPauses(n.cfg)
 	n.verifier = txn.NewVerifier(txn.VerifierOptions{Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: patience})

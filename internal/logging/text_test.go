@@ -1,4 +1,4 @@
-package node
+package logging
 
 import (
 	"bytes"
@@ -12,7 +12,7 @@ func TestLogLineHasKafkasForm(t *testing.T) {
 	var out bytes.Buffer
 	h := newLogHandler(&out)
 	r := slog.NewRecord(time.Date(2022, 9, 1, 10, 0, 0, 123_000_000, time.UTC), slog.LevelInfo, "[KafkaServer id=1] started", 0)
-	r.AddAttrs(slog.String(loggerKey, "kafka.server.KafkaServer"))
+	r.AddAttrs(slog.String(LoggerKey, "kafka.server.KafkaServer"))
 	if err := h.Handle(t.Context(), r); err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestLogLineCannotBeForged(t *testing.T) {
 
 func TestLogLevelFilters(t *testing.T) {
 	var out bytes.Buffer
-	log := slog.New(newLevelHandler(newLogHandler(&out), newLoggers(slog.LevelWarn)))
+	log := slog.New(newLevelHandler(newLogHandler(&out), newLevels(slog.LevelWarn)))
 	log.Info("quiet")
 	log.Warn("loud", "topic", "t")
 	if got := out.String(); strings.Contains(got, "quiet") || !strings.Contains(got, "WARN loud topic=t (brolga)") {

@@ -1,4 +1,4 @@
-package node
+package logging
 
 import (
 	"context"
@@ -74,8 +74,8 @@ func (h *repeatHandler) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// writeRepeats writes the pending counts because the process ends.
-func writeRepeats(log *slog.Logger) {
+// Flush writes the pending counts of repeated lines of a logger from New. Call it before the process exits.
+func Flush(log *slog.Logger) {
 	if levels, ok := log.Handler().(*levelHandler); ok {
 		if h, ok := levels.Handler.(*repeatHandler); ok {
 			h.lines.end()

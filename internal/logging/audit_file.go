@@ -1,8 +1,7 @@
-package node
+package logging
 
 import (
 	"bytes"
-	"fmt"
 	"log/slog"
 	"os"
 	"sync"
@@ -20,9 +19,9 @@ const (
 	auditLook = time.Second
 )
 
-// auditFile writes logins, refusals and changes to audit.log.file, a line of JSON each. nil is for
+// AuditFile writes logins, refusals and changes to audit.log.file, a line of JSON each. nil is for
 // nodes without one.
-type auditFile struct {
+type AuditFile struct {
 	path    string
 	log     *slog.Logger // of the server, which is told if the file cannot be written
 	events  *slog.Logger
@@ -36,8 +35,10 @@ type auditFile struct {
 	done   sync.WaitGroup
 }
 
-func openAuditFile(path string, node int32, log *slog.Logger) (*auditFile, error) {
-	f := &auditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), looked: time.Now()}
+// OpenAuditFile opens or creates the file at path for appending. Every event carries the node id.
+// Later write errors are reported to log.
+func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error) {
+	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), looked: time.Now()}
 	if err := f.open(); err != nil {
 		return nil, err
 	}
@@ -57,8 +58,8 @@ func openAuditFile(path string, node int32, log *slog.Logger) (*auditFile, error
 	return f, nil
 }
 
-// logger returns where events go, or nil.
-func (f *auditFile) logger() *slog.Logger {
+// Logger returns the logger whose records become events, or nil if f is nil.
+func (f *AuditFile) Logger() *slog.Logger {
 	if f == nil {
 		return nil
 	}
@@ -66,7 +67,7 @@ func (f *auditFile) logger() *slog.Logger {
 }
 
 // open opens the file. Only its owner may read who is refused what.
-func (f *auditFile) open() error {
+func (f *AuditFile) open() error {
 	file, err := os.OpenFile(f.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -79,7 +80,7 @@ func (f *auditFile) open() error {
 }
 
 // Write queues a line, and never waits.
-func (f *auditFile) Write(line []byte) (int, error) {
+func (f *AuditFile) Write(line []byte) (int, error) {
 	select {
 	case f.queue <- bytes.Clone(line):
 	default:
@@ -89,7 +90,7 @@ func (f *auditFile) Write(line []byte) (int, error) {
 }
 
 // run writes what is queued until close.
-func (f *auditFile) run() {
+func (f *AuditFile) run() {
 	for {
 		select {
 		case line := <-f.queue:
@@ -104,7 +105,7 @@ func (f *auditFile) run() {
 }
 
 // write writes a line together with those that wait behind it.
-func (f *auditFile) write(batch []byte) {
+func (f *AuditFile) write(batch []byte) {
 	count := int64(1)
 	for len(f.queue) > 0 && len(batch) < auditBatch {
 		batch = append(batch, <-f.queue...)
@@ -126,7 +127,7 @@ func (f *auditFile) write(batch []byte) {
 }
 
 // follow opens the file anew if it was renamed or deleted, as programs do that keep logs short.
-func (f *auditFile) follow() {
+func (f *AuditFile) follow() {
 	at, err := os.Stat(f.path)
 	if err == nil {
 		if open, err := f.file.Stat(); err == nil && os.SameFile(at, open) {
@@ -138,8 +139,8 @@ func (f *auditFile) follow() {
 	}
 }
 
-// close writes what is queued.
-func (f *auditFile) close() {
+// Close writes the queued events and closes the file. f may be nil.
+func (f *AuditFile) Close() {
 	if f == nil {
 		return
 	}
@@ -147,18 +148,4 @@ func (f *auditFile) close() {
 	close(f.stop)
 	f.done.Wait()
 	_ = f.file.Close() // its errors would have been those of the writes
-}
-
-// openAudit opens audit.log.file, if there is to be one.
-func (s *security) openAudit() error {
-	const key = "audit.log.file"
-	path := s.n.cfg.String(key)
-	if path == "" {
-		return nil
-	}
-	var err error
-	if s.audit, err = openAuditFile(path, s.n.cfg.NodeID(), s.n.log); err != nil {
-		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
-	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package node
+package logging
 
 import (
 	"bytes"
@@ -9,13 +9,15 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/api"
 )
 
-// loggerKey is the attribute with the Java-style logger name at the end of a line, in
+// LoggerKey is the attribute with the Java-style logger name at the end of a line, in
 // parentheses.
-const loggerKey = "logger"
+const LoggerKey = "logger"
+
+// AuditKey is the attribute with the fields of an event. Only JSON logs write it: the message
+// already says the same in the words of Kafka's authorizer, which people have tools for.
+const AuditKey = "audit"
 
 // defaultLogger is used for records without a logger name.
 const defaultLogger = "brolga"
@@ -51,7 +53,7 @@ func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	var b bytes.Buffer
 	b.WriteString(h.attrs)
 	for _, a := range attrs {
-		if a.Key == loggerKey {
+		if a.Key == LoggerKey {
 			c.logger = a.Value.String()
 			continue
 		}
@@ -73,7 +75,7 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 	b.WriteString(h.attrs)
 	logger := h.logger
 	r.Attrs(func(a slog.Attr) bool {
-		if a.Key == loggerKey {
+		if a.Key == LoggerKey {
 			logger = a.Value.String()
 		} else {
 			appendAttr(&b, a)
@@ -88,7 +90,7 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 func appendAttr(b *bytes.Buffer, a slog.Attr) {
-	if a.Key == api.AuditKey {
+	if a.Key == AuditKey {
 		return
 	}
 	b.WriteByte(' ')

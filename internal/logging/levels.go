@@ -1,4 +1,4 @@
-package node
+package logging
 
 import (
 	"context"
@@ -7,22 +7,22 @@ import (
 	"sync"
 )
 
-// rootLogger is the logger whose level applies to all loggers without a level of their own.
-const rootLogger = "root"
+// Root is the logger whose level applies to all loggers without a level of their own.
+const Root = "root"
 
 // Logger names: those of Kafka's classes with the same task, so that people can use the names
 // they know.
 const (
-	loggerAPI        = "kafka.server.KafkaApis"
-	loggerServer     = "kafka.network.SocketServer"
-	loggerReplica    = "kafka.server.ReplicaManager"
-	loggerController = "org.apache.kafka.controller"
-	loggerGroup      = "org.apache.kafka.coordinator.group"
-	loggerTxn        = "kafka.coordinator.transaction"
-	loggerShare      = "org.apache.kafka.coordinator.share"
-	loggerQuorum     = "org.apache.kafka.raft"
-	loggerLogs       = "org.apache.kafka.storage.internals.log"
-	loggerAuthorizer = "kafka.authorizer.logger"
+	API        = "kafka.server.KafkaApis"
+	Server     = "kafka.network.SocketServer"
+	Replica    = "kafka.server.ReplicaManager"
+	Controller = "org.apache.kafka.controller"
+	Group      = "org.apache.kafka.coordinator.group"
+	Txn        = "kafka.coordinator.transaction"
+	Share      = "org.apache.kafka.coordinator.share"
+	Quorum     = "org.apache.kafka.raft"
+	Logs       = "org.apache.kafka.storage.internals.log"
+	Authorizer = "kafka.authorizer.logger"
 )
 
 // logLevels are log4j's levels by name (Kafka's LogLevelConfig).
@@ -40,26 +40,26 @@ func levelName(l slog.Level) string {
 	return l.String()
 }
 
-// loggers holds the loggers of this process and their levels, which can be changed at run time
+// Levels holds the loggers of this process and their levels, which can be changed at run time
 // (BROKER_LOGGER configs, KIP-412). Changes are lost when the process ends. It implements
 // api.Loggers.
-type loggers struct {
+type Levels struct {
 	mu      sync.Mutex
 	own     map[string]slog.Level     // explicitly set levels; always includes root
 	inForce map[string]*slog.LevelVar // the current level of every logger
 }
 
-func newLoggers(root slog.Level) *loggers {
-	l := &loggers{own: map[string]slog.Level{rootLogger: root}, inForce: map[string]*slog.LevelVar{}}
-	for _, name := range []string{rootLogger, defaultLogger, loggerAPI, loggerServer, loggerReplica,
-		loggerController, loggerGroup, loggerTxn, loggerShare, loggerQuorum, loggerLogs, loggerAuthorizer} {
+func newLevels(root slog.Level) *Levels {
+	l := &Levels{own: map[string]slog.Level{Root: root}, inForce: map[string]*slog.LevelVar{}}
+	for _, name := range []string{Root, defaultLogger, API, Server, Replica,
+		Controller, Group, Txn, Share, Quorum, Logs, Authorizer} {
 		l.level(name)
 	}
 	return l
 }
 
 // level returns the current level of a logger, and creates the logger if needed.
-func (l *loggers) level(name string) *slog.LevelVar {
+func (l *Levels) level(name string) *slog.LevelVar {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	v := l.inForce[name]
@@ -72,27 +72,27 @@ func (l *loggers) level(name string) *slog.LevelVar {
 }
 
 // resolveLocked returns the logger's own level, or that of its nearest ancestor.
-func (l *loggers) resolveLocked(name string) slog.Level {
+func (l *Levels) resolveLocked(name string) slog.Level {
 	for {
 		if level, set := l.own[name]; set {
 			return level
 		}
 		i := strings.LastIndexByte(name, '.')
 		if i < 0 {
-			return l.own[rootLogger]
+			return l.own[Root]
 		}
 		name = name[:i]
 	}
 }
 
-func (l *loggers) applyLocked() {
+func (l *Levels) applyLocked() {
 	for name, v := range l.inForce {
 		v.Set(l.resolveLocked(name))
 	}
 }
 
 // Levels implements api.Loggers.
-func (l *loggers) Levels() map[string]string {
+func (l *Levels) Levels() map[string]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	levels := make(map[string]string, len(l.inForce))
@@ -103,7 +103,7 @@ func (l *loggers) Levels() map[string]string {
 }
 
 // Set implements api.Loggers.
-func (l *loggers) Set(name, level string) {
+func (l *Levels) Set(name, level string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if v, ok := logLevels[level]; ok && l.inForce[name] != nil {
@@ -113,7 +113,7 @@ func (l *loggers) Set(name, level string) {
 }
 
 // start sets the initial levels and creates their loggers.
-func (l *loggers) start(levels map[string]string) {
+func (l *Levels) start(levels map[string]string) {
 	for name, level := range levels {
 		l.level(name)
 		l.Set(name, level)
@@ -121,10 +121,10 @@ func (l *loggers) start(levels map[string]string) {
 }
 
 // Unset implements api.Loggers.
-func (l *loggers) Unset(name string) {
+func (l *Levels) Unset(name string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if name != rootLogger {
+	if name != Root {
 		delete(l.own, name)
 		l.applyLocked()
 	}
@@ -133,11 +133,11 @@ func (l *loggers) Unset(name string) {
 // levelHandler drops records below the level of their logger.
 type levelHandler struct {
 	slog.Handler
-	all   *loggers
+	all   *Levels
 	level *slog.LevelVar
 }
 
-func newLevelHandler(next slog.Handler, all *loggers) *levelHandler {
+func newLevelHandler(next slog.Handler, all *Levels) *levelHandler {
 	return &levelHandler{next, all, all.level(defaultLogger)}
 }
 
@@ -153,7 +153,7 @@ func (h *levelHandler) WithGroup(name string) slog.Handler {
 func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	c := &levelHandler{h.Handler.WithAttrs(attrs), h.all, h.level}
 	for _, a := range attrs {
-		if a.Key == loggerKey {
+		if a.Key == LoggerKey {
 			c.level = h.all.level(a.Value.String())
 		}
 	}
@@ -164,7 +164,7 @@ func (h *levelHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 func (h *levelHandler) Handle(ctx context.Context, r slog.Record) error {
 	quiet := false
 	r.Attrs(func(a slog.Attr) bool {
-		if a.Key == loggerKey {
+		if a.Key == LoggerKey {
 			quiet = r.Level < h.all.level(a.Value.String()).Level()
 		}
 		return !quiet
@@ -175,14 +175,10 @@ func (h *levelHandler) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, r)
 }
 
-// loggersOf returns the loggers behind a log. For a log of another kind it returns levels
-// without effect.
-func loggersOf(log *slog.Logger) *loggers {
+// LevelsOf returns the levels of a logger from New. For any other logger, changing the result has no effect.
+func LevelsOf(log *slog.Logger) *Levels {
 	if h, ok := log.Handler().(*levelHandler); ok {
 		return h.all
 	}
-	return newLoggers(slog.LevelInfo)
+	return newLevels(slog.LevelInfo)
 }
-
-// logger returns the log with a logger's name.
-func (n *Node) logger(name string) *slog.Logger { return n.log.With(loggerKey, name) }

@@ -1,16 +1,13 @@
-package node
+package logging
 
 import (
 	"bytes"
 	"encoding/json"
-	"log/slog"
 	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"github.com/brolga-io/brolga/internal/config"
 )
 
 // sharedBuffer allows a timer to write while the test reads.
@@ -42,8 +39,7 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 		t.Run(form, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var out sharedBuffer
-				cfg := must(config.Load(config.Standalone(), []string{"log.format=" + form}))(t)
-				log := slog.New(newHandler(cfg, &out)).With(loggerKey, loggerReplica)
+				log := New(&out, Options{JSON: form == "json"}).With(LoggerKey, Replica)
 				for range 1000 {
 					log.Warn("a leader is away", "broker", 2)
 				}
@@ -57,7 +53,7 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 				time.Sleep(repeatsWindow)
 				synctest.Wait()
 				if got := out.String(); strings.Count(got, "\n") != 1 ||
-					!strings.Contains(got, "… 995 more like this in the last minute: a leader is away") || !strings.Contains(got, loggerReplica) {
+					!strings.Contains(got, "… 995 more like this in the last minute: a leader is away") || !strings.Contains(got, Replica) {
 					t.Fatalf("after a minute: %s", got)
 				}
 				if form == "json" {
@@ -85,13 +81,12 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 
 func TestDifferentLinesAreAllWritten(t *testing.T) {
 	var out bytes.Buffer
-	cfg := must(config.Load(config.Standalone(), nil))(t)
-	log := slog.New(newHandler(cfg, &out))
+	log := New(&out, Options{})
 	const lines = 2 * maxRepeats
 	for i := range lines {
 		log.Info("created a topic", "partition", i)
 	}
-	loggersOf(log).Set(rootLogger, "DEBUG")
+	LevelsOf(log).Set(Root, "DEBUG")
 	for range lines {
 		log.Debug("asked for everything")
 	}
@@ -102,13 +97,12 @@ func TestDifferentLinesAreAllWritten(t *testing.T) {
 
 func TestWhatWasCountedIsToldAtTheEnd(t *testing.T) {
 	var out bytes.Buffer
-	cfg := must(config.Load(config.Standalone(), nil))(t)
-	log := slog.New(newHandler(cfg, &out))
+	log := New(&out, Options{})
 	for range repeatsShown + 5 {
 		log.Info("again")
 	}
 	out.Reset()
-	writeRepeats(log)
+	Flush(log)
 	if !strings.Contains(out.String(), "… 5 more like this in the last minute: again") {
 		t.Fatalf("got %q", out.String())
 	}

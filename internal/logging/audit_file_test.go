@@ -1,0 +1,62 @@
+package logging
+
+import (
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// TestAuditFileIsFull: events that nobody can write in time are counted, and nobody waits for them.
+// A file that was renamed is followed by a new one.
+func TestAuditFileIsFull(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit.json")
+	f, err := OpenAuditFile(path, 1, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	close(f.stop) // as if the disk was hanging
+	f.done.Wait()
+	for i := range auditQueue + 3 {
+		f.events.Info("login", "principal", i)
+	}
+	if err := os.Rename(path, path+".1"); err != nil {
+		t.Fatal(err)
+	}
+	f.looked = time.Time{}
+	for len(f.queue) > 0 {
+		f.write(<-f.queue)
+	}
+	events := auditEvents(t, path)
+	if len(events) != auditQueue+1 || events[0] != "login 0" || !slices.Contains(events, "lost 3") {
+		t.Errorf("%d events, the first is %q", len(events), events[0])
+	}
+	if old := auditEvents(t, path+".1"); len(old) != 0 {
+		t.Errorf("%d events are in the renamed file", len(old))
+	}
+}
+
+// auditEvents returns the event name and the principal or count of each line of an audit file.
+func auditEvents(t *testing.T, path string) (all []string) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(text)) {
+		var e struct {
+			Event            string
+			Principal, Count json.Number
+		}
+		if err := json.Unmarshal([]byte(line), &e); err != nil {
+			t.Fatalf("%q: %v", line, err)
+		}
+		all = append(all, fmt.Sprintf("%s %s%s", e.Event, e.Principal, e.Count))
+	}
+	return all
+}

@@ -1,0 +1,25 @@
+package logging
+
+import (
+	"io"
+	"log/slog"
+)
+
+// Options configure a logger. The zero value gives text lines at level INFO.
+type Options struct {
+	// JSON selects one JSON object per line instead of Kafka's text format.
+	JSON bool
+	// Levels maps logger names, or Root, to TRACE, DEBUG, INFO, WARN, ERROR or FATAL. Other values are ignored.
+	Levels map[string]string
+}
+
+// New returns a logger that writes to w. Each line is one call of w.Write, and the calls do not overlap.
+func New(w io.Writer, o Options) *slog.Logger {
+	var format slog.Handler = newLogHandler(w)
+	if o.JSON {
+		format = slog.NewJSONHandler(w, &slog.HandlerOptions{Level: logLevels["TRACE"]})
+	}
+	levels := newLevels(slog.LevelInfo)
+	levels.start(o.Levels)
+	return slog.New(newLevelHandler(newRepeatHandler(format), levels))
+}
