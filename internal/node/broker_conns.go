@@ -46,7 +46,7 @@ func (s *brokerConns) conn(key brokerConn) (*peer.Conn, error) {
 	conn := s.conns[key]
 	if conn == nil {
 		o := s.n.peerOptions(key.purpose, s.timeout)
-		o.Dial = s.n.dialBroker(s.n.o.Dial)
+		o.Dial = s.n.security.DialBroker(s.n.o.Dial)
 		conn = peer.NewConn(o, func() (string, bool) { return s.n.brokerAddress(key.broker) })
 		s.conns[key] = conn
 	}

@@ -78,7 +78,7 @@ func (n *Node) buildServers() {
 		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
 		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
 		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, Metrics: &n.metrics.Requests,
-		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.authorizer, Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
+		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(), Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
 	}
 	if !n.cfg.Alone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {

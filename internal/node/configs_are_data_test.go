@@ -64,7 +64,7 @@ func TestConfigsCannotLoadModules(t *testing.T) {
 		for _, r := range must(n.client(alice).AlterBrokerConfigs(limit(t), change, 1))(t) {
 			refused = refused || r.Err != nil
 		}
-		n.security.reload()
+		n.security.Reload()
 		if !refused && !strings.Contains(n.text.String(), "the login module "+module+" is not supported") {
 			t.Errorf("%s was taken:\n%s", module, n.text)
 		}
@@ -96,7 +96,7 @@ func TestConfigsCannotNameAddresses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			n.security.reload()
+			n.security.Reload()
 		}
 	}
 	n.stop()

@@ -14,7 +14,9 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/connectors"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/security"
 )
 
 // consoleClusters is the file, beside the logs, with the clusters that were added in the
@@ -40,7 +42,7 @@ func (n *Node) serveConsole() error {
 		Log: n.log, Now: time.Now, Clusters: others, ReadOnly: n.cfg.Bool("console.read.only"),
 		StateFile: filepath.Join(n.cfg.LogDirs()[0], consoleClusters), UsersFile: n.cfg.String("console.users.file"),
 		Hosts: n.cfg.List("console.allowed.hosts"), MaxConns: n.descriptors.web, Unhealthy: n.unhealthy, Unready: n.unready,
-		TLS: n.security.webTLS(consoleName),
+		TLS: n.security.WebTLS(security.Console),
 	}
 	if u, err := url.Parse(where); err == nil && (u.Path == "" || u.Path == "/") {
 		o.BasePath = console.EnvironmentBase(os.Getenv)
@@ -81,35 +83,14 @@ func onlyLocal(hostPort string) bool {
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
 }
 
-// consoleListener returns the listener that the console uses, and how people log in on it. If the
-// cluster has logins anywhere, the console has them too: another listener may be open because only
-// this machine can reach it, and that would not be true for the console. Among several, the one
-// between brokers is reachable from here and trusts the brokers' certificates.
-func (n *Node) consoleListener() (name string, mechanisms []string) {
-	logins := false
-	for _, l := range n.cfg.Listeners() {
-		byPassword, usable := n.security.forPeople(l)
-		if byPassword != nil && !logins {
-			name, logins = "", true
-		}
-		if !usable || logins && byPassword == nil {
-			continue
-		}
-		if name == "" || l.Name == n.cfg.InterBrokerListener() {
-			name, mechanisms = l.Name, byPassword
-		}
-	}
-	return name, mechanisms
-}
-
 // ownCluster returns how the console reaches this node's cluster.
 func (n *Node) ownCluster() (console.ClusterOptions, bool) {
-	name, mechanisms := n.consoleListener()
+	name, mechanisms := n.security.ConsoleListener(sampler.LoginMechanisms)
 	b := n.publisher.Image().Broker(n.cfg.NodeID())
 	if name == "" || b == nil {
 		return console.ClusterOptions{}, false
 	}
-	o := console.ClusterOptions{Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(), Authorizer: n.security.authorizer, LocalBrokers: []int32{n.cfg.NodeID()}, Version: "brolga, compatible with Kafka " + console.KafkaVersion}
+	o := console.ClusterOptions{Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(), Authorizer: n.security.Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()}, Version: "brolga, compatible with Kafka " + console.KafkaVersion}
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
 		if e.Name != name {
@@ -125,17 +106,7 @@ func (n *Node) ownCluster() (console.ClusterOptions, bool) {
 // dialOwn connects to this broker's actual address, because the advertised one may not be
 // reachable from here.
 func (n *Node) dialOwn(advertised, listener string) func(context.Context, string, string) (net.Conn, error) {
-	own := advertised
-	for _, l := range n.listeners {
-		if l.Name != listener {
-			continue
-		}
-		host := l.Host
-		if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
-			host = "localhost"
-		}
-		own = net.JoinHostPort(host, strconv.Itoa(l.port()))
-	}
+	own := n.Address(listener)
 	const patience = 3 * time.Second
 	d := &net.Dialer{Timeout: patience}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -147,6 +118,6 @@ func (n *Node) dialOwn(advertised, listener string) func(context.Context, string
 		if err != nil {
 			return nil, err
 		}
-		return n.security.encrypt(ctx, listener, address, nc)
+		return n.security.ConsoleHandshake(ctx, listener, address, nc)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -96,11 +97,11 @@ func TestConsoleListener(t *testing.T) {
 // listener beside it. It uses connections of the user, with TLS if the listener has it.
 func TestConsoleLogins(t *testing.T) {
 	dir := t.TempDir()
-	a := newAuthority(t)
-	a.store(filepath.Join(dir, "node.pem"), "node", "localhost")
-	a.trust(filepath.Join(dir, "trust.pem"))
+	a := authtest.NewAuthority(t)
+	a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
+	a.Trust(filepath.Join(dir, "trust.pem"))
 	const at = "listener.name.sasl_ssl."
-	n := start(t, t.TempDir(), secured(dir, "listeners=PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", "security.inter.broker.protocol=SASL_SSL",
+	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "listeners=PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", "security.inter.broker.protocol=SASL_SSL",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "console.listener=http://127.0.0.1:0",
 		at+"plain.sasl.jaas.config="+auth.PlainModule+` required username="node" password="secret" user_node="secret" user_alice="pw";`,
 		standardAuthorizer, "super.users=User:node;User:ANONYMOUS")...)

@@ -150,7 +150,7 @@ func (n *Node) newNetwork() *quorum.Network {
 // peerOptions are those of connections to controllers.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
 	return peer.Options{
-		ClientID: fmt.Sprintf("node-%d-%s", n.cfg.NodeID(), purpose), Dial: n.dialController(n.o.Dial),
+		ClientID: fmt.Sprintf("node-%d-%s", n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),
 		ConnectTimeout: connectTimeout(n.cfg), RequestTimeout: requestTimeout, Negotiate: true,
 	}
 }

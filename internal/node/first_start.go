@@ -43,7 +43,7 @@ func (n *Node) agreeOnClusterID() (string, error) {
 	}
 	greeter := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, &undecided{answer: n.undecidedAnswer(), logins: n.apiLoginsEarly()})
 	for _, s := range sockets {
-		greeter.ServeSecured(s.Name, s.socket, n.security.serverSecurity(s.Name))
+		greeter.ServeSecured(s.Name, s.socket, n.security.Server(s.Name))
 	}
 	defer closeAll(sockets)
 	defer greeter.Shutdown(0)

@@ -45,7 +45,7 @@ func (n *Node) join() error {
 		n.publisher.seen = n.leaveQuorum
 	}
 	for _, l := range n.controllerListeners {
-		n.controllerServer.ServeSecured(l.Name, l.socket, n.security.serverSecurity(l.Name))
+		n.controllerServer.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
 	}
 	n.metadataLog.Start()
 	if len(n.controllerListeners) > 0 {

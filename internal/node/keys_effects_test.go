@@ -141,3 +141,22 @@ func mustNotBeRead(t *testing.T, idle []config.Def) {
 		}
 	}
 }
+
+// refusesTLS checks that a TLS key is used: a node with this value does not start.
+func refusesTLS(value, sentence string, more ...string) proof {
+	return func(t *testing.T, key string) {
+		const stores = "../auth/testdata/"
+		all := append([]string{
+			"listeners=SSL://127.0.0.1:0", "security.inter.broker.protocol=SSL", "ssl.keystore.location=" + stores + "node.jks", "ssl.keystore.password=secret",
+			"ssl.key.password=other1", "ssl.truststore.location=" + stores + "trust.jks",
+		}, more...)
+		if n, err := tryStart(t, t.TempDir(), all...); err != nil {
+			t.Fatalf("without %s: %v", key, err)
+		} else {
+			n.stop()
+		}
+		if _, err := tryStart(t, t.TempDir(), append(all, key+"="+value)...); err == nil || !strings.Contains(err.Error(), sentence) {
+			t.Errorf("%s=%s: %v, want %q", key, value, err, sentence)
+		}
+	}
+}

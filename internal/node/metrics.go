@@ -11,6 +11,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
 )
 
@@ -39,7 +40,7 @@ func (n *Node) serveMetrics() error {
 		return nil
 	}
 	m := &metricsServer{conns: server.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
-	if current := n.security.webTLS(metricsName); current != nil {
+	if current := n.security.WebTLS(security.Metrics); current != nil {
 		m.conns = server.Secure(m.conns, current)
 	}
 	const patience = 10 * time.Second

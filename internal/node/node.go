@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"net"
+	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -21,6 +23,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/replica"
+	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/share"
@@ -45,7 +48,7 @@ type Node struct {
 	brokerConfigs atomic.Pointer[brokerConfigs]
 
 	listeners, controllerListeners []bound
-	security                       *security
+	security                       *security.Listeners
 	audit                          *logging.AuditFile // nil without audit.log.file
 
 	dirs     *logdir.Dirs
@@ -173,16 +176,21 @@ func (n *Node) listen() (err error) {
 // logger returns the log with a logger's name.
 func (n *Node) logger(name string) *slog.Logger { return n.log.With(logging.LoggerKey, name) }
 
-// openAudit opens audit.log.file, if there is to be one.
-func (n *Node) openAudit() error {
-	const key = "audit.log.file"
-	path := n.cfg.String(key)
-	if path == "" {
-		return nil
+// Security returns the TLS and SASL settings of the listeners.
+func (n *Node) Security() *security.Listeners { return n.security }
+
+// Address returns the host:port at which this machine reaches a broker listener, or "" if the node has no listener
+// of that name. It may differ from the advertised address.
+func (n *Node) Address(listener string) string {
+	for _, l := range n.listeners {
+		if l.Name != listener {
+			continue
+		}
+		host := l.Host
+		if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+			host = "localhost"
+		}
+		return net.JoinHostPort(host, strconv.Itoa(l.port()))
 	}
-	var err error
-	if n.audit, err = logging.OpenAuditFile(path, n.cfg.NodeID(), n.log); err != nil {
-		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
-	}
-	return nil
+	return ""
 }

@@ -39,7 +39,7 @@ func (n *Node) connectLeader(brokerID int32) replica.Leader {
 			dial = withReceiveBuffer(dial, bytes)
 		}
 	}
-	o.Dial = n.dialBroker(dial)
+	o.Dial = n.security.DialBroker(dial)
 	return leaderConn{peer.NewConn(o, func() (string, bool) { return n.brokerAddress(brokerID) })}
 }
 

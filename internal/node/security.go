@@ -1,317 +1,47 @@
 package node
 
 import (
-	"bytes"
-	"context"
-	"crypto/sha256"
-	"crypto/tls"
 	"fmt"
-	"net"
-	"os"
-	"slices"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/auth"
-	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console/sampler"
-	"github.com/brolga-io/brolga/internal/peer"
-	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/security"
 )
 
-// security holds the TLS and SASL settings of this node's listeners and of those that it
-// connects to, by listener name.
-type security struct {
-	n     *Node
-	rules auth.NameRules
-	// tls has an entry for each listener with TLS. The map itself does not change.
-	tls map[string]*listenerTLS
-	// logins has an entry for each listener with SASL.
-	logins map[string]*listenerLogins
-	// authorizer is nil without authorizer.class.name.
-	authorizer *auth.Authorizer
-
-	mu   sync.Mutex // held while settings are reloaded
-	stop chan struct{}
-	done sync.WaitGroup
+// openSecurity loads the TLS and SASL settings of the listeners.
+func (n *Node) openSecurity() (err error) {
+	n.security, err = security.Open(n.effective.Load, n.log)
+	return err
 }
 
-// listenerTLS holds the current TLS settings of a listener.
-type listenerTLS struct {
-	betweenNodes bool // used for connections between nodes
-	current      atomic.Pointer[auth.TLS]
-	server       atomic.Pointer[tls.Config]
-	loadedDigest []byte // digest of the settings and stores that were loaded last
-}
-
-// reloadInterval is how often the key stores are checked for a new certificate. In Kafka, the
-// certificate has to be reloaded with kafka-configs, which also works here and takes effect at
-// once.
-const reloadInterval = 10 * time.Second
-
-// expiryWarning is how long before a certificate expires the log warns about it.
-const expiryWarning = 30 * 24 * time.Hour
-
-// openSecurity loads the security settings of every listener that this node has or connects
-// to.
-func (n *Node) openSecurity() error {
-	s := &security{n: n, tls: map[string]*listenerTLS{}, logins: map[string]*listenerLogins{}, stop: make(chan struct{})}
-	n.security = s
-	var err error
-	if s.rules, err = auth.ParseNameRules(n.cfg.String("ssl.principal.mapping.rules")); err != nil {
-		return fmt.Errorf("Invalid value for configuration ssl.principal.mapping.rules: %w", err)
-	}
-	among := n.nodeListeners()
-	names := slices.Clone(among)
-	for _, l := range slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()) {
-		names = append(names, l.Name)
-	}
-	for _, name := range names {
-		if p := n.cfg.ListenerProtocol(name); p == config.SSL || p == config.SASLSSL {
-			s.tls[name] = &listenerTLS{betweenNodes: slices.Contains(among, name)}
-		}
-	}
-	for name, key := range webListeners {
-		if strings.HasPrefix(n.cfg.String(key), "https:") {
-			s.tls[name] = &listenerTLS{}
-		}
-	}
-	for name, l := range s.tls {
-		if err := s.load(name, l); err != nil {
-			if key := webListeners[name]; key != "" {
-				return fmt.Errorf("Invalid value %s for configuration %s: %w", n.cfg.String(key), key, err)
-			}
-			return fmt.Errorf("Listener %s: %w", name, err)
-		}
-		if c := l.current.Load().Certificate(); c != nil && time.Until(c.NotAfter) < expiryWarning {
-			n.log.Warn(fmt.Sprintf("The certificate of listener %s is valid until %s only", name, c.NotAfter.Format(time.DateOnly)))
-		}
-	}
-	if len(s.tls) > 0 {
-		s.done.Go(s.run)
-	}
-	slices.Sort(names)
-	if err := s.openLogins(slices.Compact(names)); err != nil {
-		return err
-	}
-	return s.openAuthorizer(among)
-}
-
-// nodeListeners returns the listeners that are used for connections between nodes.
-func (n *Node) nodeListeners() []string {
-	var names []string
-	if n.isBroker() {
-		names = append(names, n.cfg.InterBrokerListener())
-	}
-	if c := n.cfg.ControllerListenerNames(); len(c) > 0 {
-		names = append(names, c[0])
-	}
-	return names
-}
-
-// settings returns the ssl.* configs of a listener.
-func (s *security) settings(listener string) auth.Settings {
-	effective := s.n.effective.Load()
-	prefix := "listener.name." + strings.ToLower(listener) + "."
-	return func(key string) (string, bool) {
-		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) && (webListeners[listener] != "" || s.n.cfg.ListenerProtocol(listener) == config.SASLSSL) {
-			return "none", true // as in Kafka, SASL clients need no certificate unless this listener's own config requires it; browsers neither
-		}
-		return effective.Lookup(prefix + key)
-	}
-}
-
-// load loads the TLS settings of a listener if they or the key stores have changed. If that
-// fails, the old settings stay in use.
-func (s *security) load(name string, l *listenerTLS) error {
-	get := s.settings(name)
-	seen := sha256.New()
-	read := func(path string) ([]byte, error) {
-		b, err := os.ReadFile(path)
-		fmt.Fprintf(seen, "%s\x00%d\x00%s", path, len(b), b)
-		return b, err
-	}
-	for _, d := range config.BrokerDefs() {
-		if strings.HasPrefix(d.Name, "ssl.") {
-			value, set := get(d.Name)
-			fmt.Fprintf(seen, "%s\x00%v\x00%s\x00", d.Name, set, value)
-		}
-	}
-	for _, key := range []string{"ssl.keystore.location", "ssl.truststore.location"} {
-		if path, _ := get(key); path != "" {
-			_, _ = read(path) // LoadTLS reports the error
-		}
-	}
-	now := seen.Sum(nil)
-	if bytes.Equal(now, l.loadedDigest) {
+// openAudit opens audit.log.file, if there is to be one.
+func (n *Node) openAudit() error {
+	const key = "audit.log.file"
+	path := n.cfg.String(key)
+	if path == "" {
 		return nil
 	}
-	l.loadedDigest = now
-	next, err := auth.LoadTLS(get, os.ReadFile)
-	if err != nil {
-		return err
+	var err error
+	if n.audit, err = logging.OpenAuditFile(path, n.cfg.NodeID(), n.log); err != nil {
+		return fmt.Errorf("Invalid value %s for configuration %s: %w", path, key, err)
 	}
-	if l.betweenNodes {
-		if err := next.TrustsItself(); err != nil {
-			return err
-		}
-	}
-	if before := l.current.Load(); before != nil {
-		if err := next.Replaces(before, s.n.cfg.Bool("ssl.allow.dn.changes"), s.n.cfg.Bool("ssl.allow.san.changes")); err != nil {
-			return err
-		}
-	}
-	if webListeners[name] != "" || s.listens(name) {
-		conf, err := next.Server()
-		if err != nil {
-			return err
-		}
-		l.server.Store(conf)
-	}
-	l.current.Store(next)
 	return nil
 }
 
-// listens reports whether this node has the listener itself.
-func (s *security) listens(name string) bool {
-	return slices.ContainsFunc(slices.Concat(s.n.cfg.Listeners(), s.n.cfg.ControllerListeners()), func(l config.Listener) bool { return l.Name == name })
-}
-
-// reload reloads settings and key stores that have changed.
-func (s *security) reload() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for name, l := range s.tls {
-		before := l.current.Load()
-		switch err := s.load(name, l); {
-		case err != nil:
-			s.n.log.Warn("The new certificates of listener "+name+" cannot be used: the old ones stay", "err", err)
-		case l.current.Load() != before:
-			s.n.log.Info("Listener " + name + " has new certificates or settings of TLS")
-		}
-	}
-	for name, l := range s.logins {
-		if err := s.loadLogins(name, l); err != nil {
-			s.n.log.Warn("The new logins of listener "+name+" cannot be used: the old ones stay", "err", err)
-		}
+// apiLogins returns how clients log in.
+func (n *Node) apiLogins() *api.Logins {
+	return &api.Logins{
+		Of: n.security.Logins, Image: n.publisher.Image, Log: n.logger(logging.Server),
+		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(),
+		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
+		Metrics:      &n.metrics.Server,
 	}
 }
 
-func (s *security) run() {
-	tick := time.NewTicker(reloadInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			s.reload()
-		case <-s.stop:
-			return
-		}
-	}
-}
-
-func (s *security) close() {
-	close(s.stop)
-	s.done.Wait()
-	for _, l := range s.logins {
-		l.closeKeys()
-	}
-}
-
-// serverSecurity returns the requirements for connections to a listener.
-func (s *security) serverSecurity(listener string) server.Security {
-	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: s.n.cfg.Int("sasl.server.max.receive.size")}
-	if l := s.tls[listener]; l != nil {
-		wants.TLS, wants.Certified = l.server.Load, s.rules.Certified
-	}
-	return wants
-}
-
-// dial returns a function that connects to a listener on other nodes. plain opens the TCP
-// connection.
-func (s *security) dial(listener string, plain peer.Dial) peer.Dial {
-	if s.tls[listener] == nil && s.logins[listener] == nil {
-		return plain
-	}
-	return func(address string, timeout time.Duration) (net.Conn, error) {
-		nc, err := plain(address, timeout)
-		if err != nil {
-			return nil, err
-		}
-		if err = nc.SetDeadline(time.Now().Add(timeout)); err == nil {
-			var known net.Conn
-			if known, err = s.authenticate(listener, address, nc); err == nil {
-				if err = nc.SetDeadline(time.Time{}); err == nil {
-					return known, nil
-				}
-			}
-		}
-		nc.Close()
-		return nil, err
-	}
-}
-
-// authenticate does the TLS handshake and the SASL login on a new connection to another node.
-func (s *security) authenticate(listener, address string, nc net.Conn) (net.Conn, error) {
-	if l := s.tls[listener]; l != nil {
-		host, _, err := net.SplitHostPort(address)
-		if err != nil {
-			return nil, err
-		}
-		secured := tls.Client(nc, l.current.Load().Client(host))
-		if err := secured.Handshake(); err != nil {
-			return nil, fmt.Errorf("SSL handshake with %s failed: %w", address, err)
-		}
-		nc = secured
-	}
-	life, err := s.logIn(listener, nc)
-	return peer.Limited(nc, life), err
-}
-
-// forPeople returns the mechanisms by which people can log in on a listener, or nil if it has no
-// logins. usable is false if the console cannot connect there in somebody's name.
-func (s *security) forPeople(l config.Listener) (mechanisms []string, usable bool) {
-	if logins := s.loginsOf(l.Name); logins != nil {
-		mechanisms = slices.DeleteFunc(slices.Clone(logins.Mechanisms), func(m string) bool { return !slices.Contains(sampler.LoginMechanisms, m) })
-		return mechanisms, len(mechanisms) > 0
-	}
-	wants, _ := s.settings(l.Name)("ssl.client.auth")
-	return nil, s.tls[l.Name] == nil || wants != "required"
-}
-
-// encrypt does the TLS handshake on a connection of the console. This node's certificate is only
-// shown where a login follows. Elsewhere it would give the console's users the rights of the node.
-func (s *security) encrypt(ctx context.Context, listener, address string, nc net.Conn) (net.Conn, error) {
-	l := s.tls[listener]
-	if l == nil {
-		return nc, nil
-	}
-	host, _, err := net.SplitHostPort(address)
-	if err == nil {
-		conf := l.current.Load().Client(host)
-		if s.logins[listener] == nil {
-			conf.GetClientCertificate = nil
-		}
-		secured := tls.Client(nc, conf)
-		if err = secured.HandshakeContext(ctx); err == nil {
-			return secured, nil
-		}
-	}
-	nc.Close()
-	return nil, err
-}
-
-// dialController and dialBroker connect to other nodes through the listener for that purpose.
-func (n *Node) dialController(plain peer.Dial) peer.Dial {
-	names := n.cfg.ControllerListenerNames()
-	if len(names) == 0 {
-		return plain
-	}
-	return n.security.dial(names[0], plain)
-}
-
-func (n *Node) dialBroker(plain peer.Dial) peer.Dial {
-	return n.security.dial(n.cfg.InterBrokerListener(), plain)
+// apiLoginsEarly is like apiLogins for the time before there is metadata. Only the credentials
+// of the nodes themselves are valid then.
+func (n *Node) apiLoginsEarly() *api.Logins {
+	return &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 }

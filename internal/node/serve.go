@@ -21,7 +21,7 @@ const forwardGrace = 300 * time.Millisecond
 func (n *Node) serve() error {
 	id := n.cfg.NodeID()
 	for _, l := range n.listeners {
-		n.server.ServeSecured(l.Name, l.socket, n.security.serverSecurity(l.Name))
+		n.server.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
 	}
 	n.serving.Store(true)
 	if n.isBroker() {
@@ -149,7 +149,7 @@ func (n *Node) Close() error {
 		n.runtime.Close()
 	}
 	if n.security != nil {
-		n.security.close()
+		n.security.Close()
 	}
 	n.audit.Close()
 	if n.dirs != nil {

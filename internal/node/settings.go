@@ -47,7 +47,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 		}
 	}
 	n.server.SetLimits(connectionLimits(e))
-	n.security.reload()
+	n.security.Reload()
 	n.throttled.leader.Store(throttledRate(e, "leader.replication.throttled.rate"))
 	n.throttled.follower.Store(throttledRate(e, "follower.replication.throttled.rate"))
 	if fetchers, ok := e.Lookup("num.replica.fetchers"); ok {

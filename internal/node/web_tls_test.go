@@ -6,17 +6,19 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/auth/authtest"
 )
 
 // The console and the metrics are served by https, with the node's certificate or one of their own,
 // and with a new one without a restart. Browsers need no certificate.
 func TestWebTLS(t *testing.T) {
 	dir := t.TempDir()
-	a := newAuthority(t)
-	first := a.store(filepath.Join(dir, "node.pem"), "node", "localhost")
-	other := a.store(filepath.Join(dir, "console.pem"), "console", "localhost")
-	pool := a.trust(filepath.Join(dir, "trust.pem"))
-	n := start(t, t.TempDir(), secured(dir, "ssl.client.auth=required", "console.listener=https://127.0.0.1:0", "metrics.listener=https://127.0.0.1:0",
+	a := authtest.NewAuthority(t)
+	first := a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
+	other := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
+	pool := a.Trust(filepath.Join(dir, "trust.pem"))
+	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "ssl.client.auth=required", "console.listener=https://127.0.0.1:0", "metrics.listener=https://127.0.0.1:0",
 		"listener.name.console.ssl.keystore.location="+filepath.Join(dir, "console.pem"))...)
 	defer n.stop()
 	get := func(what string, want tls.Certificate) {
@@ -37,8 +39,8 @@ func TestWebTLS(t *testing.T) {
 	}
 	get("Metrics are on", first)
 	get("The console is on", other)
-	second := a.store(filepath.Join(dir, "console.pem"), "console", "localhost")
-	n.security.reload()
+	second := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
+	n.security.Reload()
 	get("The console is on", second)
 
 	if _, err := tryStart(t, t.TempDir(), "console.listener=https://127.0.0.1:0"); err == nil {

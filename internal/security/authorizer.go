@@ -1,4 +1,4 @@
-package node
+package security
 
 import (
 	"crypto/tls"
@@ -8,10 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
+// Authorizer returns the authorizer with the configured super users, or nil without authorizer.class.name.
+func (s *Listeners) Authorizer() *auth.Authorizer { return s.authorizer }
+
 // openAuthorizer reads who may do everything. among are the listeners by which nodes reach each
 // other.
-func (s *security) openAuthorizer(among []string) error {
-	superUsers, everyone, on := s.n.cfg.Authorizer()
+func (s *Listeners) openAuthorizer(among []string) error {
+	superUsers, everyone, on := s.cfg.Authorizer()
 	if !on {
 		return nil
 	}
@@ -20,12 +23,12 @@ func (s *security) openAuthorizer(among []string) error {
 		return fmt.Errorf("Invalid value %s for configuration super.users: %w", superUsers, err)
 	}
 	s.authorizer = &auth.Authorizer{Super: super, Everyone: everyone}
-	if s.n.cfg.Alone() {
+	if s.cfg.Alone() {
 		return nil
 	}
 	for _, listener := range among {
 		if who := s.ownPrincipal(listener); !s.authorizer.IsSuper(who) {
-			s.n.log.Warn(fmt.Sprintf("On listener %s the other nodes know this one as %s, who is not in super.users: "+
+			s.log.Warn(fmt.Sprintf("On listener %s the other nodes know this one as %s, who is not in super.users: "+
 				"without an ACL for ClusterAction on the cluster they refuse whatever it asks", listener, who))
 		}
 	}
@@ -33,7 +36,7 @@ func (s *security) openAuthorizer(among []string) error {
 }
 
 // ownPrincipal is who this node is to the others on a listener.
-func (s *security) ownPrincipal(listener string) auth.Principal {
+func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 	if l := s.logins[listener]; l != nil {
 		if own := l.own.Load(); own != nil {
 			return auth.User(own.User)

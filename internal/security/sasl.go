@@ -1,4 +1,4 @@
-package node
+package security
 
 import (
 	"errors"
@@ -9,11 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/oauth"
 	"github.com/brolga-io/brolga/internal/peer"
 )
@@ -28,9 +25,9 @@ type listenerLogins struct {
 }
 
 // openLogins loads the SASL settings of the listeners.
-func (s *security) openLogins(names []string) error {
+func (s *Listeners) openLogins(names []string) error {
 	for _, name := range names {
-		if p := s.n.cfg.ListenerProtocol(name); p != config.SASLPlaintext && p != config.SASLSSL {
+		if p := s.cfg.ListenerProtocol(name); p != config.SASLPlaintext && p != config.SASLSSL {
 			continue
 		}
 		l := &listenerLogins{closeKeys: func() {}}
@@ -39,15 +36,15 @@ func (s *security) openLogins(names []string) error {
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
 		if s.tls[name] == nil && slices.Contains(l.current.Load().Mechanisms, auth.Plain) {
-			s.n.log.Warn("Listener " + name + " takes passwords in the clear: use SASL_SSL, or a SCRAM mechanism")
+			s.log.Warn("Listener " + name + " takes passwords in the clear: use SASL_SSL, or a SCRAM mechanism")
 		}
 	}
 	return nil
 }
 
 // loadLogins loads the SASL settings of a listener if they have changed.
-func (s *security) loadLogins(name string, l *listenerLogins) error {
-	effective := s.n.effective.Load()
+func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
+	effective := s.effective()
 	prefix := "listener.name." + strings.ToLower(name) + "."
 	var seen strings.Builder
 	get := func(key string) string {
@@ -72,7 +69,7 @@ func (s *security) loadLogins(name string, l *listenerLogins) error {
 		if effective.IsSet(prefix + at + "sasl.jaas.config") {
 			entries[m] = get(at + "sasl.jaas.config")
 		}
-		lives[m] = s.n.cfg.Long(prefix + at + "connections.max.reauth.ms")
+		lives[m] = s.cfg.Long(prefix + at + "connections.max.reauth.ms")
 	}
 	var tokens oauth.Settings
 	if slices.Contains(enabled, auth.OAuthBearer) {
@@ -114,11 +111,11 @@ func (s *security) loadLogins(name string, l *listenerLogins) error {
 
 // ownMechanism returns the mechanism with which this node logs in on other nodes, or "" if it
 // does not connect to this listener.
-func (s *security) ownMechanism(name string, get func(string) string) string {
-	if c := s.n.cfg.ControllerListenerNames(); len(c) > 0 && c[0] == name {
+func (s *Listeners) ownMechanism(name string, get func(string) string) string {
+	if c := s.cfg.ControllerListenerNames(); len(c) > 0 && c[0] == name {
 		return get("sasl.mechanism.controller.protocol")
 	}
-	if s.n.isBroker() && name == s.n.cfg.InterBrokerListener() {
+	if s.cfg.HasRole(config.RoleBroker) && name == s.cfg.InterBrokerListener() {
 		return get("sasl.mechanism.inter.broker.protocol")
 	}
 	return ""
@@ -150,34 +147,19 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	return err
 }
 
-// loginsOf implements api.Logins.Of.
-func (s *security) loginsOf(listener string) *auth.Logins {
+// Logins returns the current SASL mechanisms and credentials of a listener, or nil if it has no SASL.
+func (s *Listeners) Logins(listener string) *auth.Logins {
 	if l := s.logins[listener]; l != nil {
 		return l.current.Load()
 	}
 	return nil
 }
 
-// apiLogins returns how clients log in.
-func (n *Node) apiLogins() *api.Logins {
-	return &api.Logins{
-		Of: n.security.loginsOf, Image: n.publisher.Image, Log: n.logger(logging.Server), Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(),
-		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
-		Metrics:      &n.metrics.Server,
-	}
-}
-
-// apiLoginsEarly is like apiLogins for the time before there is metadata. Only the credentials
-// of the nodes themselves are valid then.
-func (n *Node) apiLoginsEarly() *api.Logins {
-	return &api.Logins{Of: n.security.loginsOf, Image: metadata.Empty}
-}
-
 // logIn authenticates this node on a new connection.
-func (s *security) logIn(listener string, nc net.Conn) (life time.Duration, err error) {
+func (s *Listeners) logIn(listener string, nc net.Conn) (life time.Duration, err error) {
 	l := s.logins[listener]
 	if l == nil {
 		return 0, nil
 	}
-	return l.own.Load().Do(nc, fmt.Sprintf("node-%d", s.n.cfg.NodeID()))
+	return l.own.Load().Do(nc, fmt.Sprintf("node-%d", s.cfg.NodeID()))
 }

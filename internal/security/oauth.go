@@ -1,4 +1,4 @@
-package node
+package security
 
 import (
 	"slices"
@@ -14,9 +14,9 @@ import (
 // tokenSettings returns the configuration of OAUTHBEARER on a listener. Its keys may have the
 // prefix of the listener, or of listener and mechanism. All are read at once, so that get sees a
 // change of any.
-func (s *security) tokenSettings(prefix string, get func(string) string) oauth.Settings {
+func (s *Listeners) tokenSettings(prefix string, get func(string) string) oauth.Settings {
 	const mechanism = "oauthbearer."
-	effective := s.n.effective.Load()
+	effective := s.effective()
 	values := map[string]string{}
 	for _, d := range config.BrokerDefs() {
 		if !slices.ContainsFunc([]string{"sasl.oauthbearer.", "sasl.login.", "sasl.server.callback."}, func(p string) bool { return strings.HasPrefix(d.Name, p) }) {
@@ -33,7 +33,7 @@ func (s *security) tokenSettings(prefix string, get func(string) string) oauth.S
 
 // loadTokens applies the settings of OAUTHBEARER: how clients' tokens are checked if this node has
 // the listener, and where its own come from if it connects to others with them.
-func (s *security) loadTokens(next *auth.Logins, l *listenerLogins, settings oauth.Settings, listens, own bool) error {
+func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oauth.Settings, listens, own bool) error {
 	if own {
 		token, err := settings.Token()
 		if err != nil {
@@ -44,7 +44,7 @@ func (s *security) loadTokens(next *auth.Logins, l *listenerLogins, settings oau
 	if !listens {
 		return nil
 	}
-	check, closeKeys, err := settings.Check(s.n.log)
+	check, closeKeys, err := settings.Check(s.log)
 	if err != nil {
 		return err
 	}

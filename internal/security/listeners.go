@@ -1,0 +1,298 @@
+package security
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/server"
+)
+
+// Listeners holds the TLS and SASL settings of this node's listeners and of those that it
+// connects to, by listener name.
+type Listeners struct {
+	cfg       *config.Static
+	effective func() *config.Effective
+	log       *slog.Logger
+	rules     auth.NameRules
+	// tls has an entry for each listener with TLS. The map itself does not change.
+	tls map[string]*listenerTLS
+	// logins has an entry for each listener with SASL.
+	logins map[string]*listenerLogins
+	// authorizer is nil without authorizer.class.name.
+	authorizer *auth.Authorizer
+
+	mu   sync.Mutex // held while settings are reloaded
+	stop chan struct{}
+	done sync.WaitGroup
+}
+
+// listenerTLS holds the current TLS settings of a listener.
+type listenerTLS struct {
+	betweenNodes bool // used for connections between nodes
+	current      atomic.Pointer[auth.TLS]
+	server       atomic.Pointer[tls.Config]
+	loadedDigest []byte // digest of the settings and stores that were loaded last
+}
+
+// reloadInterval is how often the key stores are checked for a new certificate. In Kafka, the
+// certificate has to be reloaded with kafka-configs, which also works here and takes effect at
+// once.
+const reloadInterval = 10 * time.Second
+
+// expiryWarning is how long before a certificate expires the log warns about it.
+const expiryWarning = 30 * 24 * time.Hour
+
+// Open loads the security settings of every listener that a node has or connects to. effective returns the current
+// configuration, including dynamic configs. The error names the listener or key that is invalid.
+func Open(effective func() *config.Effective, log *slog.Logger) (*Listeners, error) {
+	s := &Listeners{
+		cfg: effective().Static, effective: effective, log: log,
+		tls: map[string]*listenerTLS{}, logins: map[string]*listenerLogins{}, stop: make(chan struct{}),
+	}
+	if err := s.open(); err != nil {
+		s.Close()
+		return nil, err
+	}
+	if len(s.tls) > 0 {
+		s.done.Go(s.run)
+	}
+	return s, nil
+}
+
+func (s *Listeners) open() error {
+	var err error
+	if s.rules, err = auth.ParseNameRules(s.cfg.String("ssl.principal.mapping.rules")); err != nil {
+		return fmt.Errorf("Invalid value for configuration ssl.principal.mapping.rules: %w", err)
+	}
+	among := s.nodeListeners()
+	names := slices.Clone(among)
+	for _, l := range slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()) {
+		names = append(names, l.Name)
+	}
+	for _, name := range names {
+		if p := s.cfg.ListenerProtocol(name); p == config.SSL || p == config.SASLSSL {
+			s.tls[name] = &listenerTLS{betweenNodes: slices.Contains(among, name)}
+		}
+	}
+	for name, key := range webListeners {
+		if strings.HasPrefix(s.cfg.String(key), "https:") {
+			s.tls[name] = &listenerTLS{}
+		}
+	}
+	for name, l := range s.tls {
+		if err := s.load(name, l); err != nil {
+			if key := webListeners[name]; key != "" {
+				return fmt.Errorf("Invalid value %s for configuration %s: %w", s.cfg.String(key), key, err)
+			}
+			return fmt.Errorf("Listener %s: %w", name, err)
+		}
+		if c := l.current.Load().Certificate(); c != nil && time.Until(c.NotAfter) < expiryWarning {
+			s.log.Warn(fmt.Sprintf("The certificate of listener %s is valid until %s only", name, c.NotAfter.Format(time.DateOnly)))
+		}
+	}
+	slices.Sort(names)
+	if err := s.openLogins(slices.Compact(names)); err != nil {
+		return err
+	}
+	return s.openAuthorizer(among)
+}
+
+// nodeListeners returns the listeners that are used for connections between nodes.
+func (s *Listeners) nodeListeners() []string {
+	var names []string
+	if s.cfg.HasRole(config.RoleBroker) {
+		names = append(names, s.cfg.InterBrokerListener())
+	}
+	if c := s.cfg.ControllerListenerNames(); len(c) > 0 {
+		names = append(names, c[0])
+	}
+	return names
+}
+
+// settings returns the ssl.* configs of a listener.
+func (s *Listeners) settings(listener string) auth.Settings {
+	effective := s.effective()
+	prefix := "listener.name." + strings.ToLower(listener) + "."
+	return func(key string) (string, bool) {
+		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) && (webListeners[listener] != "" || s.cfg.ListenerProtocol(listener) == config.SASLSSL) {
+			return "none", true // as in Kafka, SASL clients need no certificate unless this listener's own config requires it; browsers neither
+		}
+		return effective.Lookup(prefix + key)
+	}
+}
+
+// load loads the TLS settings of a listener if they or the key stores have changed. If that
+// fails, the old settings stay in use.
+func (s *Listeners) load(name string, l *listenerTLS) error {
+	get := s.settings(name)
+	seen := sha256.New()
+	read := func(path string) ([]byte, error) {
+		b, err := os.ReadFile(path)
+		fmt.Fprintf(seen, "%s\x00%d\x00%s", path, len(b), b)
+		return b, err
+	}
+	for _, d := range config.BrokerDefs() {
+		if strings.HasPrefix(d.Name, "ssl.") {
+			value, set := get(d.Name)
+			fmt.Fprintf(seen, "%s\x00%v\x00%s\x00", d.Name, set, value)
+		}
+	}
+	for _, key := range []string{"ssl.keystore.location", "ssl.truststore.location"} {
+		if path, _ := get(key); path != "" {
+			_, _ = read(path) // LoadTLS reports the error
+		}
+	}
+	now := seen.Sum(nil)
+	if bytes.Equal(now, l.loadedDigest) {
+		return nil
+	}
+	l.loadedDigest = now
+	next, err := auth.LoadTLS(get, os.ReadFile)
+	if err != nil {
+		return err
+	}
+	if l.betweenNodes {
+		if err := next.TrustsItself(); err != nil {
+			return err
+		}
+	}
+	if before := l.current.Load(); before != nil {
+		if err := next.Replaces(before, s.cfg.Bool("ssl.allow.dn.changes"), s.cfg.Bool("ssl.allow.san.changes")); err != nil {
+			return err
+		}
+	}
+	if webListeners[name] != "" || s.listens(name) {
+		conf, err := next.Server()
+		if err != nil {
+			return err
+		}
+		l.server.Store(conf)
+	}
+	l.current.Store(next)
+	return nil
+}
+
+// listens reports whether this node has the listener itself.
+func (s *Listeners) listens(name string) bool {
+	return slices.ContainsFunc(slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()), func(l config.Listener) bool { return l.Name == name })
+}
+
+// Reload applies settings and key stores that have changed. If they are invalid, it logs a warning and keeps the old ones.
+func (s *Listeners) Reload() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, l := range s.tls {
+		before := l.current.Load()
+		switch err := s.load(name, l); {
+		case err != nil:
+			s.log.Warn("The new certificates of listener "+name+" cannot be used: the old ones stay", "err", err)
+		case l.current.Load() != before:
+			s.log.Info("Listener " + name + " has new certificates or settings of TLS")
+		}
+	}
+	for name, l := range s.logins {
+		if err := s.loadLogins(name, l); err != nil {
+			s.log.Warn("The new logins of listener "+name+" cannot be used: the old ones stay", "err", err)
+		}
+	}
+}
+
+func (s *Listeners) run() {
+	tick := time.NewTicker(reloadInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-tick.C:
+			s.Reload()
+		case <-s.stop:
+			return
+		}
+	}
+}
+
+// Close stops reloading key stores and fetching the keys of identity providers.
+func (s *Listeners) Close() {
+	close(s.stop)
+	s.done.Wait()
+	for _, l := range s.logins {
+		l.closeKeys()
+	}
+}
+
+// Server returns the requirements for connections to a listener.
+func (s *Listeners) Server(listener string) server.Security {
+	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: s.cfg.Int("sasl.server.max.receive.size")}
+	if l := s.tls[listener]; l != nil {
+		wants.TLS, wants.Certified = l.server.Load, s.rules.Certified
+	}
+	return wants
+}
+
+// DialController wraps plain, which opens a TCP connection, with the TLS handshake and SASL authentication of the
+// first controller listener.
+func (s *Listeners) DialController(plain peer.Dial) peer.Dial {
+	names := s.cfg.ControllerListenerNames()
+	if len(names) == 0 {
+		return plain
+	}
+	return s.dial(names[0], plain)
+}
+
+// DialBroker is like DialController for the inter-broker listener.
+func (s *Listeners) DialBroker(plain peer.Dial) peer.Dial {
+	return s.dial(s.cfg.InterBrokerListener(), plain)
+}
+
+// dial returns a function that connects to a listener on other nodes. plain opens the TCP
+// connection.
+func (s *Listeners) dial(listener string, plain peer.Dial) peer.Dial {
+	if s.tls[listener] == nil && s.logins[listener] == nil {
+		return plain
+	}
+	return func(address string, timeout time.Duration) (net.Conn, error) {
+		nc, err := plain(address, timeout)
+		if err != nil {
+			return nil, err
+		}
+		if err = nc.SetDeadline(time.Now().Add(timeout)); err == nil {
+			var known net.Conn
+			if known, err = s.authenticate(listener, address, nc); err == nil {
+				if err = nc.SetDeadline(time.Time{}); err == nil {
+					return known, nil
+				}
+			}
+		}
+		nc.Close()
+		return nil, err
+	}
+}
+
+// authenticate does the TLS handshake and the SASL login on a new connection to another node.
+func (s *Listeners) authenticate(listener, address string, nc net.Conn) (net.Conn, error) {
+	if l := s.tls[listener]; l != nil {
+		host, _, err := net.SplitHostPort(address)
+		if err != nil {
+			return nil, err
+		}
+		secured := tls.Client(nc, l.current.Load().Client(host))
+		if err := secured.Handshake(); err != nil {
+			return nil, fmt.Errorf("SSL handshake with %s failed: %w", address, err)
+		}
+		nc = secured
+	}
+	life, err := s.logIn(listener, nc)
+	return peer.Limited(nc, life), err
+}

@@ -1,0 +1,141 @@
+package security_test
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/auth/authtest"
+)
+
+// TestCertificatesAreRenewed: clients are identified by their certificates (ssl.client.auth,
+// ssl.principal.mapping.rules). A new certificate of the node is used without a restart,
+// unless it has a different name.
+func TestCertificatesAreRenewed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	a := authtest.NewAuthority(t)
+	first := a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
+	pool := a.Trust(filepath.Join(dir, "trust.pem"))
+	alice := a.Store(filepath.Join(dir, "alice.pem"), "Alice")
+	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required", "ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/$1/L")...)
+
+	conf := &tls.Config{RootCAs: pool, Certificates: []tls.Certificate{alice}}
+	must(n.client(kgo.DialTLSConfig(conf)).CreateTopic(t.Context(), 1, 1, nil, "t"))(t)
+	if !strings.Contains(n.text.String(), "principal=User:alice") {
+		t.Errorf("alice is not who made a topic:\n%s", n.text)
+	}
+	shown := func(conf *tls.Config) *x509.Certificate {
+		t.Helper()
+		c, err := tls.Dial("tcp", n.Address("SSL"), conf)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		return c.ConnectionState().PeerCertificates[0]
+	}
+	if !shown(conf).Equal(first.Leaf) {
+		t.Error("another certificate than that in the store")
+	}
+	second := a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
+	n.Security().Reload()
+	if !shown(conf).Equal(second.Leaf) {
+		t.Error("the new certificate is not shown")
+	}
+	for _, foreign := range []func(){
+		func() { a.Store(filepath.Join(dir, "node.pem"), "somebody", "localhost") },
+		func() { a.Store(filepath.Join(dir, "node.pem"), "node") },
+		func() { authtest.NewAuthority(t).Store(filepath.Join(dir, "node.pem"), "node", "localhost") },
+		func() { os.WriteFile(filepath.Join(dir, "node.pem"), []byte("half"), 0o600) },
+		func() { os.Remove(filepath.Join(dir, "node.pem")) },
+	} {
+		foreign()
+		before := strings.Count(n.text.String(), "the old ones stay")
+		n.Security().Reload()
+		n.Security().Reload()
+		if !shown(conf).Equal(second.Leaf) || strings.Count(n.text.String(), "the old ones stay") != before+1 {
+			t.Errorf("a store that does not do was used, or not told of once:\n%s", n.text)
+		}
+	}
+}
+
+// TestTrustIsRenewed: after a change of the trust store, only those get in whom the new authority
+// knows.
+func TestTrustIsRenewed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	node, trust := filepath.Join(dir, "node.pem"), filepath.Join(dir, "trust.pem")
+	before, after := authtest.NewAuthority(t), authtest.NewAuthority(t)
+	before.Store(node, "node")
+	before.Trust(trust)
+	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required")...)
+	anyNode := x509.NewCertPool()
+	anyNode.AddCert(before.Cert)
+	anyNode.AddCert(after.Cert)
+	getsIn := func(a *authtest.Authority) bool {
+		c := must(tls.Dial("tcp", n.Address("SSL"), &tls.Config{RootCAs: anyNode, Certificates: []tls.Certificate{a.Store(filepath.Join(dir, "client.pem"), "client")}}))(t)
+		defer c.Close()
+		c.SetDeadline(time.Now().Add(20 * time.Second))
+		c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff")) // ApiVersions
+		_, err := c.Read(make([]byte, 1))
+		return err == nil
+	}
+	if !getsIn(before) || getsIn(after) {
+		t.Fatal("the first trust store is not used")
+	}
+	after.Store(node, "node")
+	after.Trust(trust)
+	n.Security().Reload()
+	if getsIn(before) || !getsIn(after) {
+		t.Errorf("the new trust store is not used:\n%s", n.text)
+	}
+}
+
+// TestBad11PlainOnTLS: a client without TLS, with an old TLS version, or without a required
+// certificate gets no response, and others are not affected.
+func TestBad11PlainOnTLS(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	a := authtest.NewAuthority(t)
+	a.Store(filepath.Join(dir, "node.pem"), "node")
+	pool := a.Trust(filepath.Join(dir, "trust.pem"))
+	client := a.Store(filepath.Join(dir, "client.pem"), "client")
+	stranger := authtest.NewAuthority(t).Store(filepath.Join(dir, "stranger.pem"), "client")
+	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required")...)
+	plain := must(net.Dial("tcp", n.Address("SSL")))(t)
+	defer plain.Close()
+	plain.SetDeadline(time.Now().Add(10 * time.Second))
+	plain.Write([]byte("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x01xx"))
+	for b := make([]byte, 100); ; {
+		n, err := plain.Read(b)
+		if n > 0 && b[0] != 21 { // an alert of TLS
+			t.Errorf("answered %x", b[:n])
+		}
+		if err != nil {
+			break
+		}
+	}
+	for what, conf := range map[string]*tls.Config{
+		"an old version":        {RootCAs: pool, Certificates: []tls.Certificate{client}, MaxVersion: tls.VersionTLS11},
+		"no certificate":        {RootCAs: pool},
+		"a foreign certificate": {RootCAs: pool, Certificates: []tls.Certificate{stranger}},
+	} {
+		if c, err := tls.Dial("tcp", n.Address("SSL"), conf); err == nil {
+			c.SetDeadline(time.Now().Add(10 * time.Second))
+			if _, err := c.Read(make([]byte, 1)); err == nil || strings.Contains(err.Error(), "timeout") {
+				t.Errorf("%s: the connection stays open", what)
+			}
+			c.Close()
+		}
+	}
+	if _, err := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: pool, Certificates: []tls.Certificate{client}})).ListBrokers(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
