@@ -1,58 +1,39 @@
 package node
 
 import (
-	"errors"
-	"fmt"
-	"io/fs"
-	"path/filepath"
+	"time"
 
-	"github.com/brolga-io/brolga/internal/batch"
-	"github.com/brolga-io/brolga/internal/vfs"
-	"github.com/brolga-io/brolga/internal/wire"
+	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/server"
 )
 
-const (
-	// bootstrapName is the file in which `kafka-storage format` stores the first records of a new
-	// cluster: feature levels and users.
-	bootstrapName = "bootstrap.checkpoint"
-	// maxBootstrapBytes limits its size; a real one has a few hundred bytes.
-	maxBootstrapBytes = 16 << 20
-)
+// bootstrapOptions connects package bootstrap to this node's files and controller listeners.
+func (n *Node) bootstrapOptions() bootstrap.Options {
+	conn := n.peerOptions("join", time.Second)
+	conn.Negotiate = false
+	// There is no metadata yet, so only the credentials of the nodes themselves are valid.
+	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
+	return bootstrap.Options{
+		Config: n.cfg, FS: n.o.FS, Log: n.log, ClusterID: n.o.ClusterID, Peer: conn,
+		Serve: n.serveBootstrap, Authenticate: logins.Serve,
+	}
+}
 
-// bootstrapRecords returns the first records with which this cluster was formatted, if there
-// are any.
-func bootstrapRecords(fsys vfs.FS, dir string) ([]wire.Record, error) {
-	path := filepath.Join(dir, bootstrapName)
-	data, err := vfs.ReadFile(fsys, path, maxBootstrapBytes)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
+// serveBootstrap implements bootstrap.Options.Serve.
+func (n *Node) serveBootstrap(h server.Handler) (stop func(), err error) {
+	sockets, err := n.bindAll(n.cfg.ControllerListeners())
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, err
 	}
-	var records []wire.Record
-	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
-		if h.IsControl() {
-			return nil // the frame of a snapshot that Kafka wrote
-		}
-		if !batch.CheckCRC(raw) {
-			return errors.New("a batch fails its checksum")
-		}
-		r, err := batch.NewReader(raw, maxBootstrapBytes)
-		if err != nil {
-			return err
-		}
-		for r.Next() {
-			record, _, err := wire.DecodeMetadataRecord(r.Record().Value)
-			if err != nil {
-				return err
-			}
-			records = append(records, record)
-		}
-		return r.Err()
-	})
-	if err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+	s := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, h)
+	for _, l := range sockets {
+		s.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
 	}
-	return records, nil
+	return func() {
+		s.Shutdown(0)
+		closeAll(sockets)
+	}, nil
 }

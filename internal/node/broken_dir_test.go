@@ -55,7 +55,7 @@ func (b *brokenDir) start(t *testing.T, fs vfs.FS, more ...string) {
 	t.Helper()
 	cfg := must(config.Load(config.Standalone(), settings(b.good, append(more, "log.dirs="+b.good+","+b.bad)...)))(t)
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{}), FS: fs})
+	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fs})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

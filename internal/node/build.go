@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/logging"
@@ -62,7 +63,7 @@ func (n *Node) buildBroker() {
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
 		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics { return group.TopicsOf(n.publisher.Image()) }, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
-		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: newUUID, Log: n.logger(logging.Group),
+		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID, Log: n.logger(logging.Group),
 		Metrics: &n.metrics.Group, Alive: n.alive,
 	})
 	n.buildTransactions()

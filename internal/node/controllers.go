@@ -5,11 +5,10 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
-	"path/filepath"
 	"strconv"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -50,8 +49,8 @@ func (r *role) Resign() { r.controller.Resign() }
 // quorumOptions are those that a controller and an observer share.
 func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o := quorumOptions(n.cfg)
-	o.FS, o.Dir = n.metadataFS(), filepath.Join(n.metadata.path, metadataLogName)
-	o.NodeID, o.DirectoryID = n.cfg.NodeID(), n.metadata.id
+	o.FS, o.Dir = n.metadataFS(), n.metadata.LogPath()
+	o.NodeID, o.DirectoryID = n.cfg.NodeID(), n.metadata.ID
 	o.Clock, o.Logger, o.Metrics = n.o.Clock, log, &n.metrics.Quorum
 	return o
 }
@@ -61,7 +60,7 @@ func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error)
 	relay := &role{}
 	o := n.quorumOptions(n.logger(logging.Quorum))
 	o.RaftID, o.Voters = raftID, voters
-	o.Fixed, o.Trivial = n.cfg.Alone() || len(n.cfg.Voters()) > 0, endsCluster
+	o.Fixed, o.Trivial = n.cfg.Alone() || len(n.cfg.Voters()) > 0, bootstrap.EndsCluster
 	o.Role, o.Failed = relay, n.quorumFailed
 	if !n.cfg.Alone() {
 		n.network = n.newNetwork()
@@ -71,16 +70,16 @@ func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error)
 		return err
 	}
 	n.metadataLog = n.quorum
-	if err := n.refuseSplit(n.quorum.Left()); err != nil {
+	if err := bootstrap.CheckRemovedVoters(n.bootstrapOptions(), n.clusterID, n.metadata.ID, n.quorum.Left()); err != nil {
 		return err
 	}
-	first, err := bootstrapRecords(n.o.FS, n.metadata.path)
+	first, err := bootstrap.Records(n.o.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
 	n.controller = controller.New(controller.Options{
 		Runtime: n.runtime, MetadataLog: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
-		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: newUUID, Bootstrap: first,
+		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
 	})
@@ -88,27 +87,14 @@ func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error)
 	return nil
 }
 
-// initialVoters returns controller.quorum.voters as the quorum's initial configuration, which
-// is the same on every controller.
-func initialVoters(cfg *config.Static) []quorum.Member {
-	var voters []quorum.Member
-	for _, v := range cfg.Voters() {
-		voters = append(voters, quorum.Member{
-			RaftID: quorum.InitialRaftID(v.ID), NodeID: v.ID,
-			Endpoints: []quorum.Endpoint{{Name: cfg.ControllerListenerNames()[0], Host: v.Host, Port: uint16(v.Port)}},
-		})
-	}
-	return voters
-}
-
 // openObserver opens this node's copy of the metadata log.
 func (n *Node) openObserver() error {
 	n.source = quorum.NewNetworkSource(quorum.NetworkSourceOptions{
-		Peer: n.peerOptions("observer", 0), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.id,
+		Peer: n.peerOptions("observer", 0), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
 		Candidates: n.controllerCandidates, AddressOf: n.controllerAddress,
 	})
 	o := n.quorumOptions(n.log)
-	o.RaftID, o.Voters = quorum.JoinedRaftID(n.metadata.id), initialVoters(n.cfg)
+	o.RaftID, o.Voters = quorum.JoinedRaftID(n.metadata.ID), bootstrap.ConfiguredVoters(n.cfg)
 	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.fail
 	observer, err := quorum.Open(o)
 	if err != nil {
@@ -129,7 +115,7 @@ func (n *Node) controllerCandidates() []string {
 	}
 	for _, m := range n.metadataLog.Status().Voters {
 		if len(m.Endpoints) > 0 {
-			all = append(all, endpointAddress(m.Endpoints[0]))
+			all = append(all, m.Endpoints[0].Address())
 		}
 	}
 	return all
@@ -138,7 +124,7 @@ func (n *Node) controllerCandidates() []string {
 // newNetwork connects this controller with the others.
 func (n *Node) newNetwork() *quorum.Network {
 	return quorum.NewNetwork(quorum.NetworkOptions{
-		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.id,
+		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
 		Address:     n.raftAddress,
 		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
 		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },
@@ -165,14 +151,10 @@ func (n *Node) raftAddress(raftID uint64) (string, bool) {
 	}
 	for _, m := range n.quorum.Members() {
 		if m.RaftID == raftID && len(m.Endpoints) > 0 {
-			return endpointAddress(m.Endpoints[0]), true
+			return m.Endpoints[0].Address(), true
 		}
 	}
 	return "", false
-}
-
-func endpointAddress(e quorum.Endpoint) string {
-	return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 }
 
 // controllerAddress returns the address of the controller with that node id.
@@ -184,7 +166,7 @@ func (n *Node) controllerAddress(nodeID int32) (string, bool) {
 	}
 	for _, m := range n.metadataLog.Status().Voters {
 		if m.NodeID == nodeID && len(m.Endpoints) > 0 {
-			return endpointAddress(m.Endpoints[0]), true
+			return m.Endpoints[0].Address(), true
 		}
 	}
 	if n.source != nil {

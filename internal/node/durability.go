@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -67,7 +68,7 @@ func (n *Node) syncBeforeRegistration() error {
 // fails, it is offline.
 func (n *Node) incarnation() wire.UUID {
 	if n.cfg.Alone() {
-		return newUUID()
+		return bootstrap.NewUUID()
 	}
 	id, err := n.dirs.Registering(newID())
 	if err != nil {

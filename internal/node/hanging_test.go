@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -13,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/directories"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -69,13 +69,13 @@ func TestStopWhileTheDiskHangs(t *testing.T) {
 			signals <- syscall.SIGTERM
 		}()
 		began := time.Now()
-		if _, err := startUntil(cfg, o, signals); !errors.Is(err, membership.ErrStopped) || time.Since(began) > most {
+		if _, err := startUntil(cfg, o, signals); !errors.Is(err, context.Canceled) || time.Since(began) > most {
 			t.Errorf("ended with %v after %v", err, time.Since(began))
 		}
 	})
 	t.Run("while it runs", func(t *testing.T) {
 		cfg, h, o := hangingOptions(t)
-		n, err := Start(cfg, o)
+		n, err := Start(t.Context(), cfg, o)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -59,7 +59,7 @@ func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
 		t.Fatal(err)
 	}
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{})})
+	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{})})
 	return &running{n, t, dir, text}, err
 }
 
@@ -112,3 +112,6 @@ func mustSay(t *testing.T, text, part string) {
 		t.Errorf("told %q, want one line with %q", text, part)
 	}
 }
+
+// metadataLogName is the directory of the metadata log.
+const metadataLogName = "__cluster_metadata-0"

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -22,7 +23,7 @@ const (
 
 // join starts the quorum, registers this broker, and waits until its own image shows it as
 // unfenced. By then everything that leads is ready.
-func (n *Node) join() error {
+func (n *Node) join(ctx context.Context) error {
 	n.publisher.ready = func(*metadata.Image) bool { return true }
 	n.trimmer = newTrimmer()
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step}
@@ -63,7 +64,7 @@ func (n *Node) join() error {
 	if !n.isBroker() {
 		return nil
 	}
-	if err := n.awaitUnfenced(); err != nil {
+	if err := n.awaitUnfenced(ctx); err != nil {
 		return err
 	}
 	if !n.cfg.Alone() {
@@ -103,7 +104,7 @@ func (n *Node) prepareRegistration() error {
 }
 
 // awaitUnfenced registers the broker and waits until it may lead.
-func (n *Node) awaitUnfenced() error {
+func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.registrar.Run(n.publisher, n.fail)
 	go n.assigner.Run()
 	go n.runRecordDurability()
@@ -120,8 +121,8 @@ func (n *Node) awaitUnfenced() error {
 		case <-changed:
 		case err := <-n.failed:
 			return err
-		case <-n.o.Stop:
-			return membership.ErrStopped
+		case <-ctx.Done():
+			return ctx.Err()
 		case <-late.C:
 			if now := n.metadataLog.FetchedBytes(); now > fetched {
 				fetched = now // over a slow link it may take any time

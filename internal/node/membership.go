@@ -3,9 +3,10 @@ package node
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/quorum"
 )
@@ -23,18 +24,18 @@ func (n *Node) openMetadata() error {
 	case n.cfg.Alone():
 		return n.openController(0, nil)
 	case len(n.cfg.Voters()) > 0:
-		return n.openController(quorum.InitialRaftID(n.cfg.NodeID()), initialVoters(n.cfg))
+		return n.openController(quorum.InitialRaftID(n.cfg.NodeID()), bootstrap.ConfiguredVoters(n.cfg))
 	}
 	// The remains of a log whose deletion was interrupted must not determine voters.
-	if err := quorum.FinishDiscard(n.o.FS, filepath.Join(n.metadata.path, metadataLogName)); err != nil {
+	if err := quorum.FinishDiscard(n.o.FS, n.metadata.LogPath()); err != nil {
 		return err
 	}
-	voters, err := formattedVoters(n.o.FS, n.metadata.path)
+	voters, err := bootstrap.FormattedVoters(n.o.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
 	for _, v := range voters {
-		if v.NodeID == n.cfg.NodeID() && v.DirectoryID == n.metadata.id {
+		if v.NodeID == n.cfg.NodeID() && v.DirectoryID == n.metadata.ID {
 			return n.openController(v.RaftID, voters)
 		}
 	}
@@ -77,11 +78,11 @@ func (n *Node) openJoined() error {
 	if err := n.openObserver(); err != nil {
 		return err
 	}
-	me := quorum.JoinedRaftID(n.metadata.id)
+	me := quorum.JoinedRaftID(n.metadata.ID)
 	known := n.metadataLog.Members()
 	if !n.metadataLog.MemberSince(n.metadataLog.HighWatermark()) {
 		n.log.Info("This controller is not in the quorum: it observes until it is added (kafka-metadata-quorum add-controller)",
-			"directoryId", n.metadata.id.String())
+			"directoryId", n.metadata.ID.String())
 		return nil
 	}
 	if err := n.metadataLog.Close(); err != nil {
@@ -103,6 +104,20 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 		n.fail(err)
 		return
 	}
-	n.log.Info("The quorum has taken this controller in", "directoryId", n.metadata.id.String())
+	n.log.Info("The quorum has taken this controller in", "directoryId", n.metadata.ID.String())
 	n.fail(fmt.Errorf("%w as a member of the quorum", errRestart))
+}
+
+// quorumFailed logs what an operator can do after this node's part in the quorum has ended.
+func (n *Node) quorumFailed(err error) {
+	switch {
+	case errors.Is(err, quorum.ErrRejoinNeeded):
+		err = fmt.Errorf("%w: %w", errRestart, err)
+	case errors.Is(err, quorum.ErrHistoriesDiverged):
+		err = fmt.Errorf("This node and the other controllers of controller.quorum.voters have changed the metadata of cluster %s without each other, "+
+			"and what is only here would be lost if it joined them: to keep what the others have, start this node with empty directories (log.dirs %s); "+
+			"to keep what this node has, stop the others and start this one first, then them with empty directories (%w)",
+			n.clusterID, strings.Join(n.cfg.LogDirs(), ","), err)
+	}
+	n.fail(err)
 }

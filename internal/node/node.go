@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/controller"
@@ -37,11 +39,8 @@ type Node struct {
 	o         Options
 	log       *slog.Logger
 	clusterID string
-	// provisional is set if this node has generated its cluster id itself.
-	provisional bool
-	mayFormat   bool       // there was never any data: empty directories may be formatted
-	failed      chan error // capacity 1: the first error that ends the node
-	effective   atomic.Pointer[config.Effective]
+	failed    chan error // capacity 1: the first error that ends the node
+	effective atomic.Pointer[config.Effective]
 	// groupDefaults belongs to effective.
 	groupDefaults atomic.Pointer[groupDefaults]
 	// brokerConfigs are the newest ones that were requested.
@@ -52,7 +51,7 @@ type Node struct {
 	audit                          *logging.AuditFile // nil without audit.log.file
 
 	dirs     *logdir.Dirs
-	metadata metadataDir
+	metadata bootstrap.MetadataDir
 	runtime  *shard.Runtime
 
 	// For the controller role; nil without it. network is also nil if there is no other
@@ -111,10 +110,16 @@ type Node struct {
 	console     *console.Server
 }
 
-// Start starts a node and returns when it serves clients. The error explains in one sentence
-// why it cannot.
-func Start(cfg *config.Static, o Options) (n *Node, err error) {
-	n = &Node{cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1), metrics: metrics.New(time.Now), durability: newDurability()}
+// Start starts a node and returns when it serves clients. If it fails, everything that it has opened is closed again,
+// and the error explains in one sentence why.
+//
+// Cancelling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
+// request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
+func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
+	n := &Node{
+		cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1),
+		metrics: metrics.New(time.Now), durability: newDurability(),
+	}
 	n.o.FS = &vfs.RetryFS{FS: n.o.FS, Waiting: n.storageWaits}
 	n.descriptors = shareDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
 	n.effective.Store(&config.Effective{Static: cfg})
@@ -124,15 +129,13 @@ func Start(cfg *config.Static, o Options) (n *Node, err error) {
 		n.log.Info(fmt.Sprintf("Ignoring configuration keys that are not known: %v", ignored))
 	}
 	n.logIneffective("The configuration sets", maps.Keys(cfg.Set()))
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, n.Close())
-		}
-	}()
 	n.watchDisks()
-	for _, step := range []func() error{n.openAudit, n.openSecurity, n.openStorage, n.listen, n.build, n.join, n.serve, n.serveMetrics, n.serveConsole} {
+	for _, step := range []func() error{
+		ctx.Err, n.openAudit, n.openSecurity, func() error { return n.openStorage(ctx) }, n.listen, n.build,
+		func() error { return n.join(ctx) }, n.serve, n.serveMetrics, n.serveConsole,
+	} {
 		if err := step(); err != nil {
-			return n, err
+			return nil, errors.Join(err, n.Close())
 		}
 	}
 	return n, nil

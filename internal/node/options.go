@@ -25,9 +25,6 @@ type Options struct {
 
 	// ClusterID is the configured cluster id, or "".
 	ClusterID string
-
-	// Stop, if not nil, cancels a start that waits for other nodes.
-	Stop <-chan struct{}
 }
 
 func (o Options) withDefaults() Options {

@@ -94,7 +94,7 @@ func crashesOfFirstStart(t *testing.T) (all []crash, clusterID string) {
 func startOn(t *testing.T, fsys vfs.FS) (*running, error) {
 	cfg := must(config.Load(config.Standalone(), settings(crashDir)))(t)
 	text := &logText{}
-	n, err := Start(cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
+	n, err := Start(t.Context(), cfg, Options{Log: logging.New(text, logging.Options{}), FS: fsys})
 	return &running{n, t, crashDir, text}, err
 }
 

@@ -1,13 +1,14 @@
 package node
 
 import (
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // controllerRegistration returns the request that registers this controller.
 func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, error) {
-	req := wire.ControllerRegistrationRequest{ControllerId: n.cfg.NodeID(), IncarnationId: newUUID()}
+	req := wire.ControllerRegistrationRequest{ControllerId: n.cfg.NodeID(), IncarnationId: bootstrap.NewUUID()}
 	endpoints, err := advertise(n.cfg.AdvertisedControllerListeners(), n.controllerListeners)
 	for _, e := range endpoints {
 		req.Listeners = append(req.Listeners, wire.ControllerRegistrationRequestListener{

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 )
 
 // Exit codes of a server process.
@@ -72,7 +72,7 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 	for {
 		err := runOnce(cfg, o, s)
 		switch {
-		case err == nil, errors.Is(err, membership.ErrStopped):
+		case err == nil, errors.Is(err, context.Canceled):
 			return exitOK
 		case Restarts(err):
 			continue
@@ -121,10 +121,11 @@ func startUntil(cfg *config.Static, o Options, signals chan os.Signal) (*Node, e
 		n   *Node
 		err error
 	}
-	stop, started := make(chan struct{}), make(chan start, 1)
-	o.Stop = stop
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	started := make(chan start, 1)
 	go func() {
-		n, err := Start(cfg, o)
+		n, err := Start(ctx, cfg, o)
 		started <- start{n, err}
 	}()
 	select {
@@ -132,7 +133,7 @@ func startUntil(cfg *config.Static, o Options, signals chan os.Signal) (*Node, e
 		return s.n, s.err
 	case s := <-signals:
 		signals <- s // the channel has room for it
-		close(stop)
+		cancel()
 	}
 	late := time.NewTimer(stopLimit)
 	defer late.Stop()
@@ -140,7 +141,7 @@ func startUntil(cfg *config.Static, o Options, signals chan os.Signal) (*Node, e
 	case s := <-started:
 		return s.n, s.err
 	case <-late.C:
-		return nil, membership.ErrStopped
+		return nil, context.Canceled
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/security"
 )
 
@@ -38,10 +37,4 @@ func (n *Node) apiLogins() *api.Logins {
 		FailureDelay: time.Duration(n.cfg.Int("connection.failed.authentication.delay.ms")) * time.Millisecond,
 		Metrics:      &n.metrics.Server,
 	}
-}
-
-// apiLoginsEarly is like apiLogins for the time before there is metadata. Only the credentials
-// of the nodes themselves are valid then.
-func (n *Node) apiLoginsEarly() *api.Logins {
-	return &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 }

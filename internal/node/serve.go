@@ -155,7 +155,7 @@ func (n *Node) Close() error {
 	if n.dirs != nil {
 		until := max(syncUntil, time.Since(begin)+syncAtLeast)
 		late := func() bool { return time.Since(begin) > until }
-		errs = append(errs, n.dirs.CloseUntil(late), n.metadata.close())
+		errs = append(errs, n.dirs.CloseUntil(late), n.metadata.Close())
 	}
 	n.log.Info(fmt.Sprintf("[KafkaServer id=%d] shut down completed", n.cfg.NodeID()), logging.LoggerKey, "kafka.server.KafkaServer")
 	return errors.Join(errs...)

@@ -1,15 +1,16 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/replica"
 )
 
@@ -17,20 +18,17 @@ import (
 // hanging, Kafka's ProducerStateManager.LATE_TRANSACTION_BUFFER_MS.
 const lateTransactionBufferMs = 5 * 60 * 1000
 
-// metadataLogName is the directory of the metadata log, as in Kafka.
-const metadataLogName = metadata.ClusterMetadataTopic + "-0"
-
 // openStorage opens the data directories and recovers their logs.
-func (n *Node) openStorage() error {
-	id, isNew, err := n.findClusterID()
+func (n *Node) openStorage(ctx context.Context) error {
+	id, err := bootstrap.Identify(ctx, n.bootstrapOptions())
 	if err != nil {
 		return err
 	}
-	n.clusterID, n.mayFormat = id, isNew || n.neverRan()
+	n.clusterID = id.ClusterID
 	movers, window := moveLimits(n.cfg)
 	n.dirs, err = logdir.Open(logdir.Config{
 		MoveThreads: movers, MoveWindow: window,
-		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id, Format: n.mayFormat, Provisional: n.provisional,
+		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat, Provisional: id.Provisional,
 		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,
@@ -45,23 +43,24 @@ func (n *Node) openStorage() error {
 	}, n.dataFS(), n.nowMs)
 	if errors.Is(err, logdir.ErrNotFormatted) {
 		return fmt.Errorf("%w, and others of this node are: mount its disk, or if it is a new one format it by "+
-			"kafka-storage format --ignore-formatted --cluster-id %s --config <file>", err, id)
+			"kafka-storage format --ignore-formatted --cluster-id %s --config <file>", err, id.ClusterID)
 	}
 	if err != nil {
 		return err
 	}
-	if isNew {
-		n.log.Info("Formatted the data directories for a new cluster", "clusterId", id, "dirs", n.cfg.LogDirs())
+	if id.New {
+		n.log.Info("Formatted the data directories for a new cluster", "clusterId", id.ClusterID, "dirs", n.cfg.LogDirs())
 	}
 	n.warnOfCase(n.o.FS)
 	if err := n.syncBeforeRegistration(); err != nil {
 		return err
 	}
-	return n.openMetadataDir()
+	n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), id, n.dirs.Dirs())
+	return err
 }
 
-// newID is newUUID for packages that do not import wire.
-func newID() logdir.UUID { return logdir.UUID(newUUID()) }
+// newID is bootstrap.NewUUID for packages that do not import wire.
+func newID() logdir.UUID { return logdir.UUID(bootstrap.NewUUID()) }
 
 // logConfig returns the settings of a log until its topic's are known.
 func (n *Node) logConfig() *commitlog.Config {

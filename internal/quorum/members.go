@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
+
+	"go.etcd.io/raft/v3/raftpb"
 
 	"github.com/brolga-io/brolga/internal/wire"
-	"go.etcd.io/raft/v3/raftpb"
 )
 
 const (
@@ -23,6 +26,9 @@ type Endpoint struct {
 	Host string
 	Port uint16
 }
+
+// Address returns the endpoint as host:port.
+func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 // Member is a controller of the quorum.
 type Member struct {

@@ -24,8 +24,9 @@ type running struct {
 func start(t *testing.T, settings ...string) *running {
 	t.Helper()
 	settings = append([]string{"log.dirs=" + t.TempDir(), "metrics.listener=none", "console.listener=none"}, settings...)
+	cfg := must(config.Load(config.Standalone(), settings))(t)
 	text := &logText{}
-	n, err := node.Start(must(config.Load(config.Standalone(), settings))(t), node.Options{Log: logging.New(text, logging.Options{})})
+	n, err := node.Start(t.Context(), cfg, node.Options{Log: logging.New(text, logging.Options{})})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}

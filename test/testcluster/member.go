@@ -1,6 +1,7 @@
 package testcluster
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net"
@@ -38,7 +39,8 @@ type Member struct {
 type process struct {
 	m       *Member
 	disk    *disk
-	stop    chan struct{} // cancels a start that is still waiting
+	ctx     context.Context // ends when the process is told to stop
+	cancel  context.CancelFunc
 	started chan struct{} // closed when node or err is set
 	ended   chan struct{} // closed when the process has ended
 	mayEnd  bool          // the test expects the process to end by itself
@@ -85,7 +87,8 @@ func (m *Member) start(mayEnd bool) {
 	if m.proc != nil {
 		panic("BUG: the member runs already")
 	}
-	p := &process{m: m, disk: newDisk(m.files), stop: make(chan struct{}), started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
+	p := &process{m: m, disk: newDisk(m.files), started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
 	m.lives.Add(1)
 	m.c.Net.PowerOn(m.Host)
@@ -123,8 +126,8 @@ func (p *process) runOnce(begun func()) error {
 	if err != nil {
 		return err
 	}
-	n, err := node.Start(cfg, node.Options{
-		Log: slog.New(p.m.c.log.of(p.m.ID)), FS: p.disk, Stop: p.stop,
+	n, err := node.Start(p.ctx, cfg, node.Options{
+		Log: slog.New(p.m.c.log.of(p.m.ID)), FS: p.disk,
 		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID,
 	})
 	if err != nil {
@@ -135,7 +138,7 @@ func (p *process) runOnce(begun func()) error {
 	p.mu.Unlock()
 	begun()
 	select {
-	case <-p.stop:
+	case <-p.ctx.Done():
 	case err = <-n.Failed():
 	}
 	if closeErr := n.Close(); closeErr != nil && err == nil && !p.ghost() {
@@ -163,7 +166,7 @@ func (p *process) end(dead bool) {
 	p.dead = p.dead || dead
 	if !p.done {
 		p.done = true
-		close(p.stop)
+		p.cancel()
 	}
 }
 

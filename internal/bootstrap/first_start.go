@@ -1,6 +1,7 @@
-package node
+package bootstrap
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -8,10 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/logging"
-	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -36,67 +34,62 @@ type clusterAnswer struct {
 }
 
 // agreeOnClusterID waits until the cluster has an id.
-func (n *Node) agreeOnClusterID() (string, error) {
-	sockets, err := n.bindAll(n.cfg.ControllerListeners())
+func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
+	stop, err := o.Serve(&undecided{answer: o.undecidedAnswer(), authenticate: o.Authenticate})
 	if err != nil {
 		return "", err
 	}
-	greeter := server.New(server.Config{MaxRequestBytes: 1 << 16, Log: n.logger(logging.Server)}, &undecided{answer: n.undecidedAnswer(), logins: n.apiLoginsEarly()})
-	for _, s := range sockets {
-		greeter.ServeSecured(s.Name, s.socket, n.security.Server(s.Name))
-	}
-	defer closeAll(sockets)
-	defer greeter.Shutdown(0)
-	for said := time.Now().Add(learnTimeout - membership.LogInterval); ; {
-		id, waitsFor := n.askVoters()
+	defer stop()
+	for said := time.Now().Add(learnTimeout - logInterval); ; {
+		id, waitsFor := o.askVoters()
 		if id != "" {
 			return id, nil
 		}
-		if waitsFor != "" && time.Since(said) >= membership.LogInterval {
-			n.log.Warn("This node has no data, and waits: " + waitsFor)
+		if waitsFor != "" && time.Since(said) >= logInterval {
+			o.Log.Warn("This node has no data, and waits: " + waitsFor)
 			said = time.Now()
 		}
-		if !n.sleep(learnPause) {
-			return "", membership.ErrStopped
+		if !sleep(ctx, learnPause) {
+			return "", ctx.Err()
 		}
 	}
 }
 
 // askVoters asks every other voter once. It returns the id, or the voters that are missing.
-func (n *Node) askVoters() (id, waitsFor string) {
+func (o Options) askVoters() (id, waitsFor string) {
 	var missing []string
-	for _, v := range n.cfg.Voters() {
-		if v.ID == n.cfg.NodeID() {
+	for _, v := range o.Config.Voters() {
+		if v.ID == o.Config.NodeID() {
 			continue
 		}
 		address := net.JoinHostPort(v.Host, strconv.Itoa(v.Port))
-		is, ok := n.askClusterID(address)
+		is, ok := o.askClusterID(address)
 		switch {
 		case !ok:
 			missing = append(missing, fmt.Sprintf("%d (%s)", v.ID, address))
-		case is.clusterID != "" && is.decided && !n.isSole(address):
+		case is.clusterID != "" && is.decided && !o.isSole(address):
 			return "", fmt.Sprintf("controller %d at %s has data of cluster %s, and too few controllers are there to lead it. "+
 				"If this node had data, bring it back; if it never had any, format it: kafka-storage format --cluster-id %s --config <file>",
 				v.ID, address, is.clusterID, is.clusterID)
 		case is.clusterID != "":
-			n.log.Info("A controller told the id of its cluster", "clusterId", is.clusterID, "controller", address)
+			o.Log.Info("A controller told the id of its cluster", "clusterId", is.clusterID, "controller", address)
 			return is.clusterID, ""
 		case is.self != v.ID:
 			return "", fmt.Sprintf("controller.quorum.voters names controller %d at %s, but controller %d is there", v.ID, address, is.self)
-		case !slices.Equal(is.voters, idsOf(n.cfg.Voters())):
+		case !slices.Equal(is.voters, idsOf(o.Config.Voters())):
 			return "", fmt.Sprintf("controller.quorum.voters names the controllers %v here and %v on controller %d: it has to be the same on all of them",
-				idsOf(n.cfg.Voters()), is.voters, v.ID)
+				idsOf(o.Config.Voters()), is.voters, v.ID)
 		}
 	}
 	if missing != nil {
 		return "", fmt.Sprintf("the controllers %s of controller.quorum.voters do not answer, and on the first start of a cluster all of them have to be there. "+
 			"To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>", strings.Join(missing, ", "))
 	}
-	if idsOf(n.cfg.Voters())[0] != n.cfg.NodeID() {
+	if idsOf(o.Config.Voters())[0] != o.Config.NodeID() {
 		return "", "" // it is about to report it
 	}
-	id = newUUID().String()
-	n.log.Info("All controllers of controller.quorum.voters are there and none has data: this is the first start of a new cluster", "clusterId", id)
+	id = NewUUID().String()
+	o.Log.Info("All controllers of controller.quorum.voters are there and none has data: this is the first start of a new cluster", "clusterId", id)
 	return id, ""
 }
 
@@ -120,16 +113,9 @@ func idsOf(voters []config.Voter) []int32 {
 // their release.
 const clusterAnswerVersion = 2
 
-// joinOptions returns the options for the connection of a single request.
-func (n *Node) joinOptions() peer.Options {
-	o := n.peerOptions("join", time.Second)
-	o.Negotiate = false
-	return o
-}
-
 // askClusterID asks one controller; false if it does not answer.
-func (n *Node) askClusterID(address string) (clusterAnswer, bool) {
-	conn := peer.NewConn(n.joinOptions(), func() (string, bool) { return address, true })
+func (o Options) askClusterID(address string) (clusterAnswer, bool) {
+	conn := peer.NewConn(o.Peer, func() (string, bool) { return address, true })
 	defer conn.Close()
 	req := &wire.DescribeClusterRequest{}
 	req.SetDefaults()
@@ -154,13 +140,13 @@ func (n *Node) askClusterID(address string) (clusterAnswer, bool) {
 
 // undecidedAnswer is the response of a controller without data: no cluster id, and the voters
 // that it knows. The responding controller is marked by not being fenced.
-func (n *Node) undecidedAnswer() *wire.DescribeClusterResponse {
+func (o Options) undecidedAnswer() *wire.DescribeClusterResponse {
 	resp := &wire.DescribeClusterResponse{}
 	resp.SetDefaults()
 	resp.EndpointType, resp.ControllerId = toControllers, -1
-	for _, v := range n.cfg.Voters() {
+	for _, v := range o.Config.Voters() {
 		resp.Brokers = append(resp.Brokers, wire.DescribeClusterResponseDescribeClusterBroker{
-			BrokerId: v.ID, Host: v.Host, Port: int32(v.Port), IsFenced: v.ID != n.cfg.NodeID(),
+			BrokerId: v.ID, Host: v.Host, Port: int32(v.Port), IsFenced: v.ID != o.Config.NodeID(),
 		})
 	}
 	return resp
@@ -169,8 +155,8 @@ func (n *Node) undecidedAnswer() *wire.DescribeClusterResponse {
 // undecided responds on the controller listeners until the cluster has an id. It implements
 // server.Handler.
 type undecided struct {
-	answer *wire.DescribeClusterResponse
-	logins *api.Logins
+	answer       *wire.DescribeClusterResponse
+	authenticate func(*server.Conn, []byte, *server.Response) error
 }
 
 func (*undecided) Connected(*server.Conn)       {}
@@ -186,7 +172,7 @@ func (*undecided) NewRun(*server.Conn, *server.StagedResponses) server.Run {
 // disconnected and retry later.
 func (u *undecided) Serve(c *server.Conn, frame []byte, out *server.Response) error {
 	if !c.Open() {
-		return u.logins.Serve(c, frame, out)
+		return u.authenticate(c, frame, out)
 	}
 	header, err := wire.DecodeRequestHeader(wire.NewReader(frame))
 	if err != nil {

@@ -1,4 +1,4 @@
-package node
+package bootstrap
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -16,9 +17,9 @@ import (
 // stores the initial controllers of a dynamic quorum (KIP-853).
 var initialVotersName = quorum.SnapshotID{}.String()
 
-// formattedVoters returns the initial controllers with which the metadata directory was
+// FormattedVoters returns the initial controllers with which the metadata directory was
 // formatted, if there are any.
-func formattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
+func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 	path := filepath.Join(metadataDir, metadataLogName, initialVotersName)
 	data, err := vfs.ReadFile(fsys, path, maxBootstrapBytes)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -78,4 +79,17 @@ func members(rec *wire.VotersRecord) []quorum.Member {
 		all = append(all, m)
 	}
 	return all
+}
+
+// ConfiguredVoters returns controller.quorum.voters as the quorum's initial configuration, which
+// is the same on every controller.
+func ConfiguredVoters(cfg *config.Static) []quorum.Member {
+	var voters []quorum.Member
+	for _, v := range cfg.Voters() {
+		voters = append(voters, quorum.Member{
+			RaftID: quorum.InitialRaftID(v.ID), NodeID: v.ID,
+			Endpoints: []quorum.Endpoint{{Name: cfg.ControllerListenerNames()[0], Host: v.Host, Port: uint16(v.Port)}},
+		})
+	}
+	return voters
 }

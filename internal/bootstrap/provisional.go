@@ -1,6 +1,7 @@
-package node
+package bootstrap
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"slices"
@@ -9,7 +10,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/logdir"
-	"github.com/brolga-io/brolga/internal/membership"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // A standalone node generates its own cluster id if none is configured. If it is later started
@@ -17,18 +18,18 @@ import (
 
 // finaliseClusterID replaces a provisional id in the data directories by the final one: the
 // configured id or, as soon as other nodes may know it, the current one.
-func (n *Node) finaliseClusterID(given string) error {
+func (o Options) finaliseClusterID(ctx context.Context, given string) error {
 	final := map[string]logdir.MetaProperties{}
-	for _, dir := range n.ownDirs() {
-		meta, err := logdir.ReadMetaProperties(n.o.FS, dir)
-		if err != nil || !meta.Provisional || given == "" && isWholeQuorum(n.cfg) {
+	for _, dir := range o.ownDirs() {
+		meta, err := logdir.ReadMetaProperties(o.FS, dir)
+		if err != nil || !meta.Provisional || given == "" && isWholeQuorum(o.Config) {
 			continue // reported later
 		}
 		final[dir] = meta
 	}
 	for _, meta := range final {
-		if given != "" && given != meta.ClusterID && !isWholeQuorum(n.cfg) {
-			if err := n.awaitEmptyVoters(meta.ClusterID, given); err != nil {
+		if given != "" && given != meta.ClusterID && !isWholeQuorum(o.Config) {
+			if err := o.awaitEmptyVoters(ctx, meta.ClusterID, given); err != nil {
 				return err
 			}
 			break
@@ -36,12 +37,12 @@ func (n *Node) finaliseClusterID(given string) error {
 	}
 	for dir, meta := range final {
 		if given != "" && given != meta.ClusterID {
-			n.log.Info("The cluster of this node had no name that somebody gave it, and takes the one of CLUSTER_ID",
+			o.Log.Info("The cluster of this node had no name that somebody gave it, and takes the one of CLUSTER_ID",
 				"dir", dir, "was", meta.ClusterID, "clusterId", given)
 			meta.ClusterID = given
 		}
 		meta.Provisional = false
-		if err := logdir.WriteMetaProperties(n.o.FS, dir, meta); err != nil {
+		if err := logdir.WriteMetaProperties(o.FS, dir, meta); err != nil {
 			return err
 		}
 	}
@@ -49,25 +50,25 @@ func (n *Node) finaliseClusterID(given string) error {
 }
 
 // ownDirs returns all directories with an identity, each once.
-func (n *Node) ownDirs() []string {
-	dirs := slices.Concat(n.cfg.LogDirs(), []string{n.cfg.MetadataLogDir()})
+func (o Options) ownDirs() []string {
+	dirs := slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()})
 	slices.Sort(dirs)
 	return slices.Compact(dirs)
 }
 
 // awaitEmptyVoters waits until all other voters have answered that they have no data. Only
 // then may they start with this node's data; a cluster with data of its own is another one.
-func (n *Node) awaitEmptyVoters(was, given string) error {
-	for said := time.Now().Add(learnTimeout - membership.LogInterval); ; {
+func (o Options) awaitEmptyVoters(ctx context.Context, was, given string) error {
+	for said := time.Now().Add(learnTimeout - logInterval); ; {
 		var missing []string
-		for _, v := range n.cfg.Voters() {
+		for _, v := range o.Config.Voters() {
 			address := net.JoinHostPort(v.Host, strconv.Itoa(v.Port))
-			switch empty, there := n.isEmpty(address, given); {
-			case v.ID == n.cfg.NodeID() || there && empty:
+			switch empty, there := o.isEmpty(address, given); {
+			case v.ID == o.Config.NodeID() || there && empty:
 			case there:
 				return fmt.Errorf("The data directories %s belong to cluster %s, and controller %d at %s has data of cluster %s: "+
 					"they are different clusters, so start this node with empty directories (log.dirs), or all other controllers of controller.quorum.voters",
-					strings.Join(n.cfg.LogDirs(), ","), was, v.ID, address, given)
+					strings.Join(o.Config.LogDirs(), ","), was, v.ID, address, given)
 			default:
 				missing = append(missing, fmt.Sprintf("%d (%s)", v.ID, address))
 			}
@@ -75,28 +76,28 @@ func (n *Node) awaitEmptyVoters(was, given string) error {
 		if missing == nil {
 			return nil
 		}
-		if time.Since(said) >= membership.LogInterval {
-			n.log.Warn("This node brings its data into a new cluster, which all controllers have to be there for: it waits for " + strings.Join(missing, ", "))
+		if time.Since(said) >= logInterval {
+			o.Log.Warn("This node brings its data into a new cluster, which all controllers have to be there for: it waits for " + strings.Join(missing, ", "))
 			said = time.Now()
 		}
-		if !n.sleep(learnPause) {
-			return membership.ErrStopped
+		if !sleep(ctx, learnPause) {
+			return ctx.Err()
 		}
 	}
 }
 
 // isEmpty asks a controller whether it has any metadata.
-func (n *Node) isEmpty(address, clusterID string) (empty, there bool) {
-	if s := n.askQuorumState(address, clusterID); s != nil && (s.LastIndex > 0 || s.LeaderId >= 0) {
+func (o Options) isEmpty(address, clusterID string) (empty, there bool) {
+	if s := o.askQuorumState(address, clusterID, wire.ZeroUUID); s != nil && (s.LastIndex > 0 || s.LeaderId >= 0) {
 		return false, true
 	}
-	is, there := n.askClusterID(address)
+	is, there := o.askClusterID(address)
 	return is.clusterID == "" || is.clusterID == clusterID && !is.decided, there
 }
 
 // isSole reports whether a controller without a leader is the only one that ever had its
 // metadata, so that others can join it without losing anything.
-func (n *Node) isSole(address string) bool {
-	s := n.askQuorumState(address, "")
+func (o Options) isSole(address string) bool {
+	s := o.askQuorumState(address, "", wire.ZeroUUID)
 	return s != nil && s.Sole
 }

@@ -1,0 +1,164 @@
+package bootstrap
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/server"
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// NewUUID returns a random UUID (version 4) as Kafka generates them: never a reserved id, and
+// its text never starts with a dash, which a command line would read as an option.
+func NewUUID() wire.UUID {
+	for {
+		var id wire.UUID
+		rand.Read(id[:]) // never fails: see crypto/rand
+		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+		if id.String()[0] != '-' {
+			return id
+		}
+	}
+}
+
+// Options are what the functions of this package need to inspect a node's directories and query other controllers.
+type Options struct {
+	Config *config.Static
+	FS     vfs.FS
+	Log    *slog.Logger
+	// ClusterID is the cluster id that the operator has configured, or "".
+	ClusterID string
+	// Peer configures connections to other controllers.
+	Peer peer.Options
+	// Serve opens the controller listeners and passes their requests to h until stop is called. It is used by a voter
+	// that waits for the cluster id.
+	Serve func(h server.Handler) (stop func(), err error)
+	// Authenticate handles the requests of such a connection until it is authenticated.
+	Authenticate func(c *server.Conn, frame []byte, out *server.Response) error
+}
+
+// Identity says which cluster a node belongs to.
+type Identity struct {
+	ClusterID string
+	// New means that no data directory is formatted yet.
+	New bool
+	// Provisional means that the node has just generated ClusterID itself; see logdir.MetaProperties.
+	Provisional bool
+	// MayFormat means that the node never had data, so its empty directories may be formatted.
+	MayFormat bool
+}
+
+// Identify returns the identity of a node, from its data directories or else from the configuration or the other
+// controllers. A voter without data waits until the cluster has an id; if ctx ends first, the error is ctx.Err().
+// Other errors explain to the operator what to do.
+func Identify(ctx context.Context, o Options) (Identity, error) {
+	id, err := o.findClusterID(ctx)
+	if err != nil {
+		return Identity{}, err
+	}
+	id.MayFormat = id.New || o.neverRan()
+	return id, nil
+}
+
+// identities is what the data directories' identity files say.
+type identities struct {
+	clusterID string // "" if no directory has an identity
+	dir       string // a directory that has it
+	broken    error  // why another one could not be read
+	lostDir   string // a directory with logs but without an identity
+}
+
+func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
+	for _, dir := range dirs {
+		meta, err := logdir.ReadMetaProperties(fsys, dir)
+		switch {
+		case err == nil && ids.clusterID != "" && meta.ClusterID != ids.clusterID:
+			return ids, fmt.Errorf("The data directory %s belongs to cluster %s, and another one of this node to cluster %s: "+
+				"start each cluster with its own directories (log.dirs)", dir, meta.ClusterID, ids.clusterID)
+		case err == nil:
+			ids.clusterID, ids.dir = meta.ClusterID, dir
+			continue
+		case !errors.Is(err, logdir.ErrNotFormatted):
+			ids.broken = err
+			continue
+		}
+		if holds, err := logdir.HoldsLogs(fsys, dir); err != nil {
+			ids.broken = err
+		} else if holds {
+			ids.lostDir = dir
+		}
+	}
+	return ids, nil
+}
+
+// findClusterID returns the cluster id from the data directories, some of which may be
+// unreadable. If nothing is formatted yet, the id is the configured one; otherwise a
+// standalone node generates one, voters agree on one, and all other nodes ask the controllers.
+func (o Options) findClusterID(ctx context.Context) (Identity, error) {
+	dirs := o.Config.LogDirs()
+	given := o.ClusterID
+	if err := o.finaliseClusterID(ctx, given); err != nil {
+		return Identity{}, err
+	}
+	ids, err := readIdentities(o.FS, dirs)
+	switch {
+	case err != nil:
+		return Identity{}, err
+	case ids.clusterID != "" && given != "" && ids.clusterID != given:
+		return Identity{}, fmt.Errorf("The data directory %s belongs to cluster %s, but CLUSTER_ID says %s: "+
+			"set CLUSTER_ID=%s to go on with its data, or start the new cluster with empty directories (log.dirs)",
+			ids.dir, ids.clusterID, given, ids.clusterID)
+	case ids.clusterID != "":
+		return Identity{ClusterID: ids.clusterID}, nil
+	case ids.broken != nil:
+		return Identity{}, fmt.Errorf("No readable meta.properties files found: %w", ids.broken)
+	case ids.lostDir != "":
+		return Identity{}, fmt.Errorf("No readable meta.properties files found, but the data directory %s holds logs: "+
+			"bring its meta.properties back, or write a new one with kafka-storage format --cluster-id <id> --config <file> "+
+			"if you know that the logs are of that cluster and this node", ids.lostDir)
+	case given != "":
+		return Identity{ClusterID: given, New: true}, nil
+	case isWholeQuorum(o.Config):
+		return Identity{ClusterID: NewUUID().String(), New: true, Provisional: true}, nil
+	case isVoter(o.Config):
+		id, err := o.agreeOnClusterID(ctx)
+		return Identity{ClusterID: id, New: true}, err
+	}
+	if id := o.learnClusterID(ctx); id != "" {
+		return Identity{ClusterID: id, New: true}, nil
+	}
+	if err := ctx.Err(); err != nil {
+		return Identity{}, err
+	}
+	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller tells its cluster's id (tried %s). "+
+		"Format the data directory %s first: kafka-storage format --cluster-id <id> --config <file>, the same id on every node",
+		strings.Join(o.configuredControllers(), ", "), filepath.Clean(dirs[0]))
+}
+
+// neverRan reports whether no directory has a log. Then a start that was interrupted before
+// all directories were formatted can be completed.
+func (o Options) neverRan() bool {
+	for _, dir := range slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()}) {
+		if holds, err := logdir.HoldsLogs(o.FS, dir); holds || err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// isWholeQuorum reports whether this node is the whole quorum: it is standalone, or the only voter.
+// Such a node may format itself.
+func isWholeQuorum(cfg *config.Static) bool {
+	v := cfg.Voters()
+	return cfg.Alone() || len(v) == 1 && v[0].ID == cfg.NodeID()
+}
