@@ -12,14 +12,14 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/container"
+	"github.com/brolga-io/brolga/internal/daemon"
 	"github.com/brolga-io/brolga/internal/lab"
-	"github.com/brolga-io/brolga/internal/node"
 )
 
 func main() {
 	env := process.SystemEnv()
-	env.Server = node.Run
-	env.ServerConfig = node.Load
+	env.Server = daemon.Run
+	env.ServerConfig = daemon.Load
 	if container.Inside() {
 		env.ContainerConfig = func() (config.Properties, map[string]string, error) { return container.Configuration(os.Environ()) }
 	}
@@ -34,7 +34,7 @@ func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,
 		Server: func(args []string, s container.Surroundings, stdout, stderr io.Writer) int {
-			return node.RunIn(args, node.Surroundings(s), stdout, stderr)
+			return daemon.RunWith(args, daemon.Options(s), stdout, stderr)
 		},
 		Console: console.Run,
 		Tool: func(stdout, stderr io.Writer, args ...string) int {

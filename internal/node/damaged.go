@@ -12,7 +12,7 @@ import (
 // Restarts reports whether a node that has failed with this error should be closed and started
 // again in the same process.
 func Restarts(err error) bool {
-	return errors.Is(err, errRestart) || errors.Is(err, quorum.ErrDiverged)
+	return errors.Is(err, ErrRestart) || errors.Is(err, quorum.ErrDiverged)
 }
 
 // logDamaged handles damage that the disk has done to a log's synced data. If other brokers
@@ -34,6 +34,6 @@ func (n *Node) logDamaged(tp commitlog.TopicPartition, err error) (handled bool)
 		n.log.Error("A damaged log stays where it is", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 		return true
 	}
-	n.fail(fmt.Errorf("%w without the damaged log of %v", errRestart, tp))
+	n.fail(fmt.Errorf("%w without the damaged log of %v", ErrRestart, tp))
 	return true
 }

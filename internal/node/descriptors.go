@@ -52,3 +52,6 @@ func (n *Node) storageWaits(name string, err error) {
 		n.log.Warn("A file operation waits until the system can do it: the disk is not to blame", "file", name, "err", err)
 	}
 }
+
+// MaxWebConns returns how many file descriptors the node leaves for connections to a console in the same process.
+func (n *Node) MaxWebConns() int { return n.descriptors.web }

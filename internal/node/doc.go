@@ -1,4 +1,4 @@
-// Package node assembles a process from its configuration. It opens the data directories, the
+// Package node assembles a broker, a controller or both from its configuration. It opens the data directories, the
 // listeners, the metadata quorum and the controller, and starts and stops them in order. It
 // passes every committed metadata change to the packages that act on it, in the order that
 // join.go defines.
@@ -12,5 +12,6 @@
 // goroutine of the quorum's observer. Whatever requests read is behind atomic pointers.
 //
 // It deliberately contains no Kafka logic: package api implements the requests, and the other
-// packages decide how they react to a change.
+// packages decide how they react to a change. It handles no signals, flags or environment variables and
+// does not start the console: package daemon does that.
 package node

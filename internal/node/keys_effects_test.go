@@ -127,7 +127,7 @@ func makesInternal(topic string, kind int8, says string) func(*testing.T, *runni
 // mustNotBeRead checks that the server's code does not use a key that is documented as having
 // no effect.
 func mustNotBeRead(t *testing.T, idle []config.Def) {
-	for _, room := range []string{"node", "api", "server", "replica", "group", "txn", "controller", "logdir", "quorum"} {
+	for _, room := range []string{"daemon", "node", "bootstrap", "security", "api", "server", "replica", "group", "txn", "controller", "logdir", "quorum"} {
 		for _, file := range must(filepath.Glob("../" + room + "/*.go"))(t) {
 			if strings.HasSuffix(file, "_test.go") {
 				continue

@@ -1,10 +1,8 @@
 package node
 
 import (
-	"bytes"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,7 +16,6 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
-	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -331,28 +328,17 @@ var keyProofs = map[string]proof{
 	"controlled.shutdown.enable":          reaches("false", func(c *config.Static) any { return handsOver(c) }, "controller.quorum.voters=1@localhost:1,2@localhost:2", "listeners=PLAINTEXT://:1,CONTROLLER://:2", "controller.listener.names=CONTROLLER"),
 
 	// brolga's own.
-	"console.listener": shows("http://127.0.0.1:0", func(t *testing.T, n *running) {
-		mustEqual(t, n.console != nil, true)
-	}),
-	"console.allowed.hosts": shows("kafka.example", func(t *testing.T, n *running) {
-		mustEqual(t, askConsole(t, n, http.MethodGet, "kafka.example"), http.StatusOK)
-		mustEqual(t, askConsole(t, n, http.MethodGet, "other.example") == http.StatusOK, false)
-	}, "console.listener=http://127.0.0.1:0"),
-	"audit.log.file": elsewhere("internal/node/audit_file_test.go"),
-	"console.read.only": shows("true", func(t *testing.T, n *running) {
-		mustEqual(t, askConsole(t, n, http.MethodPost, "localhost"), http.StatusForbidden)
-	}, "console.listener=http://127.0.0.1:0"),
-	"console.connect.urls": elsewhere("test/console/connect_test.go"),
-	"console.users.file":   elsewhere("internal/node/console_test.go"),
+	"console.listener":      elsewhere("internal/daemon/console_test.go"),
+	"console.allowed.hosts": elsewhere("internal/daemon/console_test.go"),
+	"audit.log.file":        elsewhere("internal/node/audit_file_test.go"),
+	"console.read.only":     elsewhere("internal/daemon/console_test.go"),
+	"console.connect.urls":  elsewhere("test/console/connect_test.go"),
+	"console.users.file":    elsewhere("internal/daemon/console_test.go"),
 	"metrics.listener": shows("http://127.0.0.1:0", func(t *testing.T, n *running) {
 		code, _ := n.get("/healthz")
 		mustEqual(t, code, 200)
 	}),
-	"log.format": reaches("json", func(c *config.Static) any {
-		var out bytes.Buffer
-		logging.New(&out, logging.Options{JSON: c.String("log.format") == "json"}).Info("a line")
-		return out.String()[:1]
-	}),
+	"log.format": elsewhere("internal/daemon/run_test.go"),
 }
 
 func groups(c *config.Static) any       { return groupConfig(c) }
@@ -411,18 +397,6 @@ func rate(key string) proof {
 		static := must(config.Load(config.Standalone(), nil))(t)
 		mustEqual(t, throttledRate(&config.Effective{Static: static, Cluster: map[string]string{key: "7"}}, key), 7)
 	}
-}
-
-// askConsole lists the clusters or adds one, and returns the HTTP status.
-func askConsole(t *testing.T, n *running, method, host string) int {
-	t.Helper()
-	url := consoleAddress(t, n.text.String())
-	req := must(http.NewRequestWithContext(t.Context(), method, url+"/api/v1/clusters", strings.NewReader(`{"name":"a","bootstrapServers":["localhost:1"]}`)))(t)
-	req.Header.Set("Content-Type", "application/json")
-	req.Host = host
-	resp := must(http.DefaultClient.Do(req))(t)
-	resp.Body.Close()
-	return resp.StatusCode
 }
 
 func mustEqual[T comparable](t *testing.T, got, want T) {

@@ -7,14 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// A stop takes at most two seconds from the signal to the end of the process. Each step has a
+// Close has to fit into the time that package daemon allows after a signal. Each step has a
 // deadline that counts from the start of the stop, so that a slow step leaves less time for
 // the next ones.
 const (
-	// stopLimit is when the process ends after a stop signal, whatever is left to do.
-	stopLimit = 1700 * time.Millisecond
-	// failedLimit is the same for a process that has failed or restarts.
-	failedLimit = 30 * time.Second
 	// handoverLimit is how long a broker waits for others to take over its leaderships.
 	handoverLimit = 900 * time.Millisecond
 	// requestsUntil is when running requests are cut off.

@@ -1,50 +1,12 @@
 package node
 
 import (
-	"errors"
-	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
-
-// TestCloseWithin: a stop returns the result of Close, or that it took too long.
-func TestCloseWithin(t *testing.T) {
-	failed := errors.New("closing failed")
-	for _, c := range []struct {
-		name  string
-		takes time.Duration
-		want  error
-		late  bool
-	}{
-		{"in time", stopLimit - time.Millisecond, nil, false},
-		{"in time, with an error", time.Millisecond, failed, false},
-		{"late", stopLimit + time.Millisecond, nil, true},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				text := &logText{}
-				begin := time.Now()
-				_, err := closeWithin(stopLimit, logging.New(text, logging.Options{}), func() error {
-					time.Sleep(c.takes)
-					return c.want
-				})
-				if took := time.Since(begin); took != min(c.takes, stopLimit) {
-					t.Errorf("it took %v", took)
-				}
-				if late := strings.Contains(text.String(), "WARN Stopping takes too long"); err != c.want || late != c.late {
-					t.Errorf("%v, and the log is %q", err, text)
-				}
-				time.Sleep(c.takes) // do not wait at the end of the test
-			})
-		})
-	}
-}
 
 // TestOthersReportAtOnce: when a broker is shutting down, the others send their next heartbeat
 // immediately. The broker itself does not, and nobody does otherwise.

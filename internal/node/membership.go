@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// errRestart ends a node that has to start again with another role in the quorum, or without
+// ErrRestart ends a node that has to start again with another role in the quorum, or without
 // its copy of the metadata log.
-var errRestart = errors.New("the node starts again")
+var ErrRestart = errors.New("the node starts again")
 
 // openMetadata opens the source of committed metadata: this node's part in the quorum if it
 // has one, else a copy that it fetches.
@@ -61,7 +61,7 @@ func (n *Node) leave() {
 		return
 	}
 	n.log.Info("The quorum has removed this controller")
-	n.fail(fmt.Errorf("%w as an observer of the quorum", errRestart))
+	n.fail(fmt.Errorf("%w as an observer of the quorum", ErrRestart))
 }
 
 // discardIfRemoved deletes the closed log of a controller that was removed.
@@ -105,14 +105,14 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 		return
 	}
 	n.log.Info("The quorum has taken this controller in", "directoryId", n.metadata.ID.String())
-	n.fail(fmt.Errorf("%w as a member of the quorum", errRestart))
+	n.fail(fmt.Errorf("%w as a member of the quorum", ErrRestart))
 }
 
 // quorumFailed logs what an operator can do after this node's part in the quorum has ended.
 func (n *Node) quorumFailed(err error) {
 	switch {
 	case errors.Is(err, quorum.ErrRejoinNeeded):
-		err = fmt.Errorf("%w: %w", errRestart, err)
+		err = fmt.Errorf("%w: %w", ErrRestart, err)
 	case errors.Is(err, quorum.ErrHistoriesDiverged):
 		err = fmt.Errorf("This node and the other controllers of controller.quorum.voters have changed the metadata of cluster %s without each other, "+
 			"and what is only here would be lost if it joined them: to keep what the others have, start this node with empty directories (log.dirs %s); "+

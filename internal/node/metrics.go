@@ -74,8 +74,8 @@ func (n *Node) metricsHandler() http.Handler {
 		}
 		all().ServeHTTP(w, r)
 	})
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.unhealthy()) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.unready()) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unhealthy()) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unready()) })
 	return mux
 }
 
@@ -90,20 +90,20 @@ func answerHealth(w http.ResponseWriter, reason string) {
 	fmt.Fprintln(w, "ok")
 }
 
-// unhealthy returns why the process should be replaced, or "".
-func (n *Node) unhealthy() string {
+// Unhealthy returns why the process should be replaced, or "".
+func (n *Node) Unhealthy() string {
 	if len(n.failed) > 0 {
 		return "the node cannot go on and is stopping"
 	}
 	return ""
 }
 
-// unready returns why no clients should be sent here now, or "".
-func (n *Node) unready() string {
+// Unready returns why no clients should be sent here now, or "".
+func (n *Node) Unready() string {
 	b := n.publisher.Image().Broker(n.cfg.NodeID())
 	switch {
-	case n.unhealthy() != "":
-		return n.unhealthy()
+	case n.Unhealthy() != "":
+		return n.Unhealthy()
 	case !n.isBroker():
 		if id, _ := n.metadataLog.Leader(); id < 0 {
 			return "the quorum has no active controller"

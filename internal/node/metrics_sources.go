@@ -21,7 +21,7 @@ func (n *Node) connectMetrics() {
 	n.metrics.Log.Counts.Set(n.logCounts)
 	n.metrics.Log.Each.Set(n.eachLog)
 	n.metrics.Server.BrokerState.Set(func() int {
-		if n.unready() != "" {
+		if n.Unready() != "" {
 			return metrics.BrokerRecovery
 		}
 		return metrics.BrokerRunning

@@ -14,7 +14,6 @@ import (
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/directories"
 	"github.com/brolga-io/brolga/internal/group"
@@ -107,7 +106,6 @@ type Node struct {
 	serving     atomic.Bool
 	metrics     *metrics.Registry
 	metricsHTTP *metricsServer
-	console     *console.Server
 }
 
 // Start starts a node and returns when it serves clients. If it fails, everything that it has opened is closed again,
@@ -132,7 +130,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.watchDisks()
 	for _, step := range []func() error{
 		ctx.Err, n.openAudit, n.openSecurity, func() error { return n.openStorage(ctx) }, n.listen, n.build,
-		func() error { return n.join(ctx) }, n.serve, n.serveMetrics, n.serveConsole,
+		func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
 	} {
 		if err := step(); err != nil {
 			return nil, errors.Join(err, n.Close())

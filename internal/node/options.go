@@ -31,7 +31,7 @@ func (o Options) withDefaults() Options {
 	if o.FS == nil {
 		o.FS = vfs.OS
 		if o.Machine == nil {
-			o.Machine = machineOf
+			o.Machine = vfs.MachineOf
 		}
 	}
 	if o.Listen == nil {

@@ -110,9 +110,6 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 // clean-shutdown file is written last, if there was time to sync everything.
 func (n *Node) Close() error {
 	begin := time.Now()
-	if n.console != nil {
-		n.console.Close()
-	}
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.close()
 	}

@@ -95,7 +95,7 @@ func (m *Member) start(mayEnd bool) {
 	m.c.running.Go(p.run)
 }
 
-// run runs the process. Like node.Run, it restarts the node after errors that require it.
+// run runs the process. Like daemon.Run, it restarts the node after errors that require it.
 func (p *process) run() {
 	defer close(p.ended)
 	begun := sync.OnceFunc(func() { close(p.started) })

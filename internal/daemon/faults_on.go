@@ -1,6 +1,6 @@
 //go:build faults
 
-package node
+package daemon
 
 import (
 	"bufio"
@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
@@ -49,7 +50,7 @@ type misbehaviour struct {
 // misbehave gives a node a clock and files that can be controlled through the socket; without
 // a socket they are the real ones. An order is one line, "clock-offset " with a Go duration or
 // an order for wrongDisk. The response is "ok" or an error message.
-func misbehave(socket string, o *Options) (func(), error) {
+func misbehave(socket string, o *node.Options) (func(), error) {
 	if socket == "" {
 		return func() {}, nil
 	}
@@ -63,7 +64,7 @@ func misbehave(socket string, o *Options) (func(), error) {
 	}
 	m := &misbehaviour{listener: l, conns: map[net.Conn]struct{}{}}
 	m.running.Go(m.runAccept)
-	o.Clock, o.FS, o.Machine = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), machineOf
+	o.Clock, o.FS, o.Machine = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf
 	return m.close, nil
 }
 

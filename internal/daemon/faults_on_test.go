@@ -1,6 +1,6 @@
 //go:build faults
 
-package node
+package daemon
 
 import (
 	"bufio"
@@ -14,13 +14,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/node"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // TestFaultyClock: the wall clock jumps as requested, but timers do not.
 func TestFaultyClock(t *testing.T) {
-	var none Options
+	var none node.Options
 	if end, err := misbehave("", &none); none.Clock != nil || err != nil {
 		t.Errorf("without a socket: %v, %v", none.Clock, err)
 	} else {
@@ -28,7 +29,7 @@ func TestFaultyClock(t *testing.T) {
 	}
 	socket := filepath.Join(t.TempDir(), "s")
 	for range 2 { // the second one finds the socket of the first
-		var o Options
+		var o node.Options
 		end, err := misbehave(socket, &o)
 		if err != nil {
 			t.Fatal(err)

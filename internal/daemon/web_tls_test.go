@@ -1,4 +1,4 @@
-package node
+package daemon
 
 import (
 	"crypto/tls"
@@ -13,6 +13,7 @@ import (
 // The console and the metrics are served by https, with the node's certificate or one of their own,
 // and with a new one without a restart. Browsers need no certificate.
 func TestWebTLS(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	a := authtest.NewAuthority(t)
 	first := a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
@@ -40,7 +41,7 @@ func TestWebTLS(t *testing.T) {
 	get("Metrics are on", first)
 	get("The console is on", other)
 	second := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
-	n.security.Reload()
+	n.Security().Reload()
 	get("The console is on", second)
 
 	if _, err := tryStart(t, t.TempDir(), "console.listener=https://127.0.0.1:0"); err == nil {

@@ -1,4 +1,4 @@
-package node
+package daemon
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const consoleClusters = "console-clusters.json"
 
 // serveConsole opens console.listener. If the port is taken, it logs a warning and the node
 // works without the console.
-func (n *Node) serveConsole() error {
+func (n *instance) serveConsole() error {
 	const key = "console.listener"
 	where := n.cfg.String(key)
 	if where == console.Off {
@@ -41,8 +41,8 @@ func (n *Node) serveConsole() error {
 	o := console.Options{
 		Log: n.log, Now: time.Now, Clusters: others, ReadOnly: n.cfg.Bool("console.read.only"),
 		StateFile: filepath.Join(n.cfg.LogDirs()[0], consoleClusters), UsersFile: n.cfg.String("console.users.file"),
-		Hosts: n.cfg.List("console.allowed.hosts"), MaxConns: n.descriptors.web, Unhealthy: n.unhealthy, Unready: n.unready,
-		TLS: n.security.WebTLS(security.Console),
+		Hosts: n.cfg.List("console.allowed.hosts"), MaxConns: n.MaxWebConns(), Unhealthy: n.Unhealthy, Unready: n.Unready,
+		TLS: n.Security().WebTLS(security.Console),
 	}
 	if u, err := url.Parse(where); err == nil && (u.Path == "" || u.Path == "/") {
 		o.BasePath = console.EnvironmentBase(os.Getenv)
@@ -84,13 +84,17 @@ func onlyLocal(hostPort string) bool {
 }
 
 // ownCluster returns how the console reaches this node's cluster.
-func (n *Node) ownCluster() (console.ClusterOptions, bool) {
-	name, mechanisms := n.security.ConsoleListener(sampler.LoginMechanisms)
-	b := n.publisher.Image().Broker(n.cfg.NodeID())
+func (n *instance) ownCluster() (console.ClusterOptions, bool) {
+	name, mechanisms := n.Security().ConsoleListener(sampler.LoginMechanisms)
+	b := n.Image().Broker(n.cfg.NodeID())
 	if name == "" || b == nil {
 		return console.ClusterOptions{}, false
 	}
-	o := console.ClusterOptions{Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(), Authorizer: n.security.Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()}, Version: "brolga, compatible with Kafka " + console.KafkaVersion}
+	o := console.ClusterOptions{
+		Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(),
+		Authorizer: n.Security().Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()},
+		Version: "brolga, compatible with Kafka " + console.KafkaVersion,
+	}
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
 		if e.Name != name {
@@ -105,7 +109,7 @@ func (n *Node) ownCluster() (console.ClusterOptions, bool) {
 
 // dialOwn connects to this broker's actual address, because the advertised one may not be
 // reachable from here.
-func (n *Node) dialOwn(advertised, listener string) func(context.Context, string, string) (net.Conn, error) {
+func (n *instance) dialOwn(advertised, listener string) func(context.Context, string, string) (net.Conn, error) {
 	own := n.Address(listener)
 	const patience = 3 * time.Second
 	d := &net.Dialer{Timeout: patience}
@@ -118,6 +122,6 @@ func (n *Node) dialOwn(advertised, listener string) func(context.Context, string
 		if err != nil {
 			return nil, err
 		}
-		return n.security.ConsoleHandshake(ctx, listener, address, nc)
+		return n.Security().ConsoleHandshake(ctx, listener, address, nc)
 	}
 }

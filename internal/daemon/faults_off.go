@@ -1,9 +1,11 @@
 //go:build !faults
 
-package node
+package daemon
+
+import "github.com/brolga-io/brolga/internal/node"
 
 // faultsVariable is unused: only builds with the tag faults inject faults.
 const faultsVariable = ""
 
 // misbehave does nothing.
-func misbehave(string, *Options) (func(), error) { return func() {}, nil }
+func misbehave(string, *node.Options) (func(), error) { return func() {}, nil }

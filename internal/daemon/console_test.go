@@ -1,4 +1,4 @@
-package node
+package daemon
 
 import (
 	"io"
@@ -9,9 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
-	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // consoleAddress returns the address of the console from the log.
@@ -27,6 +29,7 @@ func consoleAddress(t *testing.T, log string) string {
 // TestConsole: the node's console shows the node's cluster, whatever its advertised address
 // is.
 func TestConsole(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, "console.listener=http://127.0.0.1:0", "advertised.listeners=PLAINTEXT://kafka.example.invalid:9092")
 	defer n.stop()
@@ -65,6 +68,7 @@ func fetchText(t *testing.T, url string) string {
 // TestConsoleListener: if the port is in use, there is a warning; "none" disables the console;
 // an invalid value is an error.
 func TestConsoleListener(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -96,6 +100,7 @@ func TestConsoleListener(t *testing.T) {
 // TestConsoleLogins: if a listener has logins, the console has them too, even if there is an open
 // listener beside it. It uses connections of the user, with TLS if the listener has it.
 func TestConsoleLogins(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	a := authtest.NewAuthority(t)
 	a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
@@ -104,9 +109,11 @@ func TestConsoleLogins(t *testing.T) {
 	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "listeners=PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", "security.inter.broker.protocol=SASL_SSL",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "console.listener=http://127.0.0.1:0",
 		at+"plain.sasl.jaas.config="+auth.PlainModule+` required username="node" password="secret" user_node="secret" user_alice="pw";`,
-		standardAuthorizer, "super.users=User:node;User:ANONYMOUS")...)
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:node;User:ANONYMOUS")...)
 	defer n.stop()
-	mustEqual(t, ask(n, createRequest(small("orders")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
+	client := must(kgo.NewClient(kgo.SeedBrokers(n.address())))(t)
+	defer client.Close()
+	must(kadm.NewClient(client).CreateTopic(t.Context(), 1, 1, nil, "orders"))(t)
 	url := consoleAddress(t, n.text.String())
 	const topics = "/api/v1/clusters/brolga/topics"
 	if text := fetchText(t, url+topics); !strings.Contains(text, "UNAUTHENTICATED") {
@@ -137,6 +144,7 @@ func TestConsoleLogins(t *testing.T) {
 // TestConsoleDeletesUsers: Kafka refuses two changes of a user in one request, and a user may have
 // passwords for both mechanisms.
 func TestConsoleDeletesUsers(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "listeners=PLAINTEXT://127.0.0.1:0", "console.listener=http://127.0.0.1:0")
 	defer n.stop()
 	users := consoleAddress(t, n.text.String()) + "/api/v1/clusters/brolga/users"
@@ -158,4 +166,31 @@ func TestConsoleDeletesUsers(t *testing.T) {
 	if text := fetchText(t, users); strings.Contains(text, "ada") {
 		t.Errorf("still there: %s", text)
 	}
+}
+
+func TestConsoleAcceptsOnlyAllowedHosts(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.allowed.hosts=kafka.example")
+	defer n.stop()
+	mustEqual(t, askConsole(t, n, http.MethodGet, "kafka.example"), http.StatusOK)
+	mustEqual(t, askConsole(t, n, http.MethodGet, "other.example") == http.StatusOK, false)
+}
+
+func TestReadOnlyConsoleRejectsChanges(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.read.only=true")
+	defer n.stop()
+	mustEqual(t, askConsole(t, n, http.MethodPost, "localhost"), http.StatusForbidden)
+}
+
+// askConsole lists the clusters or adds one, and returns the HTTP status.
+func askConsole(t *testing.T, n *running, method, host string) int {
+	t.Helper()
+	url := consoleAddress(t, n.text.String())
+	req := must(http.NewRequestWithContext(t.Context(), method, url+"/api/v1/clusters", strings.NewReader(`{"name":"a","bootstrapServers":["localhost:1"]}`)))(t)
+	req.Header.Set("Content-Type", "application/json")
+	req.Host = host
+	resp := must(http.DefaultClient.Do(req))(t)
+	resp.Body.Close()
+	return resp.StatusCode
 }

@@ -1,4 +1,4 @@
-package node
+package daemon
 
 import (
 	"context"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/node"
 )
 
 // Exit codes of a server process.
@@ -27,11 +28,11 @@ const (
 // until SIGTERM or SIGINT, and returns the exit code. Mistakes of the user are reported in one
 // sentence on stderr.
 func Run(args []string, stdout, stderr io.Writer) int {
-	return RunIn(args, Surroundings{}, stdout, stderr)
+	return RunWith(args, Options{}, stdout, stderr)
 }
 
-// Surroundings are what the process around the server may provide. Zero fields have defaults.
-type Surroundings struct {
+// Options let a caller such as the container entry point customise the server. Zero fields have defaults.
+type Options struct {
 	// Listen opens a listener's address. nil is the default, server.Listen.
 	Listen func(address string) (net.Listener, error)
 	// Started is called whenever the node is ready for clients.
@@ -43,13 +44,13 @@ type Surroundings struct {
 	Levels map[string]string
 }
 
-// RunIn is Run with other Surroundings.
-func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
+// RunWith is Run with Options.
+func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	if len(args) > 0 && (args[0] == "--help" || args[0] == "-h") {
 		fmt.Fprint(stdout, help)
 		return 0
 	}
-	cfg, err := load(args)
+	cfg, err := Load(args)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
@@ -62,7 +63,7 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 	}
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(s.Signals)
-	o := Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID"))}
+	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID"))}
 	behave, err := misbehave(os.Getenv(faultsVariable), &o)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
@@ -74,7 +75,7 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 		switch {
 		case err == nil, errors.Is(err, context.Canceled):
 			return exitOK
-		case Restarts(err):
+		case node.Restarts(err):
 			continue
 		}
 		fmt.Fprintln(stderr, err)
@@ -83,7 +84,7 @@ func RunIn(args []string, s Surroundings, stdout, stderr io.Writer) int {
 }
 
 // runOnce runs a node until a signal arrives or the node fails.
-func runOnce(cfg *config.Static, o Options, s Surroundings) error {
+func runOnce(cfg *config.Static, o node.Options, s Options) error {
 	log := o.Log
 	n, err := startUntil(cfg, o, s.Signals)
 	if err != nil {
@@ -98,7 +99,7 @@ func runOnce(cfg *config.Static, o Options, s Surroundings) error {
 		_, err = closeWithin(stopLimit, log, n.Close)
 		return err
 	case err = <-n.Failed():
-		if errors.Is(err, errRestart) {
+		if errors.Is(err, node.ErrRestart) {
 			log.Info("Restarting", "reason", err)
 			break
 		}
@@ -106,9 +107,9 @@ func runOnce(cfg *config.Static, o Options, s Surroundings) error {
 	}
 	ended, closeErr := closeWithin(failedLimit, log, n.Close)
 	switch {
-	case Restarts(err) && !ended:
+	case node.Restarts(err) && !ended:
 		return fmt.Errorf("The node had to start again (%v), and its disk does not answer: start it when the disk is back", err)
-	case closeErr != nil && !errors.Is(err, errRestart):
+	case closeErr != nil && !errors.Is(err, node.ErrRestart):
 		log.Warn("Not everything could be closed in order", "err", closeErr)
 	}
 	return err
@@ -116,16 +117,16 @@ func runOnce(cfg *config.Static, o Options, s Surroundings) error {
 
 // startUntil starts a node. A signal cancels a start that waits for other nodes, and stays in
 // the channel. If a disk blocks the start, it is abandoned.
-func startUntil(cfg *config.Static, o Options, signals chan os.Signal) (*Node, error) {
+func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*instance, error) {
 	type start struct {
-		n   *Node
+		n   *instance
 		err error
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	started := make(chan start, 1)
 	go func() {
-		n, err := Start(ctx, cfg, o)
+		n, err := startInstance(ctx, cfg, o)
 		started <- start{n, err}
 	}()
 	select {
@@ -163,9 +164,9 @@ Ctrl-C or SIGTERM ends it in order.
 // usage is printed after an invalid command line.
 const usage = "USAGE: brolga server [server.properties] [--override property=value]*"
 
-// load parses `[server.properties] [--override key=value]…`. Without a file the node is
-// standalone.
-func load(args []string) (*config.Static, error) {
+// Load returns the validated configuration for the arguments `[server.properties] [--override key=value]…`. Without a
+// file the node is standalone.
+func Load(args []string) (*config.Static, error) {
 	var file string
 	var overrides []string
 	for i := 0; i < len(args); i++ {
@@ -194,9 +195,6 @@ func load(args []string) (*config.Static, error) {
 	}
 	return config.LoadFrom(props, overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
-
-// Load reads and checks the configuration of a server with these arguments, as its start does.
-func Load(args []string) (*config.Static, error) { return load(args) }
 
 func readProperties(file string) (config.Properties, error) {
 	f, err := os.Open(file)

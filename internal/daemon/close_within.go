@@ -1,8 +1,15 @@
-package node
+package daemon
 
 import (
 	"log/slog"
 	"time"
+)
+
+const (
+	// stopLimit is how long the node may take to close after a signal, so that the process ends within two seconds.
+	stopLimit = 1700 * time.Millisecond
+	// failedLimit is the same for a node that has failed or restarts.
+	failedLimit = 30 * time.Second
 )
 
 // closeWithin closes a node, but does not wait longer than the limit; then ended is false. For

@@ -1,0 +1,103 @@
+package daemon
+
+import (
+	"bytes"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logging"
+	"github.com/brolga-io/brolga/internal/node"
+)
+
+// running is a running node with its console.
+type running struct {
+	*instance
+	t    *testing.T
+	text *logText
+}
+
+// settings returns the settings of a small node on a free port. Later ones override earlier
+// ones.
+func settings(dir string, more ...string) []string {
+	return append([]string{
+		"listeners=PLAINTEXT://127.0.0.1:0", "log.dirs=" + dir, "metrics.listener=none", "console.listener=none",
+		"offsets.topic.num.partitions=2", "group.initial.rebalance.delay.ms=0",
+	}, more...)
+}
+
+// tryStart starts a node in this process and returns the error.
+func tryStart(t *testing.T, dir string, more ...string) (*running, error) {
+	t.Helper()
+	cfg, err := config.Load(config.Standalone(), settings(dir, more...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := &logText{}
+	n, err := startInstance(t.Context(), cfg, node.Options{Log: logging.New(text, logging.Options{})})
+	return &running{n, t, text}, err
+}
+
+func start(t *testing.T, dir string, more ...string) *running {
+	t.Helper()
+	r, err := tryStart(t, dir, more...)
+	if err != nil {
+		t.Fatalf("%v\n%s", err, r.text)
+	}
+	return r
+}
+
+func (r *running) stop() {
+	r.t.Helper()
+	if err := r.Close(); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *running) address() string { return r.Address("PLAINTEXT") }
+
+// mustSay checks for a single line with a sentence and no stack trace.
+func mustSay(t *testing.T, text, part string) {
+	t.Helper()
+	text = strings.TrimSpace(text)
+	if !strings.Contains(text, part) || strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {
+		t.Errorf("told %q, want one line with %q", text, part)
+	}
+}
+
+func mustEqual[T comparable](t *testing.T, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+// logText collects a log.
+type logText struct {
+	mu sync.Mutex
+	b  bytes.Buffer
+}
+
+func (l *logText) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.b.Write(p)
+}
+
+func (l *logText) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.b.String()
+}
+
+// must returns a function that fails the test if there is an error.
+func must[T any](value T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return value
+	}
+}

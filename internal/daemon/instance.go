@@ -1,0 +1,40 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/console"
+	"github.com/brolga-io/brolga/internal/node"
+)
+
+// instance is a running node with its console. A process has one at a time.
+type instance struct {
+	*node.Node
+	cfg     *config.Static
+	log     *slog.Logger
+	console *console.Server // nil without a console
+}
+
+// startInstance starts a node and then its console.
+func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
+	started, err := node.Start(ctx, cfg, o)
+	if err != nil {
+		return nil, err
+	}
+	n := &instance{Node: started, cfg: cfg, log: o.Log}
+	if err := n.serveConsole(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
+	return n, nil
+}
+
+// Close stops the console and then the node.
+func (n *instance) Close() error {
+	if n.console != nil {
+		n.console.Close()
+	}
+	return n.Node.Close()
+}
