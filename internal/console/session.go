@@ -8,10 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/version"
 )
-
-// KafkaVersion is the Kafka release whose behaviour brolga follows.
-const KafkaVersion = "4.4.0"
 
 // Limits for requests and responses.
 const (
@@ -25,7 +23,7 @@ const (
 // meta returns what the page has to know about the console first.
 func (c *call) meta() (view.Meta, error) {
 	m := view.Meta{
-		Version: c.s.o.Version, KafkaVersion: KafkaVersion,
+		Version: c.s.o.Version, KafkaVersion: version.Kafka,
 		LoginRequired: c.s.LoginRequired(), ClusterLogin: c.s.clusters.secured() != nil, User: c.identity.name,
 		ReadOnly: c.s.o.ReadOnly || c.identity.readOnly, Lab: c.s.o.Lab != nil,
 		Limits: view.Limits{

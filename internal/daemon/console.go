@@ -17,6 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/security"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // consoleClusters is the file, beside the logs, with the clusters that were added in the
@@ -93,7 +94,7 @@ func (n *instance) ownCluster() (console.ClusterOptions, bool) {
 	o := console.ClusterOptions{
 		Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Protocol: n.cfg.ListenerProtocol(name).String(),
 		Authorizer: n.Security().Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()},
-		Version: "brolga, compatible with Kafka " + console.KafkaVersion,
+		Version: "brolga, compatible with Kafka " + version.Kafka,
 	}
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})

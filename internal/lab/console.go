@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // serveConsole serves the console from the lab's own process, so that it can stop every
@@ -14,7 +15,7 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	if l.o.Console == console.Off {
 		return nil, nil
 	}
-	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn, Version: "brolga, compatible with Kafka " + console.KafkaVersion, Bootstrap: l.o.bootstrap(), Properties: l.o.clientProperties()}
+	own := console.ClusterOptions{Name: "lab", Source: view.SourceBuiltIn, Version: "brolga, compatible with Kafka " + version.Kafka, Bootstrap: l.o.bootstrap(), Properties: l.o.clientProperties()}
 	for _, b := range l.brokers {
 		own.LocalBrokers = append(own.LocalBrokers, b.id)
 	}

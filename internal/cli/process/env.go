@@ -13,11 +13,12 @@ import (
 
 	"github.com/brolga-io/brolga/internal/cli/java"
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/version"
 )
 
 // Version is the Kafka version whose tools and protocol this binary follows. --version prints
 // it.
-const Version = "4.4.0"
+const Version = version.Kafka
 
 // Env is a tool's access to its process. Tests replace parts of it.
 type Env struct {
