@@ -42,6 +42,7 @@ func auditEvents(t *testing.T, path string) []string {
 
 // TestAuditFile: audit.log.file has logins, refusals and changes, but no reads. Repeats are counted.
 func TestAuditFile(t *testing.T) {
+	t.Parallel()
 	const repeatsShown = 5 // how often package logging writes the same line
 	path := filepath.Join(t.TempDir(), "audit.json")
 	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice", "audit.log.file="+path)...)

@@ -44,6 +44,7 @@ func TestBad83MetadataForManyNames(t *testing.T) {
 }
 
 func TestBad83AutoCreateOfHostileNames(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t, "auto.create.topics.enable=true")
 	defer n.stop()
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {
@@ -68,6 +69,7 @@ func TestBad83AutoCreateOfHostileNames(t *testing.T) {
 // TestBad83AutoCreateIsLimited: if a request would create too many new topics, none is
 // created, and the request is still answered.
 func TestBad83AutoCreateIsLimited(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t, "auto.create.topics.enable=true")
 	defer n.stop()
 	req := &wire.MetadataRequest{AllowAutoTopicCreation: true}
@@ -86,6 +88,7 @@ func TestBad83AutoCreateIsLimited(t *testing.T) {
 }
 
 func TestBad84MetadataNamesAndIDs(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	name := worksTopic
@@ -140,6 +143,7 @@ func closedByNullName(n *running, version int16) {
 // TestBad85Passwords: passwords are never returned or logged, whether they are valid,
 // rejected, or belong to an unknown key.
 func TestBad85Passwords(t *testing.T) {
+	t.Parallel()
 	const secret, dynamic = "hunter2hunter2", "correct-horse"
 	n := startForBadInput(t, "ssl.keystore.password="+secret, "my.own.password="+secret)
 	defer n.stop()
@@ -205,6 +209,7 @@ func TestBad85Passwords(t *testing.T) {
 }
 
 func TestBad86ScramCredentials(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	type upsertion = wire.AlterUserScramCredentialsRequestScramCredentialUpsertion
@@ -242,6 +247,7 @@ func TestBad86ScramCredentials(t *testing.T) {
 // TestBad87ACLsWithoutAnAuthorizer: without an authorizer, no ACL can be stored.
 // (api.TestBad87UnknownACLValues covers enum values that do not exist.)
 func TestBad87ACLsWithoutAnAuthorizer(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	type acl = wire.CreateAclsRequestAclCreation
@@ -268,6 +274,7 @@ func TestBad87ACLsWithoutAnAuthorizer(t *testing.T) {
 // TestBad88BrokersOnly: requests between brokers and controllers are rejected for clients, and
 // a request for the end of an epoch that claims to come from a replica has no side effect.
 func TestBad88BrokersOnly(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	n.mustWork("88 before")

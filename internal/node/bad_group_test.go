@@ -78,6 +78,7 @@ func (r *running) awaitGroups() {
 }
 
 func TestBad90EmptyGroupID(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	check := func(what string, version int16, got, want wire.ErrorCode) {
@@ -159,6 +160,7 @@ func hostileGroups() []string {
 }
 
 func TestBad91GroupIDs(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	before := entries(t, n.dir)
@@ -205,6 +207,7 @@ func TestBad91GroupIDs(t *testing.T) {
 }
 
 func TestBad92SessionTimeouts(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
@@ -227,6 +230,7 @@ func TestBad92SessionTimeouts(t *testing.T) {
 }
 
 func TestBad93RebalanceTimeouts(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
@@ -245,6 +249,7 @@ func TestBad93RebalanceTimeouts(t *testing.T) {
 }
 
 func TestBad94Protocols(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	many := make([]wire.JoinGroupRequestProtocol, 10_000)
@@ -330,6 +335,7 @@ func TestBad95LargeMetadataAndAssignments(t *testing.T) {
 
 // TestBad96EmbeddedProtocol: the broker does not interpret the data that members exchange.
 func TestBad96EmbeddedProtocol(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {

@@ -16,6 +16,7 @@ func consumerHeartbeat(group, member string) *wire.ConsumerGroupHeartbeatRequest
 }
 
 func TestBad99Heartbeats(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	foreign, blank, unclosed := "sticky", " ", "(a+)+["
@@ -55,6 +56,7 @@ func TestBad99Heartbeats(t *testing.T) {
 }
 
 func TestBad100MemberEpochs(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	joined := ask(n, consumerHeartbeat("g100", "m"), 1, &wire.ConsumerGroupHeartbeatResponse{})

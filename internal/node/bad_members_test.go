@@ -12,6 +12,7 @@ import (
 // groups that are not what the request says.
 
 func TestBad97Members(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	member := n.member("g97")
@@ -82,6 +83,7 @@ func (r *running) commitAs(version int16, group, member string, generation int32
 // TestBad97SameInstanceTwice: if two processes claim to be the same static member, the older
 // one is fenced.
 func TestBad97SameInstanceTwice(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
@@ -146,6 +148,7 @@ func TestBad98JoinsWithoutSync(t *testing.T) {
 }
 
 func TestBad98GroupMaxSize(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t, "group.max.size=1")
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
@@ -160,6 +163,7 @@ func TestBad98GroupMaxSize(t *testing.T) {
 }
 
 func TestBad101Commits(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	id := n.publisher.Image().TopicByName(worksTopic).ID
@@ -203,6 +207,7 @@ func TestBad101Commits(t *testing.T) {
 }
 
 func TestBad102CommitMetadata(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyOffsetCommit, func(version int16) {
@@ -228,6 +233,7 @@ func TestBad102CommitMetadata(t *testing.T) {
 }
 
 func TestBad103DeleteGroupsAndOffsets(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.member("g103")
@@ -270,6 +276,7 @@ func TestBad103DeleteGroupsAndOffsets(t *testing.T) {
 }
 
 func TestBad104CoordinatorTypes(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyFindCoordinator, func(version int16) {
@@ -294,6 +301,7 @@ func TestBad104CoordinatorTypes(t *testing.T) {
 // TestBad105DescribeAClassicGroupAsAConsumerGroup: a group of one type is described with the
 // API for another type.
 func TestBad105DescribeAClassicGroupAsAConsumerGroup(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
 	member := n.member("g105")

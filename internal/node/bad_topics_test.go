@@ -37,6 +37,7 @@ func hostileNames() []string {
 }
 
 func TestBad74TopicNames(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	before := entries(t, n.dir)
@@ -71,6 +72,7 @@ func entries(t *testing.T, dir string) []string {
 }
 
 func TestBad75CollidingNames(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	for _, name := range []string{"a_b", "c.d.e"} {
@@ -88,6 +90,7 @@ func TestBad75CollidingNames(t *testing.T) {
 }
 
 func TestBad76NamesThatDifferInCase(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
@@ -154,6 +157,7 @@ func TestBad77PartitionsAndReplicas(t *testing.T) {
 }
 
 func TestBad77MorePartitions(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	type assignment = wire.CreatePartitionsRequestCreatePartitionsAssignment
@@ -184,6 +188,7 @@ func TestBad77MorePartitions(t *testing.T) {
 }
 
 func TestBad78TopicTwiceAndMetadataTopic(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
@@ -220,6 +225,7 @@ func badConfigs() map[string][2]string {
 }
 
 func TestBad79TopicConfigs(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	for what, kv := range badConfigs() {
@@ -264,6 +270,7 @@ func (f foldingFS) Stat(name string) (fs.FileInfo, error) {
 }
 
 func TestBad76FileSystemsThatIgnoreCase(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	if n.warnOfCase(vfs.OS); strings.Contains(n.text.String(), "ignores case") {
@@ -275,6 +282,7 @@ func TestBad76FileSystemsThatIgnoreCase(t *testing.T) {
 }
 
 func TestBad81DeleteTopics(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	name, unknown := worksTopic, "nope"

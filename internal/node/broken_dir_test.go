@@ -81,6 +81,7 @@ func (b *brokenDir) ends() map[string]int64 {
 // offline and are not created again in the other directory. After the repair they are back
 // with all their data (Kafka's LogManager and KIP-858).
 func TestDirectoryBrokenAtStart(t *testing.T) {
+	t.Parallel()
 	meta := func(b *brokenDir) string { return filepath.Join(b.bad, "meta.properties") }
 	rename := func(t *testing.T, from, to string) {
 		t.Helper()
@@ -174,6 +175,7 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 // TestDirectoryNobodyCanDoWithout: the directory with the metadata log must work. An empty
 // directory next to others with data is an error too, because its disk may not be mounted.
 func TestDirectoryNobodyCanDoWithout(t *testing.T) {
+	t.Parallel()
 	for what, c := range map[string]struct {
 		metadata string
 		breaks   func(b *brokenDir) error
@@ -209,6 +211,7 @@ func TestDirectoryNobodyCanDoWithout(t *testing.T) {
 // TestStartThatWasCutShort: the first process ended before it had formatted all directories,
 // and the next one continues.
 func TestStartThatWasCutShort(t *testing.T) {
+	t.Parallel()
 	a, b := t.TempDir(), t.TempDir()
 	n := start(t, a+","+b)
 	n.stop()

@@ -53,6 +53,7 @@ func TestConfigsCannotReadSecrets(t *testing.T) {
 // TestConfigsCannotLoadModules: a JAAS entry names one of the known modules and loads nothing
 // (CVE-2023-25194, CVE-2025-27818, CVE-2025-27819). The logins of before go on, after a restart too.
 func TestConfigsCannotLoadModules(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, withLogins()...)
 	defer func() { n.stop() }()
@@ -78,6 +79,7 @@ func TestConfigsCannotLoadModules(t *testing.T) {
 // TestConfigsCannotNameAddresses: who may change configs cannot have the broker fetch an address, or a
 // file, as the keys of an identity provider (CVE-2025-27817).
 func TestConfigsCannotNameAddresses(t *testing.T) {
+	t.Parallel()
 	var fetches atomic.Int32
 	provider := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { fetches.Add(1) }))
 	defer provider.Close()

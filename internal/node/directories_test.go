@@ -16,6 +16,7 @@ import (
 // TestDirectoriesAreAssigned: with several data directories the controller is told where each
 // replica is. After a restart there is nothing to report.
 func TestDirectoriesAreAssigned(t *testing.T) {
+	t.Parallel()
 	dirs := t.TempDir() + "," + t.TempDir()
 	n := start(t, dirs)
 	ctx := limit(t)
@@ -54,6 +55,7 @@ func TestDirectoriesAreAssigned(t *testing.T) {
 // again reports this to the controller. Otherwise its replicas would permanently count as
 // being on a failed disk, and could never lead.
 func TestExchangedDirectoryIsAssigned(t *testing.T) {
+	t.Parallel()
 	dir, meta := t.TempDir(), "metadata.log.dir="+t.TempDir()
 	n := start(t, dir, meta)
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, "t"))(t)

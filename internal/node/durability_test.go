@@ -16,6 +16,7 @@ import (
 // TestFsyncAcknowledgesWhatTheDiskHas: with log.durability=fsync, records are acknowledged
 // after they are synced, even in a log that was written by a process without this setting.
 func TestFsyncAcknowledgesWhatTheDiskHas(t *testing.T) {
+	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	tp := commitlog.TopicPartition{Topic: "t"}
 	send := func(n *running) {
@@ -61,6 +62,7 @@ func TestFsyncAcknowledgesWhatTheDiskHas(t *testing.T) {
 // cluster. It is shown by kafka-configs and overrides different settings in other files. It
 // can be changed for all nodes at run time.
 func TestDurabilityIsTheClusters(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir)
 	if n.fsyncs() || n.Image().Config(metadata.BrokerResource, "")[durabilityKey] != "" {

@@ -14,6 +14,7 @@ import (
 // TestDynamicConfigsReachTheLogs: a topic's config overrides the broker's, which overrides the
 // cluster's and the file. Changes take effect immediately.
 func TestDynamicConfigsReachTheLogs(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.ms=1000")
 	defer n.stop()
 	ctx := limit(t)
@@ -65,6 +66,7 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 // TestStoredConfigsThatBreakARule: an earlier release has stored log.retention.ms=0 for all
 // brokers. This must not delete anything, and the log reports it.
 func TestStoredConfigsThatBreakARule(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.ms=5000")
 	defer n.stop()
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, "t"))(t)
@@ -97,6 +99,7 @@ func TestStoredConfigsThatBreakARule(t *testing.T) {
 // TestTopicRulesCountBrokerDefaults: rules that involve several keys use the brokers' values
 // for keys that the topic does not set.
 func TestTopicRulesCountBrokerDefaults(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	n.create("t")

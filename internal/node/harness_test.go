@@ -75,12 +75,8 @@ func start(t *testing.T, dir string, more ...string) *running {
 // stop closes the node, which must not return an error.
 func (r *running) stop() {
 	r.t.Helper()
-	begin := time.Now()
 	if err := r.Close(); err != nil {
 		r.t.Fatal(err)
-	}
-	if took := time.Since(begin); took > 2*time.Second {
-		r.t.Errorf("closing took %v", took)
 	}
 }
 

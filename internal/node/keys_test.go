@@ -15,6 +15,7 @@ import (
 // TestEveryKey covers all configuration keys. For each key there must be a check of its
 // effect, an error when it is set, or a log line that names it as having no effect.
 func TestEveryKey(t *testing.T) {
+	t.Parallel()
 	followed := map[string]bool{} // through the settings of topics
 	for _, d := range config.TopicDefs() {
 		for _, key := range d.Synonyms {

@@ -104,6 +104,7 @@ func eventually(t *testing.T, what string, cond func() bool) {
 }
 
 func TestSegmentSettingsAtRunTime(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	n.create("t")
@@ -128,6 +129,7 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 }
 
 func TestRetentionRemovesLater(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.check.interval.ms=50", "log.initial.task.delay.ms=10")
 	defer n.stop()
 	n.create("t", "segment.bytes", "1048576", "file.delete.delay.ms", "1500")
@@ -152,6 +154,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 }
 
 func TestTopicUnderTheSameNameIsAnother(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "log.segment.delete.delay.ms=300", "log.retention.check.interval.ms=50")
 	defer n.stop()
 	n.create("t")
@@ -186,6 +189,7 @@ func TestTopicUnderTheSameNameIsAnother(t *testing.T) {
 }
 
 func TestTimestampSettings(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	const hour = 3_600_000
@@ -220,6 +224,7 @@ func TestTimestampSettings(t *testing.T) {
 }
 
 func TestCompressionTypeRecompresses(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	now := time.Now().UnixMilli()
@@ -247,6 +252,7 @@ func TestCompressionTypeRecompresses(t *testing.T) {
 }
 
 func TestMessageMaxBytesAtRunTime(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	n.create("t")
@@ -266,6 +272,7 @@ func TestMessageMaxBytesAtRunTime(t *testing.T) {
 }
 
 func TestFlushMessages(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	n.create("t")
@@ -291,6 +298,7 @@ func TestFlushMessages(t *testing.T) {
 // TestOffsetsExpire: an offset that was committed with a retention of one millisecond (version
 // 2) expires, and another one does not.
 func TestOffsetsExpire(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t, "offsets.retention.check.interval.ms=50")
 	defer n.stop()
 	if code := n.commit(8, "stays", 5); code != wire.None {
@@ -315,6 +323,7 @@ func TestOffsetsExpire(t *testing.T) {
 // TestOneDirectoryFails: the partitions in the other directory stay available, and new ones
 // are created there.
 func TestOneDirectoryFails(t *testing.T) {
+	t.Parallel()
 	good, bad := t.TempDir(), filepath.Join(t.TempDir(), "bad")
 	n := start(t, good, "log.dirs="+good+","+bad)
 	for i := range 4 {
@@ -368,6 +377,7 @@ func TestOneDirectoryFails(t *testing.T) {
 
 // TestCompactedTopicKeepsTheLastOfEachKey, with compact,delete too.
 func TestCompactedTopicKeepsTheLastOfEachKey(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "log.cleaner.backoff.ms=50", "log.retention.check.interval.ms=100")
 	defer n.stop()
 	for i, policy := range []string{"compact", "compact,delete"} {

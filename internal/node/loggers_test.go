@@ -44,6 +44,7 @@ func (r *running) loggerLevels(version int16, keys ...string) map[string]string 
 }
 
 func TestBrokerLoggers(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	value := func(s string) *string { return &s }
@@ -81,6 +82,7 @@ func TestBrokerLoggers(t *testing.T) {
 }
 
 func TestBrokerLoggersAreRefused(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	value := func(s string) *string { return &s }
@@ -130,6 +132,7 @@ func TestBrokerLoggersAreRefused(t *testing.T) {
 // TestBrokerLoggersBesideTopics: a request contains a logger, a topic, and the same resource
 // twice. Each gets its own result, in order.
 func TestBrokerLoggersBesideTopics(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	level, retention := "WARN", "5000"

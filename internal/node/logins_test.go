@@ -38,6 +38,7 @@ func versionsRequest() *wire.ApiVersionsRequest {
 // TestBad111To114OrderOfALogin: before the login, only requests that belong to it are
 // answered.
 func TestBad111To114OrderOfALogin(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("sasl.server.max.receive.size=1000")...)
 	defer n.stop()
 	topics := &wire.MetadataRequest{}
@@ -96,6 +97,7 @@ func (c *rawClient) logsIn(user, password string) wire.SaslAuthenticateResponse 
 // TestBad118RefusedLoginsWait: the response to a wrong password is delayed
 // (connection.failed.authentication.delay.ms).
 func TestBad118RefusedLoginsWait(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
 	c := n.raw()
@@ -112,6 +114,7 @@ func TestBad118RefusedLoginsWait(t *testing.T) {
 // TestBad119LoginsEnd: after connections.max.reauth.ms the client must log in again, as the
 // same user.
 func TestBad119LoginsEnd(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=1100")...)
 	defer n.stop()
 	late := n.raw()
@@ -138,6 +141,7 @@ func TestBad119LoginsEnd(t *testing.T) {
 // TestBareTokens: after version 0 of SaslHandshake, the client sends tokens without request
 // headers.
 func TestBareTokens(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
 	for password, right := range map[string]bool{"pw": true, "": false} {
@@ -160,6 +164,7 @@ func TestBareTokens(t *testing.T) {
 
 // TestNodesLogIn: the nodes can log in before the metadata contains any users.
 func TestNodesLogIn(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
 	for password, right := range map[string]bool{"secret": true, "wrong": false} {

@@ -90,6 +90,7 @@ func monitoringNames(t *testing.T) (names []string) {
 
 // TestDashboardNames collects the metrics of the built executable after some traffic.
 func TestDashboardNames(t *testing.T) {
+	t.Parallel()
 	ours := monitoringNames(t)
 	binary := filepath.Join(t.TempDir(), "brolga")
 	build := exec.Command("go", "build", "-o", binary, "github.com/brolga-io/brolga/cmd/brolga")
@@ -166,6 +167,7 @@ func addresses(t *testing.T, log io.Reader) (broker, scrape string) {
 
 // TestWaitingFetchesAreSeen: a waiting fetch is counted in the purgatory of Fetch.
 func TestWaitingFetchesAreSeen(t *testing.T) {
+	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
 	req := &wire.FetchRequest{}

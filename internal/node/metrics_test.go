@@ -30,6 +30,7 @@ func (r *running) get(path string) (code int, body string) {
 
 // TestMetrics: the values that Kafka dashboards use change with the traffic.
 func TestMetrics(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
 	defer n.stop()
 	ctx := limit(t)
@@ -79,6 +80,7 @@ func TestMetrics(t *testing.T) {
 
 // TestMetricsByName: who asks for some metrics gets these alone, and the same text as among all.
 func TestMetricsByName(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
 	defer n.stop()
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, "t"))(t)
@@ -102,6 +104,7 @@ func TestMetricsByName(t *testing.T) {
 }
 
 func TestDeletedTopicHasNoMetrics(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
 	defer n.stop()
 	admin := n.client()
@@ -113,6 +116,7 @@ func TestDeletedTopicHasNoMetrics(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
 	for _, path := range []string{"/healthz", "/readyz"} {
 		if code, body := n.get(path); code != http.StatusOK || body != "ok\n" {
@@ -139,6 +143,7 @@ func TestHealth(t *testing.T) {
 // TestMetricsListener: if the port is in use, there is a warning; "none" disables the metrics;
 // an invalid value is an error.
 func TestMetricsListener(t *testing.T) {
+	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -166,6 +171,7 @@ func TestMetricsListener(t *testing.T) {
 
 // TestConnectionLimitsAreDynamic: a changed limit applies to the next connection.
 func TestConnectionLimitsAreDynamic(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	ctx := limit(t)

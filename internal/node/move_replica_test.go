@@ -16,6 +16,7 @@ import (
 // TestReplicaMovesToAnotherDirectory under load. The future replica is listed by
 // DescribeLogDirs, and the controller is told the new directory.
 func TestReplicaMovesToAnotherDirectory(t *testing.T) {
+	t.Parallel()
 	paths := []string{t.TempDir(), t.TempDir()}
 	n := start(t, strings.Join(paths, ","))
 	defer func() { n.stop() }()

@@ -10,6 +10,7 @@ import (
 )
 
 func TestStartServesAndCloseEnds(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	admin := n.client()
 	meta, err := admin.Metadata(limit(t))
@@ -36,6 +37,7 @@ func TestStartServesAndCloseEnds(t *testing.T) {
 
 // TestRestartKeepsEverything: topics, configs, records, offsets and the cluster id.
 func TestRestartKeepsEverything(t *testing.T) {
+	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	n := start(t, dir)
 	admin := n.client(kgo.DefaultProduceTopic("t"))
@@ -100,6 +102,7 @@ func must[T any](value T, err error) func(*testing.T) T {
 
 // TestDeletedTopicStaysDeleted: a new topic with the same name is a different one.
 func TestDeletedTopicStaysDeleted(t *testing.T) {
+	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	n := start(t, dir)
 	admin := n.client()

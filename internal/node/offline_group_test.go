@@ -20,6 +20,7 @@ import (
 // groups with what it remembers, even before it knows the new coordinator (I12 in
 // docs/evidence/torture.md).
 func TestFailedDirectoryCoordinatesNothing(t *testing.T) {
+	t.Parallel()
 	b := newBrokenDir(t)
 	var broken atomic.Bool
 	b.start(t, vfs.NewErrorFS(vfs.OS, func(_ vfs.Op, name string) error {

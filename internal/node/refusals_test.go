@@ -10,6 +10,7 @@ import (
 )
 
 func TestForeignClusterIsRefused(t *testing.T) {
+	t.Parallel()
 	dirs := []string{t.TempDir(), t.TempDir()}
 	for _, dir := range dirs {
 		start(t, dir).stop()
@@ -22,6 +23,7 @@ func TestForeignClusterIsRefused(t *testing.T) {
 }
 
 func TestForeignNodeIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	start(t, dir).stop()
 	before, err := os.ReadFile(filepath.Join(dir, "meta.properties"))
@@ -41,6 +43,7 @@ func TestForeignNodeIsRefused(t *testing.T) {
 
 // TestLockedDirectoryIsRefused: two processes never use the same directory.
 func TestLockedDirectoryIsRefused(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
 	_, err := tryStart(t, n.dir)
@@ -52,6 +55,7 @@ func TestLockedDirectoryIsRefused(t *testing.T) {
 
 // TestUnknownKeysAreTold: they are listed in one INFO line and have no other effect.
 func TestUnknownKeysAreTold(t *testing.T) {
+	t.Parallel()
 	n := start(t, t.TempDir(), "jmx.port=9", "confluent.x=y", "zookeeper.connect=zoo:2181", "inter.broker.protocol.version=3.1")
 	defer n.stop()
 	want := fmt.Sprintf("INFO Ignoring configuration keys that are not known: %v", []string{"confluent.x", "jmx.port"})
@@ -63,6 +67,7 @@ func TestUnknownKeysAreTold(t *testing.T) {
 // TestEveryoneIsAllowed: Kafka's authorizer has three names. A single node does not log a
 // warning.
 func TestEveryoneIsAllowed(t *testing.T) {
+	t.Parallel()
 	for _, class := range []string{"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer"} {
 		n := start(t, t.TempDir(), "authorizer.class.name="+class, "allow.everyone.if.no.acl.found=TRUE", "super.users=User:a;User:b")
 		n.stop()

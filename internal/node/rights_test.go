@@ -17,6 +17,7 @@ const standardAuthorizer = "authorizer.class.name=org.apache.kafka.metadata.auth
 
 // TestWhoMayDoEverything: nobody has a right with an authorizer, unless the configuration says so.
 func TestWhoMayDoEverything(t *testing.T) {
+	t.Parallel()
 	for setting, want := range map[string]wire.ErrorCode{
 		"super.users=User:other":                   wire.ClusterAuthorizationFailed,
 		"super.users=User:other;User:ANONYMOUS":    wire.None,
@@ -36,6 +37,7 @@ func TestWhoMayDoEverything(t *testing.T) {
 // is told so at once, and does not find it in a list. The ACL outlives a restart and ends with its
 // removal.
 func TestADeniedTopic(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
 	mustEqual(t, ask(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
@@ -87,6 +89,7 @@ func talks(t *testing.T, n *running, id wire.UUID) string {
 
 // TestGroupsHideTopics: who may see a group but not its topics does not learn their names from it.
 func TestGroupsHideTopics(t *testing.T) {
+	t.Parallel()
 	n := startForGroups(t, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
 	defer n.stop()
 	mustEqual(t, ask(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
@@ -133,6 +136,7 @@ func TestGroupsHideTopics(t *testing.T) {
 // TestDataIsNotForEverybody: records and the hashes of passwords are on disk, and other users of the
 // machine cannot get at them.
 func TestDataIsNotForEverybody(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	n := start(t, dir)
 	mustEqual(t, ask(n, createRequest(small("secret")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)

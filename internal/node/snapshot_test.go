@@ -9,6 +9,7 @@ import (
 // TestSnapshots: when the log has grown enough, a snapshot is written. A node that starts with
 // it has all metadata.
 func TestSnapshots(t *testing.T) {
+	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	n := start(t, dir, "metadata.log.max.record.bytes.between.snapshots=1000")
 	admin := n.client()
