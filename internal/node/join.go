@@ -35,7 +35,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.assigner = directories.NewAssigner(directories.AssignerOptions{Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs})
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, directories.NewStrays(n.log, n.dirs, n.cfg.NodeID()).Step, n.replicas.Apply, n.coordinate, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
-			n.assigner.Step,
+			n.assigner.Step, n.logIneffectiveConfigs,
 		}
 	}
 	switch {

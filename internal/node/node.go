@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"net"
+	"slices"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -127,6 +128,9 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		n.log.Info(fmt.Sprintf("Ignoring configuration keys that are not known: %v", ignored))
 	}
 	n.logIneffective("The configuration sets", maps.Keys(cfg.Set()))
+	if key := "group.coordinator.rebalance.protocols"; cfg.IsSet(key) && slices.Contains(cfg.List(key), "streams") {
+		n.log.Info("The value streams of " + key + " has no effect, because this release has no streams groups")
+	}
 	n.watchDisks()
 	for _, step := range []func() error{
 		ctx.Err, n.openAudit, n.openSecurity, func() error { return n.openStorage(ctx) }, n.listen, n.build,

@@ -127,7 +127,40 @@ const keysPerLine = 20
 
 // logIneffective logs which of the given configs have no effect, with one line per reason.
 func (n *Node) logIneffective(who string, keys iter.Seq[string]) {
-	idle := config.WithoutEffect(slices.Collect(keys))
+	n.logByReason(who, config.WithoutEffect(slices.Collect(keys)))
+}
+
+// logIneffectiveConfigs is a publisher's step. It logs the topic configs for tiered storage and the group configs for
+// streams groups that a change sets. Each key is named once, however many topics or groups have it.
+func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
+	idle := map[string][]string{}
+	for _, r := range d.Configs {
+		before := d.From.Config(r.Type, r.Name)
+		for name, value := range image.Config(r.Type, r.Name) {
+			var brokerKey string // the name under which config.NoEffect knows the feature
+			switch was, set := before[name]; {
+			case set && was == value:
+				continue
+			case r.Type == metadata.TopicResource && strings.HasPrefix(name, "remote."):
+				brokerKey = name
+			case r.Type == metadata.TopicResource && strings.HasPrefix(name, "local.retention."):
+				brokerKey = "log." + name
+			case r.Type == metadata.GroupResource && strings.HasPrefix(name, "streams."):
+				brokerKey = "group." + name
+			default:
+				continue
+			}
+			if why, ok := config.NoEffect(brokerKey); ok && !slices.Contains(idle[why], name) {
+				idle[why] = append(idle[why], name)
+				slices.Sort(idle[why])
+			}
+		}
+	}
+	n.logByReason("Topic or group configs set", idle)
+}
+
+// logByReason logs the names of configs without effect, which idle groups by the reason.
+func (n *Node) logByReason(who string, idle map[string][]string) {
 	for _, why := range slices.Sorted(maps.Keys(idle)) {
 		for names := range slices.Chunk(idle[why], keysPerLine) {
 			n.log.Info(fmt.Sprintf("%s keys without effect, because %s: %s", who, why, strings.Join(names, ", ")))

@@ -1,0 +1,34 @@
+package node
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// TestSettingsOfMissingFeaturesAreLogged: settings for tiered storage, client quotas and streams groups that are
+// accepted are named in the log as having no effect.
+func TestSettingsOfMissingFeaturesAreLogged(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), "remote.log.storage.system.enable=true", "quota.window.num=5",
+		"group.coordinator.rebalance.protocols=classic,streams")
+	defer n.stop()
+	n.create("t", "local.retention.ms", "1000", "remote.log.copy.disable", "true", "retention.ms", "2000")
+	replicas := "1"
+	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+		ResourceType: metadata.GroupResource, ResourceName: "g",
+		Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: "streams.num.standby.replicas", Value: &replicas}},
+	}}}
+	mustEqual(t, ask(n, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, wire.None)
+	for _, want := range []string{
+		"no tiered storage: remote.log.storage.system.enable (",
+		"no quotas of clients: quota.window.num (",
+		"The value streams of group.coordinator.rebalance.protocols has no effect",
+		"no tiered storage: local.retention.ms, remote.log.copy.disable (",
+		"no streams groups: streams.num.standby.replicas (",
+	} {
+		eventually(t, "the log contains "+want, func() bool { return strings.Contains(n.text.String(), want) })
+	}
+}
