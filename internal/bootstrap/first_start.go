@@ -89,7 +89,8 @@ func (o Options) askVoters() (id, waitsFor string) {
 		return "", "" // it is about to report it
 	}
 	id = NewUUID().String()
-	o.Log.Info("All controllers of controller.quorum.voters are there and none has data: this is the first start of a new cluster", "clusterId", id)
+	o.Log.Info("All controllers of controller.quorum.voters are there and none has data: this is the first start of a new cluster",
+		"clusterId", id)
 	return id, ""
 }
 

@@ -27,7 +27,8 @@ func CheckRemovedVoters(o Options, clusterID string, directoryID wire.UUID, left
 			}
 		}
 	}
-	o.Log.Warn(fmt.Sprintf("The metadata of cluster %s was kept by controllers %s too, and goes on without them: what they committed after this node had stopped is missing here. "+
+	o.Log.Warn(fmt.Sprintf("The metadata of cluster %s was kept by controllers %s too, and goes on without them: what they committed "+
+		"after this node had stopped is missing here. "+
 		"If they ran longer than this node, stop it now and start it together with them (controller.quorum.voters)",
 		clusterID, strings.Join(names, ", ")))
 	return nil

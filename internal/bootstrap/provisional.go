@@ -77,7 +77,8 @@ func (o Options) awaitEmptyVoters(ctx context.Context, was, given string) error 
 			return nil
 		}
 		if time.Since(said) >= logInterval {
-			o.Log.Warn("This node brings its data into a new cluster, which all controllers have to be there for: it waits for " + strings.Join(missing, ", "))
+			o.Log.Warn("This node brings its data into a new cluster, which all controllers have to be there for: it waits for " +
+				strings.Join(missing, ", "))
 			said = time.Now()
 		}
 		if !sleep(ctx, learnPause) {

@@ -106,7 +106,8 @@ func TestConsoleLogins(t *testing.T) {
 	a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
 	a.Trust(filepath.Join(dir, "trust.pem"))
 	const at = "listener.name.sasl_ssl."
-	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "listeners=PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0", "security.inter.broker.protocol=SASL_SSL",
+	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "listeners=PLAINTEXT://127.0.0.1:0,SASL_SSL://127.0.0.1:0",
+		"security.inter.broker.protocol=SASL_SSL",
 		"sasl.enabled.mechanisms=PLAIN", "sasl.mechanism.inter.broker.protocol=PLAIN", "console.listener=http://127.0.0.1:0",
 		at+"plain.sasl.jaas.config="+auth.PlainModule+` required username="node" password="secret" user_node="secret" user_alice="pw";`,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:node;User:ANONYMOUS")...)
@@ -187,7 +188,8 @@ func TestReadOnlyConsoleRejectsChanges(t *testing.T) {
 func askConsole(t *testing.T, n *running, method, host string) int {
 	t.Helper()
 	url := consoleAddress(t, n.text.String())
-	req := must(http.NewRequestWithContext(t.Context(), method, url+"/api/v1/clusters", strings.NewReader(`{"name":"a","bootstrapServers":["localhost:1"]}`)))(t)
+	req := must(http.NewRequestWithContext(t.Context(), method, url+"/api/v1/clusters",
+		strings.NewReader(`{"name":"a","bootstrapServers":["localhost:1"]}`)))(t)
 	req.Header.Set("Content-Type", "application/json")
 	req.Host = host
 	resp := must(http.DefaultClient.Do(req))(t)

@@ -95,7 +95,8 @@ func runOnce(cfg *config.Static, o node.Options, s Options) error {
 	}
 	select {
 	case got := <-s.Signals:
-		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey, "org.apache.kafka.common.utils.LoggingSignalHandler")
+		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey,
+			"org.apache.kafka.common.utils.LoggingSignalHandler")
 		_, err = closeWithin(stopLimit, log, n.Close)
 		return err
 	case err = <-n.Failed():

@@ -30,15 +30,19 @@ func TestRunTellsOneSentence(t *testing.T) {
 		"bad value":        {override(t.TempDir(), "num.partitions=many"), "Invalid value many for configuration num.partitions"},
 		"out of range":     {override(t.TempDir(), "num.partitions=0"), "Invalid value 0 for configuration num.partitions"},
 		"unknown protocol": {override(t.TempDir(), "listeners=FOO://127.0.0.1:0"), "No security protocol defined for listener FOO"},
-		"a super user":     {override(t.TempDir(), "authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "super.users=admin"), "Invalid value admin for configuration super.users: expected a string in format principalType:principalName"},
-		"a foreign class":  {override(t.TempDir(), "authorizer.class.name=com.example.Mine", "allow.everyone.if.no.acl.found=true"), "Class com.example.Mine could not be found"},
-		"not key=value":    {[]string{"--override", "x"}, "Invalid command line properties: x"},
-		"no file":          {[]string{"/nonexistent/server.properties"}, "Cannot read the configuration"},
-		"no roles":         {[]string{file("broker.id=1\nlog.dirs=" + t.TempDir())}, `Missing required configuration "process.roles"`},
-		"two ids":          {override(t.TempDir(), "broker.id=2"), "`node.id` and `broker.id` must be set to the same value"},
+		"a super user": {override(t.TempDir(), "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
+			"super.users=admin"), "Invalid value admin for configuration super.users: expected a string in format " +
+			"principalType:principalName"},
+		"a foreign class": {override(t.TempDir(), "authorizer.class.name=com.example.Mine", "allow.everyone.if.no.acl.found=true"),
+			"Class com.example.Mine could not be found"},
+		"not key=value": {[]string{"--override", "x"}, "Invalid command line properties: x"},
+		"no file":       {[]string{"/nonexistent/server.properties"}, "Cannot read the configuration"},
+		"no roles":      {[]string{file("broker.id=1\nlog.dirs=" + t.TempDir())}, `Missing required configuration "process.roles"`},
+		"two ids":       {override(t.TempDir(), "broker.id=2"), "`node.id` and `broker.id` must be set to the same value"},
 		"not formatted": {[]string{file("node.id=3\nprocess.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:0\n" +
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT\n" +
-			"controller.listener.names=C\ncontroller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.1:9095\nlog.dirs=" + t.TempDir())}, "Format the data directory"},
+			"controller.listener.names=C\ncontroller.quorum.voters=1@127.0.0.1:9093,2@127.0.0.1:9095\nlog.dirs=" + t.TempDir())},
+			"Format the data directory"},
 	} {
 		var stdout, stderr bytes.Buffer
 		if code := Run(tc.args, &stdout, &stderr); code != 1 {
@@ -67,7 +71,8 @@ func TestLegacyNodeID(t *testing.T) {
 		t.Fatal(err)
 	}
 	cfg, err := Load([]string{path, "--override", "controller.listener.names=C", "--override=controller.quorum.voters=5@127.0.0.1:1",
-		"--override", "listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0", "--override", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT"})
+		"--override", "listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0", "--override",
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT"})
 	if err != nil {
 		t.Fatal(err)
 	}

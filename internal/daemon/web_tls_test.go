@@ -19,7 +19,8 @@ func TestWebTLS(t *testing.T) {
 	first := a.Store(filepath.Join(dir, "node.pem"), "node", "localhost")
 	other := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
 	pool := a.Trust(filepath.Join(dir, "trust.pem"))
-	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "ssl.client.auth=required", "console.listener=https://127.0.0.1:0", "metrics.listener=https://127.0.0.1:0",
+	n := start(t, t.TempDir(), authtest.TLSSettings(dir, "ssl.client.auth=required", "console.listener=https://127.0.0.1:0",
+		"metrics.listener=https://127.0.0.1:0",
 		"listener.name.console.ssl.keystore.location="+filepath.Join(dir, "console.pem"))...)
 	defer n.stop()
 	get := func(what string, want tls.Certificate) {

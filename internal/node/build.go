@@ -63,7 +63,8 @@ func (n *Node) buildBroker() {
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
 		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics { return group.TopicsOf(n.publisher.Image()) }, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
-		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID, Log: n.logger(logging.Group),
+		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,
+		Log:     n.logger(logging.Group),
 		Metrics: &n.metrics.Group, Alive: n.alive,
 	})
 	n.buildTransactions()
@@ -79,7 +80,9 @@ func (n *Node) buildServers() {
 		ProducerIDs: n.producerIDs, ShareStates: n.shareStates, Shares: n.shares, Transactions: n.transactions, Verifier: n.verifier,
 		Config: func() config.Effective { return *n.effective.Load() }, AwaitMetadata: n.awaitMetadata,
 		LogDirs: n.logDirs, MoveReplica: n.moveReplica, Quorum: n.metadataLog.Status, Metrics: &n.metrics.Requests,
-		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress, Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(), Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
+		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress,
+		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
+		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
 	}
 	if !n.cfg.Alone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {

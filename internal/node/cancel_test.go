@@ -34,7 +34,8 @@ func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel: it looks at 
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			all := append(settings(dir, "controller.listener.names=C", "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT"), c.settings...)
+			all := append(settings(dir, "controller.listener.names=C",
+				"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,C:PLAINTEXT"), c.settings...)
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			var sockets []*net.TCPListener

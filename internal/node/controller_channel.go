@@ -36,8 +36,9 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 		return nil
 	}
 	o := membership.VoterOptions{
-		Log: n.log, ClusterID: n.clusterID, Self: n.cfg.NodeID(), DirectoryID: n.metadata.ID, AutoJoin: n.cfg.Bool("controller.quorum.auto.join.enable"),
-		Quorum: n.quorum, Leader: n.metadataLog.Leader, Members: n.metadataLog.Members, LeaderAddress: n.channel.Address,
+		Log: n.log, ClusterID: n.clusterID, Self: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
+		AutoJoin: n.cfg.Bool("controller.quorum.auto.join.enable"),
+		Quorum:   n.quorum, Leader: n.metadataLog.Leader, Members: n.metadataLog.Members, LeaderAddress: n.channel.Address,
 		Candidates: n.controllerCandidates, Connection: n.peerOptions("voter", membership.ForwardTimeout), Removed: n.leave,
 	}
 	for _, l := range listeners {

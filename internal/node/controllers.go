@@ -124,7 +124,8 @@ func (n *Node) controllerCandidates() []string {
 // newNetwork connects this controller with the others.
 func (n *Node) newNetwork() *quorum.Network {
 	return quorum.NewNetwork(quorum.NetworkOptions{
-		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
+		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID,
+		NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
 		Address:     n.raftAddress,
 		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
 		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },

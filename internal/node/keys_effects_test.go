@@ -127,7 +127,8 @@ func makesInternal(topic string, kind int8, says string) func(*testing.T, *runni
 // mustNotBeRead checks that the server's code does not use a key that is documented as having
 // no effect.
 func mustNotBeRead(t *testing.T, idle []config.Def) {
-	for _, room := range []string{"daemon", "node", "bootstrap", "security", "api", "server", "replica", "group", "txn", "controller", "logdir", "quorum"} {
+	for _, room := range []string{"daemon", "node", "bootstrap", "security", "api", "server", "replica", "group", "txn", "controller",
+		"logdir", "quorum"} {
 		for _, file := range must(filepath.Glob("../" + room + "/*.go"))(t) {
 			if strings.HasSuffix(file, "_test.go") {
 				continue
@@ -147,7 +148,8 @@ func refusesTLS(value, sentence string, more ...string) proof {
 	return func(t *testing.T, key string) {
 		const stores = "../auth/testdata/"
 		all := append([]string{
-			"listeners=SSL://127.0.0.1:0", "security.inter.broker.protocol=SSL", "ssl.keystore.location=" + stores + "node.jks", "ssl.keystore.password=secret",
+			"listeners=SSL://127.0.0.1:0", "security.inter.broker.protocol=SSL", "ssl.keystore.location=" + stores + "node.jks",
+			"ssl.keystore.password=secret",
 			"ssl.key.password=other1", "ssl.truststore.location=" + stores + "trust.jks",
 		}, more...)
 		if n, err := tryStart(t, t.TempDir(), all...); err != nil {

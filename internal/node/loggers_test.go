@@ -56,7 +56,8 @@ func TestBrokerLoggers(t *testing.T) {
 			want     string
 		}{
 			{true, set(logging.API, "DEBUG"), "INFO"}, {false, set(logging.API, "DEBUG"), "DEBUG"},
-			{true, loggerOp{Name: logging.API, ConfigOperation: 1}, "DEBUG"}, {false, loggerOp{Name: logging.API, ConfigOperation: 1}, "INFO"},
+			{true, loggerOp{Name: logging.API, ConfigOperation: 1}, "DEBUG"},
+			{false, loggerOp{Name: logging.API, ConfigOperation: 1}, "INFO"},
 		} {
 			if code, message := n.alterLoggers(version, "1", op.validate, op.op); code != wire.None {
 				t.Errorf("version %d: %v %s", version, code.Name(), message)

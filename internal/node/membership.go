@@ -114,8 +114,9 @@ func (n *Node) quorumFailed(err error) {
 	case errors.Is(err, quorum.ErrRejoinNeeded):
 		err = fmt.Errorf("%w: %w", ErrRestart, err)
 	case errors.Is(err, quorum.ErrHistoriesDiverged):
-		err = fmt.Errorf("This node and the other controllers of controller.quorum.voters have changed the metadata of cluster %s without each other, "+
-			"and what is only here would be lost if it joined them: to keep what the others have, start this node with empty directories (log.dirs %s); "+
+		err = fmt.Errorf("This node and the other controllers of controller.quorum.voters have changed the metadata of cluster %s "+
+			"without each other, and what is only here would be lost if it joined them: "+
+			"to keep what the others have, start this node with empty directories (log.dirs %s); "+
 			"to keep what this node has, stop the others and start this one first, then them with empty directories (%w)",
 			n.clusterID, strings.Join(n.cfg.LogDirs(), ","), err)
 	}

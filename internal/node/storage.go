@@ -39,7 +39,8 @@ func (n *Node) openStorage(ctx context.Context) error {
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
 		Replicated:              !n.cfg.Alone(),
 		MaxOpenFiles:            n.descriptors.files,
-		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush, Logger: n.logger(logging.Logs), NewID: newID,
+		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
+		Logger: n.logger(logging.Logs), NewID: newID,
 	}, n.dataFS(), n.nowMs)
 	if errors.Is(err, logdir.ErrNotFormatted) {
 		return fmt.Errorf("%w, and others of this node are: mount its disk, or if it is a new one format it by "+

@@ -127,8 +127,10 @@ func (s *Listeners) settings(listener string) auth.Settings {
 	effective := s.effective()
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	return func(key string) (string, bool) {
-		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) && (webListeners[listener] != "" || s.cfg.ListenerProtocol(listener) == config.SASLSSL) {
-			return "none", true // as in Kafka, SASL clients need no certificate unless this listener's own config requires it; browsers neither
+		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) &&
+			(webListeners[listener] != "" || s.cfg.ListenerProtocol(listener) == config.SASLSSL) {
+			// as in Kafka, SASL clients need no certificate unless this listener's own config requires it; browsers neither
+			return "none", true
 		}
 		return effective.Lookup(prefix + key)
 	}
@@ -187,7 +189,8 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 
 // listens reports whether this node has the listener itself.
 func (s *Listeners) listens(name string) bool {
-	return slices.ContainsFunc(slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()), func(l config.Listener) bool { return l.Name == name })
+	return slices.ContainsFunc(slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()),
+		func(l config.Listener) bool { return l.Name == name })
 }
 
 // Reload applies settings and key stores that have changed. If they are invalid, it logs a warning and keeps the old ones.

@@ -80,7 +80,8 @@ func TestTrustIsRenewed(t *testing.T) {
 	anyNode.AddCert(before.Cert)
 	anyNode.AddCert(after.Cert)
 	getsIn := func(a *authtest.Authority) bool {
-		c := must(tls.Dial("tcp", n.Address("SSL"), &tls.Config{RootCAs: anyNode, Certificates: []tls.Certificate{a.Store(filepath.Join(dir, "client.pem"), "client")}}))(t)
+		c := must(tls.Dial("tcp", n.Address("SSL"), &tls.Config{RootCAs: anyNode,
+			Certificates: []tls.Certificate{a.Store(filepath.Join(dir, "client.pem"), "client")}}))(t)
 		defer c.Close()
 		c.SetDeadline(time.Now().Add(20 * time.Second))
 		c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff")) // ApiVersions
@@ -135,7 +136,8 @@ func TestBad11PlainOnTLS(t *testing.T) {
 			c.Close()
 		}
 	}
-	if _, err := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: pool, Certificates: []tls.Certificate{client}})).ListBrokers(t.Context()); err != nil {
+	if _, err := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: pool,
+		Certificates: []tls.Certificate{client}})).ListBrokers(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

@@ -36,7 +36,8 @@ func (a *Authority) issue(name pkix.Name, hosts []string) (*x509.Certificate, *e
 	a.next++
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(a.t)
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(a.next), Subject: name, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(100 * 24 * time.Hour),
+		SerialNumber: big.NewInt(a.next), Subject: name, NotBefore: time.Now().Add(-time.Hour),
+		NotAfter:    time.Now().Add(100 * 24 * time.Hour),
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, DNSNames: hosts, IsCA: a.Cert == nil, BasicConstraintsValid: true,
 	}
 	issuer, by := a.Cert, a.key
