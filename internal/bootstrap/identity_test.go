@@ -1,0 +1,60 @@
+package bootstrap
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// TestIdentifyStandaloneNode checks the identity of a node with the data directories a and b, by what a contains.
+func TestIdentifyStandaloneNode(t *testing.T) {
+	const stored, other = "MkU3OEVBNTcwNTJENDM2Qg", "q1Sh-9_ISia_zwGINzRvyQ"
+	for name, c := range map[string]struct {
+		formatted, provisional, logs bool
+		configured                   string
+		want                         Identity // an empty ClusterID stands for a generated one
+		wantErr                      string
+	}{
+		"empty":                      {want: Identity{New: true, Provisional: true, MayFormat: true}},
+		"empty with a configured id": {configured: other, want: Identity{ClusterID: other, New: true, MayFormat: true}},
+		"formatting was interrupted": {formatted: true, want: Identity{ClusterID: stored, MayFormat: true}},
+		"used":                       {formatted: true, logs: true, want: Identity{ClusterID: stored}},
+		"provisional id is replaced": {formatted: true, provisional: true, logs: true, configured: other, want: Identity{ClusterID: other}},
+		"another cluster":            {formatted: true, configured: other, wantErr: "but CLUSTER_ID says " + other},
+		"logs without an identity":   {logs: true, wantErr: "holds logs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fsys := vfs.NewMem()
+			cfg, err := config.Load(config.Standalone(), []string{"log.dirs=/a,/b"})
+			err = errors.Join(err, fsys.MkdirAll("/a", 0o750))
+			if c.formatted {
+				meta := logdir.MetaProperties{NodeID: 1, ClusterID: stored, Provisional: c.provisional}
+				err = errors.Join(err, logdir.WriteMetaProperties(fsys, "/a", meta))
+			}
+			if c.logs {
+				err = errors.Join(err, fsys.MkdirAll("/a/orders-0", 0o750))
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			got, err := Identify(t.Context(), Options{Config: cfg, FS: fsys, Log: slog.New(slog.DiscardHandler), ClusterID: c.configured})
+			if c.wantErr != "" {
+				if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+					t.Errorf("Identify() = %+v, %v, want an error with %q", got, err, c.wantErr)
+				}
+				return
+			}
+			if c.want.ClusterID == "" && len(got.ClusterID) == len(stored) {
+				c.want.ClusterID = got.ClusterID
+			}
+			if err != nil || got != c.want || got.ClusterID == "" {
+				t.Errorf("Identify() = %+v, %v, want %+v", got, err, c.want)
+			}
+		})
+	}
+}
