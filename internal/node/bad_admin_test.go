@@ -16,9 +16,9 @@ func TestBad83MetadataForManyNames(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {
-		count := 100_000
+		count := scaled(100_000)
 		if version == 9 {
-			count = 1_000_000
+			count = scaled(1_000_000)
 		}
 		req := &wire.MetadataRequest{Topics: make([]wire.MetadataRequestTopic, count)}
 		for i := range req.Topics {

@@ -127,7 +127,7 @@ func TestBad98JoinsWithoutSync(t *testing.T) {
 		}
 		c := n.raw()
 		req := joinRequest("g98")
-		const joins = 15_000 // for each of the seven versions: 100,000 in all
+		joins := scaled(15_000) // for each of the seven versions
 		used, _ := cost(t, func() {
 			for range joins {
 				resp := &wire.JoinGroupResponse{}
@@ -136,7 +136,7 @@ func TestBad98JoinsWithoutSync(t *testing.T) {
 				}
 			}
 		})
-		if perJoin := used / joins; perJoin > 16<<10*detectorFactor {
+		if perJoin := used / uint64(joins); perJoin > 16<<10*detectorFactor {
 			t.Errorf("version %d: %d bytes for each join", version, perJoin)
 		}
 		n.mustWork("98")

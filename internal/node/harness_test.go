@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -111,3 +112,11 @@ func mustSay(t *testing.T, text, part string) {
 
 // metadataLogName is the directory of the metadata log.
 const metadataLogName = "__cluster_metadata-0"
+
+// scaled returns the size of a load test: full with BROLGA_TEST_FULL=1, otherwise a tenth.
+func scaled(full int) int {
+	if os.Getenv("BROLGA_TEST_FULL") == "1" {
+		return full
+	}
+	return full / 10
+}

@@ -1,19 +1,12 @@
 package node
 
 import (
-	"bufio"
-	"bytes"
-	"io"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -88,38 +81,15 @@ func monitoringNames(t *testing.T) (names []string) {
 	return slices.Compact(names)
 }
 
-// TestDashboardNames collects the metrics of the built executable after some traffic.
+// TestDashboardNames collects the metrics of a node after some traffic.
 func TestDashboardNames(t *testing.T) {
 	t.Parallel()
 	ours := monitoringNames(t)
-	binary := filepath.Join(t.TempDir(), "brolga")
-	build := exec.Command("go", "build", "-o", binary, "github.com/brolga-io/brolga/cmd/brolga")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	args := []string{"server"}
-	for _, s := range settings(filepath.Join(t.TempDir(), "data"), "metrics.listener=http://127.0.0.1:0") {
-		args = append(args, "--override", s)
-	}
-	cmd := exec.Command(binary, args...)
-	stdout := must(cmd.StdoutPipe())(t)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-			t.Error(err)
-		}
-		_, _ = io.Copy(io.Discard, stdout)
-		if err := cmd.Wait(); err != nil {
-			t.Errorf("%v\n%s", err, &stderr)
-		}
-	}()
-	broker, scrape := addresses(t, stdout)
+	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
+	defer n.stop()
 	ctx := limit(t)
-	c := must(kgo.NewClient(kgo.SeedBrokers(broker), kgo.DefaultProduceTopic("t"), kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"), kgo.AllowAutoTopicCreation()))(t)
+	c := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"),
+		kgo.ConsumeTopics("t"), kgo.ConsumerGroup("g"), kgo.AllowAutoTopicCreation()))(t)
 	defer c.Close()
 	if err := c.ProduceSync(ctx, &kgo.Record{Value: []byte("a")}, &kgo.Record{Value: []byte("b")}).FirstErr(); err != nil {
 		t.Fatal(err)
@@ -129,9 +99,8 @@ func TestDashboardNames(t *testing.T) {
 	}
 	// A request is only counted after its response was sent, which the client does not notice.
 	for {
-		resp := must(http.Get(scrape))(t)
-		text := "\n" + string(must(io.ReadAll(resp.Body))(t))
-		resp.Body.Close()
+		_, text := n.get("/metrics")
+		text = "\n" + text
 		missing := slices.DeleteFunc(slices.Clone(dashboardNames), func(name string) bool { return strings.Contains(text, "\n"+name) })
 		for _, name := range ours {
 			if !strings.Contains(text, "\n"+name+" ") && !strings.Contains(text, "\n"+name+"{") {
@@ -145,24 +114,6 @@ func TestDashboardNames(t *testing.T) {
 			t.Fatalf("no series %s in\n%s", strings.Join(missing, ", "), text)
 		}
 	}
-}
-
-// addresses returns the addresses for clients and for metrics from the log.
-func addresses(t *testing.T, log io.Reader) (broker, scrape string) {
-	t.Helper()
-	lines := bufio.NewScanner(log)
-	for deadline := time.Now().Add(30 * time.Second); (broker == "" || scrape == "") && time.Now().Before(deadline) && lines.Scan(); {
-		if m := regexp.MustCompile(`told to connect to (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
-			broker = m[1]
-		}
-		if m := regexp.MustCompile(`Metrics are on (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
-			scrape = m[1]
-		}
-	}
-	if broker == "" || scrape == "" {
-		t.Fatalf("broker %q, metrics %q", broker, scrape)
-	}
-	return broker, scrape
 }
 
 // TestWaitingFetchesAreSeen: a waiting fetch is counted in the purgatory of Fetch.
