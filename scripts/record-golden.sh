@@ -243,7 +243,7 @@ mkdir -p "$WORK"
 jars server "$SERVER" ""
 jars tools "$TOOLS" "<dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><version>$TOOLS</version></dependency>"
 launcher
-(cd "$ROOT" && go test -c -o "$RUN.test" ./internal/cli)
+(cd "$ROOT" && go test -tags integration -c -o "$RUN.test" ./internal/cli)
 [ $# -gt 0 ] || set -- topics get_offsets console_producer console_consumer consumer_groups storage
 [[ $TOOLS = 3.* ]] || start_tools
 for scenario in "$@"; do

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/brolga-io/brolga/internal/cli/clitest"
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
@@ -22,7 +23,7 @@ func TestCommandLine(t *testing.T) {
 		{"completion bash", 0, "complete -o default -o nospace -F __start_brolga kafka-topics\n"},
 		{"completion zsh", 0, "compdef _brolga kafka-topics\n"}, {"completion fish", 0, "complete -c kafka-topics -n"},
 	} {
-		env, stdout, stderr := testEnv("")
+		env, stdout, stderr := clitest.Env("")
 		code := Run(env, "brolga", strings.Fields(c.args))
 		if text := stdout.String() + stderr.String(); code != c.code || !strings.Contains(text, c.want) {
 			t.Errorf("brolga %s: exit %d, want %d and %q:\n%s", c.args, code, c.code, c.want, text)
@@ -33,9 +34,9 @@ func TestCommandLine(t *testing.T) {
 // TestCompletion: shells can complete a tool's options and sub-commands, whatever name it is
 // called by, and the topics and groups of a cluster.
 func TestCompletion(t *testing.T) {
-	b := startBroker(t, 1)
-	env, _, _ := testEnv("")
-	if code := Run(env, "kafka-topics", []string{"--bootstrap-server", b.bootstrap, "--create", "--topic", "pizza"}); code != 0 {
+	bootstrap := clitest.StartFake(t)
+	env, _, _ := clitest.Env("")
+	if code := Run(env, "kafka-topics", []string{"--bootstrap-server", bootstrap, "--create", "--topic", "pizza"}); code != 0 {
 		t.Fatalf("exit %d", code)
 	}
 	for _, c := range []struct {
@@ -48,9 +49,9 @@ func TestCompletion(t *testing.T) {
 		{"kafka-topics.sh", []string{"--al"}, []string{"--alter"}},
 		{"kafka-features", []string{"d"}, []string{"describe", "disable", "downgrade"}},
 		{"kafka-features", []string{"describe", "--no"}, []string{"--node-id"}},
-		{"kafka-topics", []string{"--bootstrap-server", b.bootstrap, "--topic", ""}, []string{"pizza"}},
+		{"kafka-topics", []string{"--bootstrap-server", bootstrap, "--topic", ""}, []string{"pizza"}},
 	} {
-		env, stdout, _ := testEnv("")
+		env, stdout, _ := clitest.Env("")
 		Run(env, c.program, append([]string{cobra.ShellCompNoDescRequestCmd}, c.args...))
 		lines := strings.Split(strings.TrimSpace(stdout.String()), "\n")
 		if got := lines[:len(lines)-1]; !slices.Equal(got, c.want) {

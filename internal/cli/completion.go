@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/brolga-io/brolga/internal/cli/admin"
 	"github.com/brolga-io/brolga/internal/cli/client"
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -123,16 +124,16 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), completeLimit)
 	defer cancel()
-	a, err := newAdmin(&quiet, props, bootstrap)
+	a, err := admin.New(&quiet, props, bootstrap)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	defer a.Close()
-	admin := kadm.NewClient(a.Client.Client)
+	adm := kadm.NewClient(a.Client.Client)
 	if option == "--group" {
-		groups, _ := admin.ListGroups(ctx)
+		groups, _ := adm.ListGroups(ctx)
 		return groups.Groups(), cobra.ShellCompDirectiveNoFileComp
 	}
-	topics, _ := admin.ListTopics(ctx)
+	topics, _ := adm.ListTopics(ctx)
 	return topics.Names(), cobra.ShellCompDirectiveNoFileComp
 }

@@ -1,14 +1,15 @@
-// Package cli implements the kafka-* tools in one binary, with their options, messages and
-// exit codes. Each tool is in one file, or in a few whose names begin with its name; table.go
-// lists them all. Shared code has packages of its own: joptsimple and argparse parse options,
-// client connects to a cluster, java has Java's formats and exceptions, and process handles
-// streams and signals.
+// Package cli is the command table of the brolga binary, with its help and shell completion.
+// table.go lists the tools. They are implemented, with Kafka's options, messages and exit codes,
+// in one package per family: topics, groups, configs, acls, transactions, reassign, cluster,
+// messages, ops and dumplog. Families do not import each other. They share admin (the admin client
+// and printing), client (connections), joptsimple and argparse (option parsers), java (Java's
+// formats and exceptions) and process (streams and signals). clitest has the test fixtures.
 //
 // Invariants. A tool prints what Apache Kafka's tool of the recorded version prints, on the
-// same stream; testdata/golden holds the recordings and TestGolden replays them. A tool ends
-// with an exit code, never with a panic or a stack trace: where the Java tool prints a trace,
-// ours prints its first line. The options of every Kafka since 2.8 are accepted; the help
-// shows those of the recorded version.
+// same stream; testdata/golden holds the recordings and TestGolden (build tag integration)
+// replays them. A tool ends with an exit code, never with a panic or a stack trace: where the Java
+// tool prints a trace, ours prints its first line. The options of every Kafka since 2.8 are
+// accepted; the help shows those of the recorded version.
 //
 // Concurrency. A tool runs in its own goroutine, and Run waits for it and for signals. A tool
 // that does not end soon after a signal is abandoned (process/stop.go). Other goroutines serve

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cli
 
 import (
@@ -149,13 +151,13 @@ var normalisers = []struct {
 
 // anonymise replaces whatever differs from run to run.
 func (r *replay) anonymise(s string) string {
-	if host, port, ok := strings.Cut(r.controller, ":"); ok {
-		s = strings.ReplaceAll(s, r.controller, "{{controller}}")
+	if host, port, ok := strings.Cut(r.Controller, ":"); ok {
+		s = strings.ReplaceAll(s, r.Controller, "{{controller}}")
 		s = strings.ReplaceAll(s, host+" "+port, "{{controller}}")
 	}
-	if r.bootstrap != "" {
-		host, port, _ := strings.Cut(r.bootstrap, ":")
-		s = strings.ReplaceAll(s, r.bootstrap, "{{bootstrap}}")
+	if r.Bootstrap != "" {
+		host, port, _ := strings.Cut(r.Bootstrap, ":")
+		s = strings.ReplaceAll(s, r.Bootstrap, "{{bootstrap}}")
 		s = strings.ReplaceAll(s, host+" "+port, "{{bootstrap}}")
 		s = strings.ReplaceAll(s, ":"+port, ":{{port}}")
 	}

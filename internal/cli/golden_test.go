@@ -1,23 +1,25 @@
+//go:build integration
+
 package cli
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
 var (
@@ -67,14 +69,15 @@ var goldenOf = map[string]string{
 }
 
 func TestGolden(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compares what is printed: make test does that, without the race detector")
-	}
+	t.Parallel()
 	for name, version := range goldenOf {
 		if *recordAs != "" {
 			version = *recordAs
 		}
 		t.Run(name, func(t *testing.T) {
+			if os.Getenv("BROLGA_TEST_BOOTSTRAP") == "" { // an external broker is shared
+				t.Parallel()
+			}
 			runScenario(t, name, version)
 		})
 	}
@@ -87,14 +90,19 @@ func runScenario(t *testing.T, name, version string) {
 		tool:       name,
 		golden:     filepath.Join("testdata", "golden", version, name),
 		dir:        t.TempDir(),
-		deadPort:   closedPort(t),
+		deadPort:   clitest.ClosedPort(t),
 		background: map[string]*toolProcess{},
 	}
 	if *recordDir != "" {
 		r.golden = filepath.Join(*recordDir, version, name)
 	}
-	if needsBroker(steps) {
-		r.testBroker = startBroker(t, clusterSizes[name], brokerSettings[name]...)
+	switch addr := os.Getenv("BROLGA_TEST_BOOTSTRAP"); {
+	case !needsBroker(steps):
+	case addr != "": // for example the Kafka that golden files are recorded with
+		r.Broker = clitest.Broker{Bootstrap: addr, Controller: os.Getenv("BROLGA_TEST_CONTROLLER")}
+	default:
+		r.Broker = clitest.StartBroker(t, max(clusterSizes[name], 1), brokerSettings[name]...)
+		r.served = servedAPIs(t, r.Bootstrap)
 	}
 	defer r.stopAll()
 	for _, s := range steps {
@@ -126,7 +134,8 @@ type replay struct {
 	tool   string
 	golden string
 	dir    string
-	testBroker
+	clitest.Broker
+	served     map[string]bool // names of the APIs that brolga supports; nil without a broker or with an external one
 	deadPort   string
 	background map[string]*toolProcess
 }
@@ -186,16 +195,21 @@ func (r *replay) runCase(s step) {
 }
 
 // absent explains why cases with the flag absent:WHAT are skipped although brolga serves their
-// API. All other cases run unless an API or the controller listener is missing.
+// API. All other cases run unless they need one of unsupportedAPIs.
 var absent = map[string]string{
 	"static-quorum": "every quorum of brolga takes controllers in and out, also one from controller.quorum.voters (kraft.version 0 in Kafka)",
 	"share-start":   "where a share group begins is stored as soon as it is decided or moves; Kafka stores it with the next change only, so its START-OFFSET is behind",
 	"late-topic":    "a topic that is created for a client is in the answer to it, and no warning says that it is not there yet",
 }
 
+// unsupportedAPIs are the only APIs for which a case with the flag needs:API may be skipped.
+var unsupportedAPIs = map[string]bool{
+	"AlterClientQuotas": true, "CreateDelegationToken": true, "StreamsGroupHeartbeat": true, "UnregisterController": true,
+}
+
 // skipReason returns why a case cannot run, or "" if it can.
 func (r *replay) skipReason(s step) string {
-	if (s.has("controller") || strings.Contains(strings.Join(s.args, " "), "{{controller}}")) && r.controller == "" {
+	if (s.has("controller") || strings.Contains(strings.Join(s.args, " "), "{{controller}}")) && r.Controller == "" {
 		return "the broker has no listener for controllers"
 	}
 	if r.served == nil {
@@ -203,6 +217,9 @@ func (r *replay) skipReason(s step) string {
 	}
 	for _, flag := range s.flags {
 		if api, ok := strings.CutPrefix(flag, "needs:"); ok && !r.served[api] {
+			if !unsupportedAPIs[api] {
+				r.t.Errorf("line %d: brolga does not advertise %s, which is not listed in unsupportedAPIs", s.line, api)
+			}
 			return "brolga does not serve " + api + " yet"
 		}
 		if what, ok := strings.CutPrefix(flag, "absent:"); ok {
@@ -219,7 +236,8 @@ func (r *replay) writeFile(name, text string) {
 }
 
 func (r *replay) fill(s string) string {
-	return strings.NewReplacer("{{bootstrap}}", r.bootstrap, "{{dir}}", r.dir, "{{deadport}}", r.deadPort, "{{controller}}", r.controller).Replace(s)
+	return strings.NewReplacer("{{bootstrap}}", r.Bootstrap, "{{dir}}", r.dir, "{{deadport}}", r.deadPort, "{{controller}}",
+		r.Controller).Replace(s)
 }
 
 type output struct {
@@ -230,14 +248,13 @@ type output struct {
 func (r *replay) command(s step) output {
 	p := r.spawn(s)
 	if s.count > 0 {
-		p.out.waitLines(s.count)
+		p.out.WaitLines(s.count)
 		_ = p.cmd.Process.Signal(syscall.SIGINT)
 	}
 	return p.wait()
 }
 
-// spawn runs our tool in a child process of the test binary (see TestMain), or Kafka's tool
-// when recording.
+// spawn runs our tool in a child process, or Kafka's tool when recording.
 func (r *replay) spawn(s step) *toolProcess {
 	args := make([]string, len(s.args))
 	for i, a := range s.args {
@@ -248,9 +265,10 @@ func (r *replay) spawn(s step) *toolProcess {
 		cmd = exec.Command(*recordTool, args...)
 		cmd.Env = os.Environ()
 	} else {
-		cmd = exec.Command(os.Args[0], args...)
+		cmd = exec.Command(clitest.Binary(r.t))
+		cmd.Args = args // the program name selects the tool
 		// The race detector would delay the exit of every process by a second.
-		cmd.Env = append(os.Environ(), "BROLGA_TEST_TOOL=1", "GORACE=atexit_sleep_ms=0 halt_on_error=1")
+		cmd.Env = append(os.Environ(), "GORACE=atexit_sleep_ms=0 halt_on_error=1")
 	}
 	p := &toolProcess{cmd: cmd}
 	cmd.Stdin = strings.NewReader(s.stdin)
@@ -280,7 +298,7 @@ func (r *replay) until(s step) {
 
 // await polls, because the broker under test may be any Kafka.
 func (r *replay) await(group, state, members string) {
-	cl, err := kgo.NewClient(kgo.SeedBrokers(r.bootstrap))
+	cl, err := kgo.NewClient(kgo.SeedBrokers(r.Bootstrap))
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -305,12 +323,12 @@ func (r *replay) await(group, state, members string) {
 
 type toolProcess struct {
 	cmd *exec.Cmd
-	out lineBuffer
-	err lineBuffer
+	out clitest.Buffer
+	err clitest.Buffer
 }
 
 func (p *toolProcess) wait() output {
-	timer := time.AfterFunc(20*time.Second, func() { _ = p.cmd.Process.Kill() })
+	timer := time.AfterFunc(time.Minute, func() { _ = p.cmd.Process.Kill() })
 	defer timer.Stop()
 	err := p.cmd.Wait()
 	exit := 0
@@ -323,64 +341,21 @@ func (p *toolProcess) wait() output {
 	return output{p.out.String(), p.err.String(), exit}
 }
 
-// lineBuffer collects output and wakes up those who wait for a number of lines.
-type lineBuffer struct {
-	mu      sync.Mutex
-	buf     bytes.Buffer
-	waiting chan struct{}
-}
-
-func (b *lineBuffer) Write(p []byte) (int, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.waiting != nil {
-		close(b.waiting)
-		b.waiting = nil
+// servedAPIs returns the names of the APIs that a broker supports.
+func servedAPIs(t *testing.T, addr string) map[string]bool {
+	t.Helper()
+	cl, err := kgo.NewClient(kgo.SeedBrokers(addr))
+	if err != nil {
+		t.Fatal(err)
 	}
-	return b.buf.Write(p)
-}
-
-func (b *lineBuffer) String() string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.buf.String()
-}
-
-func (b *lineBuffer) waitLines(n int) {
-	deadline := time.After(30 * time.Second)
-	for {
-		b.mu.Lock()
-		if bytes.Count(b.buf.Bytes(), []byte("\n")) >= n {
-			b.mu.Unlock()
-			return
-		}
-		if b.waiting == nil {
-			b.waiting = make(chan struct{})
-		}
-		ch := b.waiting
-		b.mu.Unlock()
-		select {
-		case <-ch:
-		case <-deadline:
-			return
-		}
+	defer cl.Close()
+	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), cl)
+	if err != nil {
+		t.Fatal(err)
 	}
-}
-
-// givenPorts has the ports that closedPort has returned: the system may offer one again.
-var givenPorts sync.Map
-
-// closedPort returns a port on which nobody listens, another one each time.
-func closedPort(t *testing.T) string {
-	for {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		l.Close()
-		_, port, _ := net.SplitHostPort(l.Addr().String())
-		if _, given := givenPorts.LoadOrStore(port, true); !given {
-			return port
-		}
+	served := map[string]bool{}
+	for _, k := range resp.ApiKeys {
+		served[kmsg.NameForKey(k.ApiKey)] = true
 	}
+	return served
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
 // These options exist in some version since 2.8 but not in the recorded one. Scripts that use
@@ -25,7 +27,7 @@ func TestOptionsOfOtherVersions(t *testing.T) {
 			if !strings.HasPrefix(option, "--") {
 				continue
 			}
-			env, stdout, stderr := testEnv("")
+			env, stdout, stderr := clitest.Env("")
 			// The parser stops at the unknown option, which it only reaches if it has accepted the
 			// old one.
 			Run(env, "brolga", append(strings.Fields(command), option, "--nonsense"))

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cli
 
 import (
@@ -14,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
 // stopCommands has arguments for each tool and verb with which it contacts a cluster, or does
@@ -78,7 +82,7 @@ type trouble struct {
 }
 
 var troubles = map[string]func(t *testing.T) trouble{
-	"no broker": func(t *testing.T) trouble { return trouble{address: "127.0.0.1:" + closedPort(t)} },
+	"no broker": func(t *testing.T) trouble { return trouble{address: "127.0.0.1:" + clitest.ClosedPort(t)} },
 	"a port that never answers": func(t *testing.T) trouble {
 		l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts
 		if err != nil {
@@ -156,7 +160,7 @@ func silentResolver(t *testing.T) []string {
 
 func startLoneBroker(t *testing.T, overrides ...string) (string, *os.Process) {
 	t.Helper()
-	address := "127.0.0.1:" + closedPort(t)
+	address := "127.0.0.1:" + clitest.ClosedPort(t)
 	return address, startLoneBrokerAt(t, address, overrides...)
 }
 
@@ -166,8 +170,8 @@ func startLoneBrokerAt(t *testing.T, address string, overrides ...string) *os.Pr
 	for _, o := range append([]string{"log.dirs=" + t.TempDir(), "listeners=PLAINTEXT://" + address, "console.listener=none", "metrics.listener=none"}, overrides...) {
 		args = append(args, "--override", o)
 	}
-	cmd := exec.Command(brolgaBinary(t), args...)
-	var log lineBuffer
+	cmd := exec.Command(clitest.Binary(t), args...)
+	var log clitest.Buffer
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -176,15 +180,15 @@ func startLoneBrokerAt(t *testing.T, address string, overrides ...string) *os.Pr
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if t.Failed() {
-			t.Logf("the broker's log:\n%s", lastLines(log.String(), 20))
+			t.Logf("the broker's log:\n%s", clitest.LastLines(log.String(), 20))
 		}
 	})
-	awaitPort(t, address)
+	clitest.AwaitPort(t, address)
 	return cmd.Process
 }
 
 // TestEveryToolStops: whatever is wrong with the cluster, SIGINT and SIGTERM end every tool
-// within two seconds, with the exit code of a JVM.
+// within two seconds, with the exit code of a JVM. It asserts latency, so it does not run in parallel.
 func TestEveryToolStops(t *testing.T) {
 	var lines []string
 	add := func(name string) {
@@ -255,8 +259,8 @@ func tooLate(t *testing.T, lines []string, signal syscall.Signal, begin func(*te
 type stoppedTool struct {
 	line   string
 	cmd    *exec.Cmd
-	stdout lineBuffer
-	stderr lineBuffer
+	stdout clitest.Buffer
+	stderr clitest.Buffer
 	ended  chan struct{}
 	before bool // ended before the signal
 	begun  bool // started to connect before the signal
@@ -265,13 +269,13 @@ type stoppedTool struct {
 func startStopped(t *testing.T, line string, at trouble) *stoppedTool {
 	t.Helper()
 	dir := t.TempDir()
-	fill := strings.NewReplacer("ADDRESS", at.address, "DIR", dir, "CLOSED1", closedPort(t), "CLOSED2", closedPort(t))
+	fill := strings.NewReplacer("ADDRESS", at.address, "DIR", dir, "CLOSED1", clitest.ClosedPort(t), "CLOSED2", clitest.ClosedPort(t))
 	for name, text := range stopInputs {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(fill.Replace(text)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	command := append(append(at.within, brolgaBinary(t)), strings.Fields(fill.Replace(line))...)
+	command := append(append(at.within, clitest.Binary(t)), strings.Fields(fill.Replace(line))...)
 	s := &stoppedTool{line: line, cmd: exec.Command(command[0], command[1:]...), ended: make(chan struct{}), begun: at.within == nil}
 	s.cmd.Dir = dir
 	s.cmd.Stdout, s.cmd.Stderr = &s.stdout, &s.stderr
@@ -337,7 +341,8 @@ func awaitIdle(all []*stoppedTool) {
 // TestToolBeforeBroker: scripts start tools together with their broker, so a tool must wait
 // for it.
 func TestToolBeforeBroker(t *testing.T) {
-	at := trouble{address: "127.0.0.1:" + closedPort(t)}
+	t.Parallel()
+	at := trouble{address: "127.0.0.1:" + clitest.ClosedPort(t)}
 	s := startStopped(t, "kafka-topics --bootstrap-server ADDRESS --create --topic early", at)
 	awaitIdle([]*stoppedTool{s})
 	startLoneBrokerAt(t, at.address)
@@ -355,8 +360,11 @@ func TestToolBeforeBroker(t *testing.T) {
 // TestEveryToolWaits: no tool gives up at once if its broker is not up yet, or floods the terminal.
 // The exception is kafka-broker-api-versions, where Kafka's tool also asks each broker only once.
 func TestEveryToolWaits(t *testing.T) {
-	for name, address := range map[string]string{"no broker": "127.0.0.1:" + closedPort(t), "a proxy without a broker": closingPort(t)} {
+	t.Parallel()
+	for name, address := range map[string]string{"no broker": "127.0.0.1:" + clitest.ClosedPort(t),
+		"a proxy without a broker": closingPort(t)} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			var tools sync.WaitGroup
 			defer tools.Wait()
 			for name, lines := range stopCommands {
@@ -391,15 +399,17 @@ func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
 	_ = s.cmd.Process.Kill()
 	<-s.ended
 	if took < soonest {
-		t.Errorf("%s warned %d times in %v:\n%s", s.line, warnings, took, lastLines(s.stderr.String(), 20))
+		t.Errorf("%s warned %d times in %v:\n%s", s.line, warnings, took, clitest.LastLines(s.stderr.String(), 20))
 	}
 }
 
 // TestConsumerTimeout: a consumer with a timeout ends in time, whatever is wrong with the
 // cluster.
 func TestConsumerTimeout(t *testing.T) {
+	t.Parallel()
 	for name, begin := range troubles {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			at := begin(t)
 			var all []*stoppedTool
 			for _, line := range []string{"kafka-console-consumer --bootstrap-server ADDRESS --topic t --timeout-ms 1500",

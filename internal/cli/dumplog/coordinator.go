@@ -60,7 +60,7 @@ func valueJSON(value wire.Record, version int16) string {
 	text := string(value.AppendJSON(nil, version))
 	if txn, ok := value.(*wire.TransactionLogValue); ok {
 		const field = `"transactionStatus":`
-		return strings.Replace(text, field+strconv.Itoa(int(txn.TransactionStatus)), field+strconv.Quote(TransactionStatus(txn.TransactionStatus)), 1)
+		return strings.Replace(text, field+strconv.Itoa(int(txn.TransactionStatus)), field+strconv.Quote(java.TransactionStatus(txn.TransactionStatus)), 1)
 	}
 	group, ok := value.(*wire.GroupMetadataValue)
 	if !ok || group.ProtocolType != "consumer" {
@@ -73,15 +73,6 @@ func valueJSON(value wire.Record, version int16) string {
 	}
 	b.WriteString(text)
 	return b.String()
-}
-
-// TransactionStatus returns the name of a transaction's state, or its number if it has none.
-func TransactionStatus(id int8) string {
-	names := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}
-	if id >= 0 && int(id) < len(names) {
-		return names[id]
-	}
-	return strconv.Itoa(int(id))
 }
 
 // replaceBytes replaces the bytes of the next field with this name by the decoded message. It

@@ -60,12 +60,12 @@ func (x *offsetIndex) sanityCheck() error {
 	if n := x.entries(); n > 0 {
 		if last, _ := x.entry(n - 1); last < x.base {
 			return corruptIndex("Corrupt index found, index file %s has non-zero size but the last offset is %d which is less than the base offset %d",
-				AbsolutePath(x.file), last, x.base)
+				java.AbsolutePath(x.file), last, x.base)
 		}
 	}
 	if len(x.raw)%offsetEntrySize != 0 {
 		return corruptIndex("Index file %s is corrupt, found %d bytes which is neither positive nor a multiple of %d",
-			AbsolutePath(x.file), len(x.raw), offsetEntrySize)
+			java.AbsolutePath(x.file), len(x.raw), offsetEntrySize)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (d *dump) dumpIndex(file string) error {
 			return err
 		}
 		if last != offset {
-			d.indexMismatches.add(AbsolutePath(file), offset, last)
+			d.indexMismatches.add(java.AbsolutePath(file), offset, last)
 		}
 		if !d.verifyOnly {
 			d.env.Outf("offset: %d position: %d\n", offset, position)

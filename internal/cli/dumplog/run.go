@@ -87,15 +87,6 @@ func (d *dump) printFindings() {
 		func(offset, next int64) { d.env.Errf("  %d is followed by %d\n", offset, next) })
 }
 
-// AbsolutePath returns the path under which inconsistencies of a file are reported.
-func AbsolutePath(file string) string {
-	path, err := filepath.Abs(file)
-	if err != nil {
-		return file
-	}
-	return path
-}
-
 // baseOffset parses the offset at the beginning of a segment's file names.
 func baseOffset(file string) (int64, error) {
 	name, _, _ := strings.Cut(filepath.Base(file), ".")
@@ -109,5 +100,5 @@ func baseOffset(file string) (int64, error) {
 // sibling returns the path of another file of the same segment.
 func sibling(file, suffix string) string {
 	name, _, _ := strings.Cut(filepath.Base(file), ".")
-	return filepath.Join(filepath.Dir(AbsolutePath(file)), name+suffix)
+	return filepath.Join(filepath.Dir(java.AbsolutePath(file)), name+suffix)
 }

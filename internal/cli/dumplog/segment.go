@@ -27,7 +27,7 @@ func (d *dump) dumpSegment(file string) error {
 	}
 	defer segment.Close()
 	scan := segment.scan(0, d.maxBytes)
-	printer := &recordPrinter{dump: d, file: AbsolutePath(file), last: -1}
+	printer := &recordPrinter{dump: d, file: java.AbsolutePath(file), last: -1}
 	for {
 		b, err := scan.next()
 		if errors.Is(err, io.EOF) {

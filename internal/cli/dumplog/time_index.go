@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
 const timeEntrySize = 12
@@ -29,7 +30,7 @@ func (x *timeIndex) entry(i int) (timestamp, offset int64) {
 
 // sanityCheck does the same check as a broker at startup.
 func (x *timeIndex) sanityCheck() error {
-	path := AbsolutePath(x.file)
+	path := java.AbsolutePath(x.file)
 	if n := x.entries(); n > 0 {
 		first, _ := x.entry(0)
 		timestamp, offset := x.entry(n - 1)
@@ -90,7 +91,7 @@ func (d *dump) dumpTimeIndex(file string) error {
 }
 
 func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp, offset, before int64) error {
-	path := AbsolutePath(file)
+	path := java.AbsolutePath(file)
 	scan := segment.scan(from, math.MaxInt32)
 	for {
 		b, err := scan.next()

@@ -158,3 +158,13 @@ func UnsupportedVersion(text string) error {
 func BareException(class, why string) error {
 	return &Exception{Class: class, Text: class + "\n" + why}
 }
+
+// RuntimeException returns a java.lang.RuntimeException with this message.
+func RuntimeException(text string) error {
+	return &Exception{Class: "java.lang.RuntimeException", Text: text}
+}
+
+// UnknownServer returns an UnknownServerException with this message.
+func UnknownServer(text string) error {
+	return &Exception{Class: ErrorsPackage + "UnknownServerException", Text: text, Code: wire.UnknownServerError}
+}

@@ -3,6 +3,7 @@ package java
 import (
 	"fmt"
 	"math"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -84,4 +85,22 @@ func Text(b []byte) string {
 		b = b[n:]
 	}
 	return s.String()
+}
+
+// TransactionStatus returns the name of a transaction's state, or its number if it has none.
+func TransactionStatus(id int8) string {
+	names := []string{"Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence"}
+	if id >= 0 && int(id) < len(names) {
+		return names[id]
+	}
+	return strconv.Itoa(int(id))
+}
+
+// AbsolutePath returns the absolute path of a file, or file itself if the working directory is unknown.
+func AbsolutePath(file string) string {
+	path, err := filepath.Abs(file)
+	if err != nil {
+		return file
+	}
+	return path
 }

@@ -1,0 +1,2 @@
+// Package acls implements kafka-acls, which lists, adds and removes access control entries.
+package acls

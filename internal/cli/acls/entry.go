@@ -1,0 +1,132 @@
+package acls
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// aclPattern names the resources that rules are about.
+type aclPattern struct {
+	kind    kmsg.ACLResourceType
+	name    string
+	pattern kmsg.ACLResourcePatternType
+}
+
+var clusterPattern = aclPattern{kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral}
+
+// String is how Java prints a ResourcePattern.
+func (p aclPattern) String() string {
+	return fmt.Sprintf("ResourcePattern(resourceType=%s, name=%s, patternType=%s)", p.kind, p.name, p.pattern)
+}
+
+// aclEntry says who may do something, or may not.
+type aclEntry struct {
+	principal, host string
+	operation       aclOperation
+	permission      kmsg.ACLPermissionType
+}
+
+// String is how Java prints an AccessControlEntry.
+func (e aclEntry) String() string {
+	return fmt.Sprintf("(principal=%s, host=%s, operation=%s, permissionType=%s)", e.principal, e.host, e.operation, e.permission)
+}
+
+// aclRules are all entries of one pattern.
+type aclRules struct {
+	aclPattern
+	entries []aclEntry
+}
+
+func compareACLs(a, b aclEntry) int {
+	return cmp.Or(strings.Compare(a.principal, b.principal), strings.Compare(a.host, b.host), cmp.Compare(a.operation, b.operation), cmp.Compare(a.permission, b.permission))
+}
+
+func joinACLs(entries []aclEntry) string {
+	lines := make([]string, len(entries))
+	for i, e := range entries {
+		lines[i] = "\t" + e.String()
+	}
+	return strings.Join(lines, "\n")
+}
+
+// aclOperation is an operation by its number on the wire.
+type aclOperation int8
+
+const (
+	aclAll aclOperation = 2 + iota
+	aclRead
+	aclWrite
+	aclCreate
+	aclDelete
+	aclAlter
+	aclDescribe
+	aclClusterAction
+	aclDescribeConfigs
+	aclAlterConfigs
+	aclIdempotentWrite
+	aclCreateTokens
+	aclDescribeTokens
+	aclTwoPhaseCommit
+)
+
+// aclOperationNames are the spellings of --operation, from aclAll on.
+func aclOperationNames() []string {
+	return []string{
+		"All", "Read", "Write", "Create", "Delete", "Alter", "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs", "IdempotentWrite",
+		"CreateTokens", "DescribeTokens", "TwoPhaseCommit",
+	}
+}
+
+// aclOperationOf is 0 for a name that no operation has; idempotentwrite and IDEMPOTENT_WRITE are one.
+func aclOperationOf(name string) aclOperation {
+	name = strings.ReplaceAll(name, "_", "")
+	if i := slices.IndexFunc(aclOperationNames(), func(n string) bool { return strings.EqualFold(n, name) }); i >= 0 {
+		return aclAll + aclOperation(i)
+	}
+	return 0
+}
+
+// String is the name that Java prints: IDEMPOTENT_WRITE.
+func (o aclOperation) String() string {
+	names := aclOperationNames()
+	if o < aclAll || int(o-aclAll) >= len(names) {
+		return "UNKNOWN"
+	}
+	var b strings.Builder
+	for i, r := range names[o-aclAll] {
+		if i > 0 && r >= 'A' && r <= 'Z' {
+			b.WriteByte('_')
+		}
+		b.WriteRune(r)
+	}
+	return strings.ToUpper(b.String())
+}
+
+// aclOperationsOf are the operations that rules for a type of resource can be about.
+func aclOperationsOf(kind kmsg.ACLResourceType) []aclOperation {
+	switch kind {
+	case kmsg.ACLResourceTypeTopic:
+		return []aclOperation{aclAll, aclRead, aclWrite, aclCreate, aclDescribe, aclDelete, aclAlter, aclDescribeConfigs, aclAlterConfigs}
+	case kmsg.ACLResourceTypeGroup:
+		return []aclOperation{aclAll, aclRead, aclDescribe, aclDelete, aclDescribeConfigs, aclAlterConfigs}
+	case kmsg.ACLResourceTypeCluster:
+		return []aclOperation{aclAll, aclCreate, aclClusterAction, aclDescribeConfigs, aclAlterConfigs, aclIdempotentWrite, aclAlter, aclDescribe}
+	case kmsg.ACLResourceTypeTransactionalId:
+		return []aclOperation{aclAll, aclDescribe, aclWrite, aclTwoPhaseCommit}
+	case kmsg.ACLResourceTypeDelegationToken:
+		return []aclOperation{aclAll, aclDescribe}
+	}
+	return []aclOperation{aclAll, aclCreateTokens, aclDescribeTokens}
+}
+
+func joinACLOperations(all []aclOperation) string {
+	names := make([]string, len(all))
+	for i, o := range all {
+		names[i] = o.String()
+	}
+	return "[" + strings.Join(names, ", ") + "]"
+}

@@ -1,0 +1,163 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// Client sends requests the way Java's admin client does: every call has a deadline, and an error
+// names the call that failed. The name parameter of its methods is that call name.
+type Client struct {
+	*client.Client
+	Timeout time.Duration // deadline of each call, including its retries
+	Only    *kgo.Broker   // if set, all calls go to this node
+}
+
+// DefaultAPITimeout is the default of default.api.timeout.ms.
+const DefaultAPITimeout = 60 * time.Second
+
+// New creates a client for a comma-separated list of host:port addresses. It adds bootstrap.servers
+// and a default client.id to props and returns an error if a property is invalid. Like Java's client,
+// it connects on first use. The caller must close it.
+func New(env *process.Env, props client.Props, bootstrap string) (*Client, error) {
+	props["bootstrap.servers"] = bootstrap
+	props.OrDefault("client.id", "adminclient-1")
+	timeout, err := props.Millis("default.api.timeout.ms", DefaultAPITimeout)
+	if err != nil {
+		return nil, adminFailed(err)
+	}
+	c, err := client.New(env, "AdminClient", props)
+	if err != nil {
+		return nil, adminFailed(err)
+	}
+	return &Client{Client: c, Timeout: timeout}, nil
+}
+
+// adminFailed puts Java's message on the first line and the cause on the second.
+func adminFailed(cause error) error {
+	return &java.Exception{Class: "org.apache.kafka.common.KafkaException",
+		Text: "Failed to create new KafkaAdminClient\n" + cause.Error(), Cause: cause}
+}
+
+// Retry retries a call until it succeeds, fails for good or runs out of time. Like Java's
+// admin client, it retries while a coordinator is moving, loading or not yet created. It also
+// retries while no broker is reachable, because scripts start their tools together with their
+// brokers.
+func (a *Client) Retry(name string, try func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(context.Background(), a.Timeout)
+	defer cancel()
+	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
+		err := try(ctx)
+		if err == nil {
+			return nil
+		}
+		again := worthAnotherTry(err) || !a.Connected.Load() && kgo.IsRetryableBrokerErr(err)
+		if !again || process.Sleep(ctx, backoff) != nil {
+			return a.explain(ctx, name, err)
+		}
+	}
+}
+
+func worthAnotherTry(err error) bool {
+	var k *kerr.Error
+	var connection *net.OpError
+	return errors.As(err, &k) && k.Retriable || errors.As(err, &connection) && connection.Op == "dial"
+}
+
+// Send sends a request once, to a.Only if that is set. Use it within Retry.
+func (a *Client) Send(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if a.Only != nil {
+		return a.Only.RetriableRequest(ctx, req)
+	}
+	return a.Request(ctx, req)
+}
+
+// Call sends a request with retries and returns the response, which must be of type R. The caller
+// checks the error codes in the response.
+func Call[R kmsg.Response](a *Client, name string, req kmsg.Request) (R, error) {
+	var resp R
+	err := a.Retry(name, func(ctx context.Context) error {
+		r, err := a.Send(ctx, req)
+		if err == nil {
+			resp = r.(R)
+		}
+		return err
+	})
+	return resp, err
+}
+
+// CallEach sends a request that the client library splits over several brokers. It calls each
+// with every response once all have arrived; if one part fails, the whole call does.
+func CallEach[R kmsg.Response](a *Client, name string, req kmsg.Request, each func(kgo.BrokerMetadata, R)) error {
+	var shards []kgo.ResponseShard
+	err := a.Retry(name, func(ctx context.Context) error {
+		shards = a.RequestSharded(ctx, req)
+		for _, shard := range shards {
+			if shard.Err != nil {
+				return shard.Err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, shard := range shards {
+		each(shard.Meta, shard.Resp.(R))
+	}
+	return nil
+}
+
+// CoordinatorCall names a call to a group's coordinator for error messages. Until a broker has
+// answered, the client is still looking for the coordinator, and Java's message says so.
+func (a *Client) CoordinatorCall(name string) string {
+	if a.Connected.Load() {
+		return name
+	}
+	return name + "(api=FIND_COORDINATOR)"
+}
+
+// explain turns the error of a failed call into Java's.
+func (a *Client) explain(ctx context.Context, name string, err error) error {
+	if own := (*java.Exception)(nil); errors.As(err, &own) && own.Code == wire.None {
+		return own // without what the library says around it
+	}
+	if e, ok := java.AsBrokerError(err); ok {
+		return e
+	}
+	// The library does not export the errors for requests that a broker does not support.
+	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
+		return &java.Exception{Class: java.ErrorsPackage + "UnsupportedVersionException", Text: "The broker does not support " + name, Code: wire.UnsupportedVersion, Cause: err}
+	}
+	if !a.Connected.Load() {
+		return java.TimedOut("Timed out waiting for a node assignment. Call: " + name)
+	}
+	if ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
+		return &java.Exception{Class: java.ErrorsPackage + "DisconnectException", Text: err.Error(), Cause: err}
+	}
+	now := a.Env.Now().UnixMilli()
+	return java.TimedOut(fmt.Sprintf("Call(callName=%s, deadlineMs=%d, tries=1, nextAllowedTryMs=%d) timed out at %d after 1 attempt(s)",
+		name, now, now+100, now))
+}
+
+// IsUnsupported reports whether the cluster does not know the request.
+func IsUnsupported(err error) bool { return java.HasCode(err, wire.UnsupportedVersion) }
+
+// ForNode returns a client that sends all requests to one node. It shares the connections of a, so
+// only a must be closed.
+func (a *Client) ForNode(node *kgo.Broker) *Client {
+	return &Client{Client: a.Client, Timeout: a.Timeout, Only: node}
+}

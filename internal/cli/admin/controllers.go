@@ -1,0 +1,69 @@
+package admin
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// Controllers sends requests directly to the quorum's nodes (KIP-919). It finds them with
+// DescribeCluster, because controllers do not support Metadata.
+type Controllers struct {
+	env     *process.Env
+	props   client.Props
+	First   *Client  // connected to the bootstrap address
+	Cluster *Cluster // the controllers, as First described them
+	open    map[int32]*Client
+}
+
+// OpenControllers connects to the first address in bootstrap, which must be a controller listener, and
+// discovers the other controllers. The caller must close the result.
+func OpenControllers(env *process.Env, props client.Props, bootstrap string) (*Controllers, error) {
+	first, err := New(env, maps.Clone(props), bootstrap)
+	if err != nil {
+		return nil, err
+	}
+	first.Only = first.SeedBrokers()[0]
+	c := &Controllers{env: env, props: props, First: first, open: map[int32]*Client{}}
+	if c.Cluster, err = first.DescribeCluster(ClusterQuery{controllers: true}); err != nil {
+		first.Close()
+		return nil, java.ExecutionFailed(err)
+	}
+	return c, nil
+}
+
+// Active returns a client that sends all requests to the active controller.
+func (c *Controllers) Active() (*Client, error) { return c.Node(c.Cluster.ControllerID) }
+
+// Node returns a client that sends all requests to one controller, or a TimeoutException if the id is unknown.
+func (c *Controllers) Node(id int32) (*Client, error) {
+	if a := c.open[id]; a != nil {
+		return a, nil
+	}
+	for _, n := range c.Cluster.Nodes {
+		if n.ID != id {
+			continue
+		}
+		a, err := New(c.env, maps.Clone(c.props), net.JoinHostPort(n.Host, strconv.Itoa(int(n.Port))))
+		if err != nil {
+			return nil, err
+		}
+		a.Only = a.SeedBrokers()[0]
+		c.open[id] = a
+		return a, nil
+	}
+	return nil, java.TimedOut(fmt.Sprintf("Timed out waiting for a node assignment. Controller %d is not known", id))
+}
+
+// Close closes all clients, including those returned by Active and Node.
+func (c *Controllers) Close() {
+	c.First.Close()
+	for _, a := range c.open {
+		a.Close()
+	}
+}

@@ -1,0 +1,50 @@
+package clitest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"sync"
+	"testing"
+)
+
+// The binary is built once per test process.
+var (
+	buildOnce sync.Once
+	built     string
+	buildErr  error
+)
+
+// Binary returns the path of the brolga binary: the value of BROLGA_BINARY (an absolute path) if that
+// is set, or else a binary that is built on the first call. Packages that use it must call Main from
+// TestMain.
+func Binary(t *testing.T) string {
+	t.Helper()
+	if path := os.Getenv("BROLGA_BINARY"); path != "" {
+		return path
+	}
+	buildOnce.Do(func() {
+		dir, err := os.MkdirTemp("", "brolga-cli-test")
+		if err != nil {
+			buildErr = err
+			return
+		}
+		built = filepath.Join(dir, "brolga")
+		out, err := exec.Command("go", "build", "-o", built, "github.com/brolga-io/brolga/cmd/brolga").CombinedOutput()
+		if err != nil {
+			buildErr = &exec.Error{Name: "go build: " + string(out), Err: err}
+		}
+	})
+	if buildErr != nil {
+		t.Fatal(buildErr)
+	}
+	return built
+}
+
+// Main runs a package's tests and then deletes the binary that Binary built.
+func Main(m *testing.M) {
+	m.Run()
+	if built != "" {
+		_ = os.RemoveAll(filepath.Dir(built))
+	}
+}

@@ -1,0 +1,135 @@
+package clitest
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Broker has the addresses of node 1 of a test cluster.
+type Broker struct {
+	Bootstrap  string // host:port of the client listener
+	Controller string // host:port of the controller listener
+}
+
+// StartFake starts an in-process fake broker with node id 1 and returns its address. It stops when the
+// test ends.
+func StartFake(t *testing.T) string {
+	t.Helper()
+	c, err := kfake.NewCluster(kfake.NumBrokers(2), kfake.DefaultNumPartitions(1), kfake.AllowAutoTopicCreation(),
+		kfake.BrokerConfigs(map[string]string{"group.initial.rebalance.delay.ms": "0"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	// In the recordings the only broker has node id 1 and is the controller, so whatever node is
+	// left must be that one.
+	if err := c.RemoveNode(0); err != nil {
+		t.Fatal(err)
+	}
+	return c.ListenAddrs()[0]
+}
+
+// StartBroker starts an empty cluster of brolga processes and waits until all brokers have registered.
+// Each setting is a key=value line for all nodes. The nodes stop when the test ends.
+func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
+	t.Helper()
+	var first Broker
+	voters, controllers := "", make([]string, brokers)
+	for i := range controllers {
+		controllers[i] = "127.0.0.1:" + ClosedPort(t)
+		voters += fmt.Sprintf(",%d@%s", i+1, controllers[i])
+	}
+	for i, controller := range controllers {
+		bootstrap := "127.0.0.1:" + ClosedPort(t)
+		StartNode(t, i+1, bootstrap, controller, voters[1:], brokers > 1, settings...)
+		if i == 0 {
+			first = Broker{Bootstrap: bootstrap, Controller: controller}
+		}
+	}
+	AwaitPort(t, first.Bootstrap)
+	if !formsCluster(first.Bootstrap, brokers) {
+		t.Fatalf("%d nodes do not form a cluster", brokers)
+	}
+	return first
+}
+
+// formsCluster waits until a broker knows all started brokers.
+func formsCluster(addr string, brokers int) bool {
+	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.RetryTimeout(time.Second))
+	if err != nil {
+		return false
+	}
+	defer cl.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	for ctx.Err() == nil {
+		resp, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, cl)
+		if err == nil && len(resp.Brokers) == brokers {
+			return true
+		}
+		<-time.After(100 * time.Millisecond)
+	}
+	return false
+}
+
+// StartNode starts one brolga process with both roles and does not wait for it. voters is the value of
+// controller.quorum.voters. Set format for a node of a multi-node cluster: its directory is then
+// formatted with a fixed cluster id. The node stops when the test ends.
+func StartNode(t *testing.T, id int, bootstrap, controller, voters string, format bool, settings ...string) {
+	t.Helper()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "server.properties")
+	offsetsReplicas := 1
+	if format { // one of several
+		offsetsReplicas = 3
+	}
+	text := fmt.Sprintf(`process.roles=broker,controller
+node.id=%d
+controller.quorum.voters=%s
+controller.listener.names=CONTROLLER
+listeners=PLAINTEXT://%s,CONTROLLER://%s
+log.dirs=%s
+offsets.topic.replication.factor=%[6]d
+transaction.state.log.replication.factor=%[6]d
+transaction.state.log.min.isr=1
+share.coordinator.state.topic.replication.factor=%[6]d
+share.coordinator.state.topic.min.isr=1
+group.initial.rebalance.delay.ms=0
+console.listener=none
+metrics.listener=none
+`, id, voters, bootstrap, controller, filepath.Join(dir, "data"), offsetsReplicas) + strings.Join(settings, "\n")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if format {
+		const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
+		out, err := exec.Command(Binary(t), "kafka-storage", "format", "--cluster-id", clusterID, "--config", file).CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+	cmd := exec.Command(Binary(t), "server", file)
+	var log Buffer
+	cmd.Stdout, cmd.Stderr = &log, &log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Signal(syscall.SIGTERM)
+		_ = cmd.Wait()
+		if t.Failed() {
+			t.Logf("the log of broker %d:\n%s", id, LastLines(log.String(), 20))
+		}
+	})
+}

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"crypto/rand"
+	"fmt"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// newUUID returns a random UUID whose text does not start with a dash, because a command line
+// would take it for an option. It is never one of the reserved ids.
+func newUUID() wire.UUID {
+	for {
+		var id wire.UUID
+		rand.Read(id[:]) // never fails, see crypto/rand
+		id[6], id[8] = id[6]&0x0f|0x40, id[8]&0x3f|0x80
+		if id.String()[0] != '-' {
+			return id
+		}
+	}
+}
+
+// printVersionMapping prints the feature levels that belong to a release.
+func printVersionMapping(env *process.Env, release string) error {
+	if release == "" {
+		release = releaseOf(latestMetadataLevel)
+	}
+	level, err := parseRelease(release, true)
+	if err != nil {
+		return err
+	}
+	env.Outf("metadata.version=%d (%s)\n", level, release)
+	for _, f := range features() {
+		env.Outf("%s=%d\n", f.name, f.defaultAt(level))
+	}
+	return nil
+}
+
+// printDependencies prints the levels of other features that the given ones require.
+func printDependencies(env *process.Env, wanted []string) error {
+	for _, text := range wanted {
+		name, level, err := parseFeature(text)
+		if err != nil {
+			return err
+		}
+		if name == "metadata.version" {
+			release := releaseOf(level)
+			if release == "" {
+				return formatError(fmt.Sprintf("Unknown metadata.version %d", level))
+			}
+			env.Outf("%s=%d (%s) has no dependencies.\n", name, level, release)
+			continue
+		}
+		f, known := findFeature(name)
+		switch {
+		case !known:
+			return formatError("Unknown feature: " + name)
+		case level < 0 || level > f.max:
+			return formatError(fmt.Sprintf("Feature level %d is not supported for feature %s", level, name))
+		case level > 0 && f.needs > 0:
+			env.Outf("%s=%d requires:\n    metadata.version=%d (%s)\n", name, level, f.needs, releaseOf(f.needs))
+		default:
+			env.Outf("%s=%d has no dependencies.\n", name, level)
+		}
+	}
+	return nil
+}
+
+func findFeature(name string) (feature, bool) {
+	for _, f := range features() {
+		if f.name == name {
+			return f, true
+		}
+	}
+	return feature{}, false
+}

@@ -1,0 +1,162 @@
+package configs
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/java"
+)
+
+// alterEntity runs --alter.
+func (t *configsTool) alterEntity() error {
+	changes, err := t.changes()
+	if err != nil {
+		return err
+	}
+	switch t.types[0] {
+	case entityUsers, entityClients:
+		err = t.alterUsersOrClients(changes)
+	case entityIPs:
+		err = t.alterIPs(changes)
+	case entityLoggers:
+		err = t.alterLoggers(changes)
+	default:
+		err = t.alterResource(changes)
+	}
+	if err != nil {
+		return err
+	}
+	if name := t.names[0]; name != "" {
+		t.env.Outln("Completed updating config for " + singular(t.types[0]) + " " + name + ".")
+	} else {
+		t.env.Outln("Completed updating default config for " + t.types[0] + " in the cluster.")
+	}
+	return nil
+}
+
+// resourceType is the protocol's number for an entity type.
+func resourceType(entityType string) kmsg.ConfigResourceType {
+	switch entityType {
+	case entityTopics:
+		return kmsg.ConfigResourceTypeTopic
+	case entityBrokers:
+		return kmsg.ConfigResourceTypeBroker
+	case entityLoggers:
+		return kmsg.ConfigResourceTypeBrokerLogger
+	case entityClientMetrics:
+		return kmsg.ConfigResourceTypeClientMetrics
+	default:
+		return kmsg.ConfigResourceTypeGroupConfig
+	}
+}
+
+// alterResource changes the configs of one resource: it deletes keys first, then sets the new
+// ones.
+func (t *configsTool) alterResource(changes *configChanges) error {
+	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = resourceType(t.types[0]), t.names[0]
+	for _, key := range changes.remove {
+		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		c.Name, c.Op = key, kmsg.IncrementalAlterConfigOpDelete
+		resource.Configs = append(resource.Configs, c)
+	}
+	for _, key := range changes.keys() {
+		c := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
+		c.Name, c.Op, c.Value = key, kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr(changes.set[key])
+		resource.Configs = append(resource.Configs, c)
+	}
+	a := t.admin
+	if t.quorum != nil {
+		var err error
+		if a, err = t.quorum.Active(); err != nil {
+			return err
+		}
+	}
+	return a.AlterConfigs(resource)
+}
+
+// alterLoggers rejects names that are not loggers of the broker.
+func (t *configsTool) alterLoggers(changes *configChanges) error {
+	entries, err := t.resourceConfig(entityLoggers, t.names[0], false)
+	if err != nil {
+		return err
+	}
+	var unknown []string
+	for _, name := range slices.Concat(changes.remove, changes.keys()) {
+		if !slices.ContainsFunc(entries, func(e kmsg.DescribeConfigsResponseResourceConfig) bool { return e.Name == name }) {
+			unknown = append(unknown, name)
+		}
+	}
+	if len(unknown) > 0 {
+		return invalidConfiguration("Invalid broker logger(s): " + strings.Join(unknown, ","))
+	}
+	return t.alterResource(changes)
+}
+
+func invalidConfiguration(text string) error {
+	return &java.Exception{Class: java.ErrorsPackage + "InvalidConfigurationException", Text: text}
+}
+
+// alterUsersOrClients changes the quotas of users, clients or both, or the SCRAM credentials
+// of a user.
+func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
+	quotas := slices.ContainsFunc(slices.Concat(changes.remove, changes.keys()), isClientQuota)
+	scramSet := keep(changes.keys(), isSCRAM)
+	scramRemove := keep(changes.remove, isSCRAM)
+	oddSet := keep(changes.keys(), func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
+	oddRemove := keep(changes.remove, func(k string) bool { return !isSCRAM(k) && !isClientQuota(k) })
+	if t.types[0] == entityClients || len(t.types) == 2 {
+		switch {
+		case len(oddSet)+len(scramSet) > 0:
+			return java.IllegalArgument("Only quota configs can be added for 'clients' using --bootstrap-server. Unexpected config names: " +
+				strings.Join(slices.Concat(oddSet, scramSet), ","))
+		case len(oddRemove)+len(scramRemove) > 0:
+			return java.IllegalArgument("Only quota configs can be deleted for 'clients' using --bootstrap-server. Unexpected config names: " +
+				strings.Join(slices.Concat(oddRemove, scramRemove), ","))
+		}
+		return t.alterQuotas(changes)
+	}
+	switch {
+	case len(oddSet) > 0:
+		return java.IllegalArgument("Only quota and SCRAM credential configs can be added for 'users' using --bootstrap-server. Unexpected config names: " +
+			strings.Join(oddSet, ","))
+	case len(oddRemove) > 0:
+		return java.IllegalArgument("Only quota and SCRAM credential configs can be deleted for 'users' using --bootstrap-server. Unexpected config names: " +
+			strings.Join(oddRemove, ","))
+	case len(scramSet)+len(scramRemove) == 0:
+		return t.alterQuotas(changes)
+	case slices.Contains(t.names, ""):
+		return java.IllegalArgument("The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using --bootstrap-server.")
+	case quotas:
+		return java.IllegalArgument("Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.")
+	}
+	return t.alterSCRAM(t.names[0], scramSet, scramRemove, changes.set)
+}
+
+func (t *configsTool) alterIPs(changes *configChanges) error {
+	odd := keep(slices.Concat(changes.keys(), changes.remove), func(k string) bool { return !slices.Contains(ipQuotas(), k) })
+	if len(odd) > 0 {
+		return java.IllegalArgument("Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config names: " + strings.Join(odd, ","))
+	}
+	return t.alterQuotas(changes)
+}
+
+func isClientQuota(key string) bool { return slices.Contains(clientQuotas(), key) }
+
+func isSCRAM(key string) bool { return slices.Contains(scramNames(), key) }
+
+func keep(keys []string, wanted func(string) bool) []string {
+	return slices.DeleteFunc(slices.Clone(keys), func(k string) bool { return !wanted(k) })
+}
+
+// parseQuota parses a quota like Java's Double.parseDouble.
+func parseQuota(key, text string) (float64, error) {
+	value, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	if err != nil {
+		return 0, java.IllegalArgument("Cannot parse quota configuration value for " + key + ": " + text)
+	}
+	return value, nil
+}

@@ -1,0 +1,134 @@
+package groups
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// deleteGroupOffsets runs --delete-offsets.
+func (t *groupsTool) deleteGroupOffsets() error {
+	group, err := t.set.Value(t.group)
+	if err != nil {
+		return err
+	}
+	partitions, outcome, err := t.offsetsToDelete()
+	if err != nil {
+		return err
+	}
+	top := t.deleteCommits(group, partitions, outcome)
+	switch {
+	case top == nil:
+		t.Env.Outln("Request succeeded for deleting offsets from group " + group + ".")
+	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
+		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
+		printGroupsError(t.Env, top.Error())
+	case java.HasCode(top, wire.GroupSubscribedToTopic), java.HasCode(top, wire.TopicAuthorizationFailed), java.HasCode(top, wire.UnknownTopicOrPartition):
+		printGroupsError(t.Env, "Encountered some partition-level error, see the follow-up details.")
+	default:
+		printGroupsError(t.Env, "Encountered some unknown error: "+java.ExceptionLine(top))
+	}
+	t.printDeleted(outcome)
+	return nil
+}
+
+// offsetsToDelete parses --topic. A topic that does not exist is reported as an error of
+// partition -1.
+func (t *groupsTool) offsetsToDelete() ([]admin.TopicPartition, map[admin.TopicPartition]error, error) {
+	outcome := map[admin.TopicPartition]error{}
+	var partitions []admin.TopicPartition
+	var whole []string
+	for _, arg := range t.set.All(t.topic) {
+		if !strings.Contains(arg, ":") {
+			whole = append(whole, arg)
+			continue
+		}
+		listed, err := parseTopicPartitions(arg)
+		if err != nil {
+			return nil, nil, err
+		}
+		partitions = append(partitions, listed...)
+	}
+	if len(whole) > 0 {
+		resp, err := t.Metadata("describeTopics", whole)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, topic := range resp.Topics {
+			if err := java.BrokerError(topic.ErrorCode, nil); err != nil {
+				outcome[admin.TopicPartition{Topic: *topic.Topic, Partition: -1}] = java.ExecutionFailed(err)
+			}
+			for _, p := range topic.Partitions {
+				partitions = append(partitions, admin.TopicPartition{Topic: *topic.Topic, Partition: p.Partition})
+			}
+		}
+	}
+	slices.SortFunc(partitions, admin.ComparePartitions)
+	return slices.Compact(partitions), outcome, nil
+}
+
+// deleteCommits returns the error of the whole request or, if there is none, the first error
+// of a partition.
+func (t *groupsTool) deleteCommits(group string, partitions []admin.TopicPartition, outcome map[admin.TopicPartition]error) error {
+	req := kmsg.NewPtrOffsetDeleteRequest()
+	req.Group = group
+	for topic, ids := range admin.ByTopic(partitions) {
+		rt := kmsg.NewOffsetDeleteRequestTopic()
+		rt.Topic = topic
+		for _, id := range ids {
+			rp := kmsg.NewOffsetDeleteRequestTopicPartition()
+			rp.Partition = id
+			rt.Partitions = append(rt.Partitions, rp)
+		}
+		req.Topics = append(req.Topics, rt)
+	}
+	resp, err := admin.Call[*kmsg.OffsetDeleteResponse](t.Client, t.CoordinatorCall("deleteConsumerGroupOffsets"), req)
+	if err == nil {
+		err = java.BrokerError(resp.ErrorCode, nil)
+	}
+	if err != nil {
+		for _, tp := range partitions {
+			outcome[tp] = java.ExecutionFailed(err)
+		}
+		return err
+	}
+	var first error
+	for _, rt := range resp.Topics {
+		for _, rp := range rt.Partitions {
+			err := java.BrokerError(rp.ErrorCode, nil)
+			outcome[admin.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = nil
+			if err != nil {
+				outcome[admin.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = java.ExecutionFailed(err)
+			}
+			first = cmp.Or(first, err)
+		}
+	}
+	return first
+}
+
+func (t *groupsTool) printDeleted(outcome map[admin.TopicPartition]error) {
+	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"PARTITION", 10}, {"STATUS", 15}}}
+	for _, tp := range admin.SortedPartitions(outcome) {
+		partition, status := "-", "Successful"
+		if tp.Partition >= 0 {
+			partition = strconv.Itoa(int(tp.Partition))
+		}
+		if err := outcome[tp]; err != nil {
+			status = "Error: " + err.Error()
+		}
+		tab.add(tp.Topic, partition, status)
+	}
+	tab.fit(0)
+	t.Env.Outf("\n%s", tab.header())
+	for _, row := range tab.rows {
+		t.Env.Outf("\n%s", tab.format(row))
+	}
+	t.Env.Outln("")
+}

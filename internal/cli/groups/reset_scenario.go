@@ -1,0 +1,227 @@
+package groups
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+)
+
+// resetOptions say which offsets a group gets. A tool leaves those nil that it does not have.
+type resetOptions struct {
+	set *joptsimple.OptionSet
+
+	group, topic                     *joptsimple.Option
+	dryRun, execute, export          *joptsimple.Option
+	toOffset, fromFile, toDatetime   *joptsimple.Option
+	byDuration, toEarliest, toLatest *joptsimple.Option
+	toCurrent, shiftBy               *joptsimple.Option
+}
+
+const verboseHelp = "Provide additional information, if any, when describing the group. This option may be used with the --describe option only."
+
+// acceptReset defines the options that all tools with --reset-offsets have.
+func (o *resetOptions) acceptReset(p *joptsimple.Parser) {
+	o.dryRun = p.Accepts("dry-run", "Output offset reset information without executing the operation. Supported operation: reset-offsets.")
+	o.execute = p.Accepts("execute", "Execute the offset reset operation. Supported operation: reset-offsets.")
+	o.export = p.Accepts("export", "Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets.")
+	o.toOffset = p.Accepts("to-offset", "Reset offsets to a specific offset.").WithRequired("offset").OfType("Long")
+	o.fromFile = p.Accepts("from-file", "Reset offsets to values defined in CSV file.").WithRequired("path to CSV file")
+	o.toDatetime = p.Accepts("to-datetime", "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'").WithRequired("datetime")
+	o.toEarliest = p.Accepts("to-earliest", "Reset offsets to earliest offset.")
+	o.toLatest = p.Accepts("to-latest", "Reset offsets to latest offset.")
+	o.toCurrent = p.Accepts("to-current", "Reset offsets to current offset.")
+}
+
+// offsetResetter finds the new offsets of a group of any kind.
+type offsetResetter struct {
+	*admin.Client
+	*resetOptions
+	current func(group string) (map[admin.TopicPartition]committed, error)
+}
+
+// errNoScenario means that no option chooses new offsets.
+var errNoScenario = errors.New("no scenario")
+
+const resetterLogger = "org.apache.kafka.tools.GroupOffsetsResetter"
+
+// newOffsets computes the new offsets according to the given scenario.
+func (t *offsetResetter) newOffsets(group string, partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+	switch {
+	case t.set.Has(t.toOffset):
+		offset, err := t.set.Number(t.toOffset)
+		if err != nil {
+			return nil, err
+		}
+		return t.clamp(partitions, func(admin.TopicPartition) int64 { return offset })
+	case t.set.Has(t.toEarliest):
+		return t.offsetsAt(partitions, admin.EarliestOffset)
+	case t.set.Has(t.toLatest):
+		return t.offsetsAt(partitions, admin.LatestOffset)
+	case t.set.Has(t.shiftBy):
+		return t.shifted(group, partitions)
+	case t.set.Has(t.toDatetime):
+		return t.atDatetime(partitions)
+	case t.set.Has(t.byDuration):
+		return t.beforeNow(partitions)
+	case t.set.Has(t.fromFile):
+		return t.planned(group)
+	case t.set.Has(t.toCurrent):
+		return t.toPresent(group, partitions)
+	}
+	return nil, errNoScenario
+}
+
+// offsetsAt returns the offsets for a timestamp, or an error if any partition has none.
+func (t *offsetResetter) offsetsAt(partitions []admin.TopicPartition, timestamp int64) (map[admin.TopicPartition]int64, error) {
+	listed, err := t.ListOffsets(partitions, timestamp)
+	if err != nil {
+		return nil, runtimeFailed(err)
+	}
+	offsets := map[admin.TopicPartition]int64{}
+	for _, tp := range partitions {
+		if err := listed[tp].Err; err != nil {
+			return nil, runtimeFailed(err)
+		}
+		offsets[tp] = listed[tp].Offset
+	}
+	return offsets, nil
+}
+
+// runtimeFailed wraps the error of a failed request in a RuntimeException, as Kafka's tool
+// does.
+func runtimeFailed(err error) error {
+	return &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(java.ExecutionFailed(err)), Cause: err}
+}
+
+// clamp limits the wanted offsets to the range that the log has.
+func (t *offsetResetter) clamp(
+	partitions []admin.TopicPartition, want func(admin.TopicPartition,
+	) int64) (map[admin.TopicPartition]int64, error) {
+	starts, err := t.offsetsAt(partitions, admin.EarliestOffset)
+	if err != nil {
+		return nil, err
+	}
+	ends, err := t.offsetsAt(partitions, admin.LatestOffset)
+	if err != nil {
+		return nil, err
+	}
+	offsets := map[admin.TopicPartition]int64{}
+	for _, tp := range partitions {
+		offset := want(tp)
+		switch start, end := starts[tp], ends[tp]; {
+		case offset > end:
+			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is higher than latest offset for topic partition %s. Value will be set to %d.", offset, tp, end), resetterLogger)
+			offset = end
+		case offset < start:
+			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is lower than earliest offset for topic partition %s. Value will be set to %d.", offset, tp, start), resetterLogger)
+			offset = start
+		}
+		offsets[tp] = offset
+	}
+	return offsets, nil
+}
+
+func (t *offsetResetter) shifted(group string, partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+	by, err := t.set.Number(t.shiftBy)
+	if err != nil {
+		return nil, err
+	}
+	commits, err := t.current(group)
+	if err != nil {
+		return nil, err
+	}
+	for _, tp := range partitions {
+		if _, ok := commits[tp]; !ok {
+			return nil, java.IllegalArgument("Cannot shift offset for partition " + tp.String() + " since there is no current committed offset")
+		}
+	}
+	return t.clamp(partitions, func(tp admin.TopicPartition) int64 { return commits[tp].offset + by })
+}
+
+func (t *offsetResetter) atDatetime(partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+	text, err := t.set.Value(t.toDatetime)
+	if err != nil {
+		return nil, err
+	}
+	at, err := java.ParseDatetime(text)
+	if err != nil {
+		return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(err), Cause: err}
+	}
+	return t.atTimestamp(partitions, at)
+}
+
+func (t *offsetResetter) beforeNow(partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+	text, err := t.set.Value(t.byDuration)
+	if err != nil {
+		return nil, err
+	}
+	d, err := java.ParseDuration(text)
+	if err != nil {
+		return nil, err
+	}
+	return t.atTimestamp(partitions, t.Env.Now().Add(-d))
+}
+
+// atTimestamp returns the first offset with this or a later timestamp, or the end of the log
+// if there is none.
+func (t *offsetResetter) atTimestamp(partitions []admin.TopicPartition, at time.Time) (map[admin.TopicPartition]int64, error) {
+	offsets, err := t.offsetsAt(partitions, max(at.UnixMilli(), 0))
+	if err != nil {
+		return nil, err
+	}
+	var beyond []admin.TopicPartition
+	for _, tp := range partitions {
+		if offsets[tp] < 0 {
+			t.Env.Outf("\nWarn: Partition %d from topic %s is empty. Falling back to latest known offset.\n", tp.Partition, tp.Topic)
+			beyond = append(beyond, tp)
+		}
+	}
+	ends, err := t.offsetsAt(beyond, admin.LatestOffset)
+	for tp, end := range ends {
+		offsets[tp] = end
+	}
+	return offsets, err
+}
+
+// current returns the committed offsets, and the end of the log for partitions without one.
+func (t *offsetResetter) toPresent(group string, partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+	commits, err := t.current(group)
+	if err != nil {
+		return nil, err
+	}
+	offsets := map[admin.TopicPartition]int64{}
+	var uncommitted []admin.TopicPartition
+	for _, tp := range partitions {
+		if c, ok := commits[tp]; ok {
+			offsets[tp] = c.offset
+		} else {
+			uncommitted = append(uncommitted, tp)
+		}
+	}
+	ends, err := t.offsetsAt(uncommitted, admin.LatestOffset)
+	for tp, end := range ends {
+		offsets[tp] = end
+	}
+	return offsets, err
+}
+
+func (t *offsetResetter) planned(group string) (map[admin.TopicPartition]int64, error) {
+	path, err := t.set.Value(t.fromFile)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := readResetPlan(path, t.set.All(t.group))
+	if err != nil {
+		return nil, err
+	}
+	wanted, ok := plan[group]
+	if !ok {
+		printGroupsError(t.Env, "No reset plan for group "+group+" found.")
+		return nil, nil
+	}
+	return t.clamp(admin.SortedPartitions(wanted), func(tp admin.TopicPartition) int64 { return wanted[tp] })
+}

@@ -1,0 +1,278 @@
+package groups
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// RunShareGroups runs kafka-share-groups (KIP-932). Like Kafka's tool, it exits with 0 even if
+// the cluster rejected the request.
+func RunShareGroups(env *process.Env, args []string) int {
+	o := newShareGroupsOptions()
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	err := o.run(env)
+	var wrong *joptsimple.UsageError
+	var exit *process.ExitError
+	var terse *process.TerseError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &wrong) || errors.As(err, &exit) || errors.As(err, &terse):
+		return o.parser.Stop(env, err)
+	case java.ExceptionClass(err) == "java.lang.IllegalArgumentException":
+		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	}
+	message, _, _ := strings.Cut(err.Error(), "\n")
+	printGroupsError(env, "Executing share group command failed due to "+message)
+	env.Errln(java.ExceptionLine(err))
+	return 0
+}
+
+// shareGroupsTool is one run of kafka-share-groups.
+type shareGroupsTool struct {
+	*admin.Client
+	*shareGroupsOptions
+}
+
+func (o *shareGroupsOptions) run(env *process.Env) error {
+	props, err := client.LoadPropsOption(o.set, o.commandConfig)
+	if err != nil {
+		return &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(err), Cause: err}
+	}
+	servers, err := o.set.Value(o.bootstrap)
+	if err != nil {
+		return err
+	}
+	a, err := admin.New(env, props, servers)
+	if err != nil {
+		return err
+	}
+	defer a.Close()
+	ms, err := o.set.Number(o.timeoutMs)
+	if err != nil {
+		return err
+	}
+	a.Timeout = time.Duration(ms) * time.Millisecond
+	t := &shareGroupsTool{a, o}
+	switch {
+	case o.set.Has(o.list):
+		return t.listGroups()
+	case o.set.Has(o.describe):
+		return t.describeGroups()
+	case o.set.Has(o.delete):
+		return t.deleteGroups()
+	case o.set.Has(o.reset):
+		return t.resetOffsets()
+	default:
+		return t.deleteGroupOffsets()
+	}
+}
+
+// shareGroups asks every broker for its share groups in any of the states and sorts them by id.
+func shareGroups(a *admin.Client, states []string) ([]groupListing, error) {
+	req := kmsg.NewPtrListGroupsRequest()
+	req.StatesFilter, req.TypesFilter = states, []string{"share"}
+	var listings []groupListing
+	var failed error
+	err := admin.CallEach(a, "listGroups", req, func(_ kgo.BrokerMetadata, resp *kmsg.ListGroupsResponse) {
+		failed = cmp.Or(failed, java.BrokerError(resp.ErrorCode, nil))
+		for _, g := range resp.Groups {
+			listings = append(listings, groupListing{g.Group, g.GroupState, g.GroupType})
+		}
+	})
+	if err := cmp.Or(err, failed); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(listings, func(x, y groupListing) int { return strings.Compare(x.id, y.id) })
+	return listings, nil
+}
+
+// chosenGroups returns the groups given with --group, or all share groups.
+func (t *shareGroupsTool) chosenGroups() ([]string, error) {
+	if !t.set.Has(t.allGroups) {
+		return t.set.All(t.group), nil
+	}
+	listings, err := shareGroups(t.Client, nil)
+	if err != nil {
+		return nil, runtimeFailed(err)
+	}
+	ids := make([]string, len(listings))
+	for i, l := range listings {
+		ids[i] = l.id
+	}
+	return ids, nil
+}
+
+func (t *shareGroupsTool) listGroups() error {
+	var states []string
+	text, err := t.set.Value(t.state)
+	if err != nil {
+		return err
+	}
+	if text != "" {
+		var ok bool
+		if states, ok = matchNames(text, []string{"Dead", "Empty", "Stable"}); !ok {
+			return java.IllegalArgument("Invalid state list '" + text + "'. Valid states are: Dead, Empty, Stable")
+		}
+	}
+	listings, err := shareGroups(t.Client, states)
+	if err != nil {
+		if t.set.Has(t.state) {
+			return java.ExecutionFailed(err)
+		}
+		return runtimeFailed(err)
+	}
+	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"STATE", 0}}}
+	for _, l := range listings {
+		tab.add(l.id, orUnknown(l.state))
+	}
+	if !t.set.Has(t.state) {
+		for _, l := range listings {
+			t.Env.Outln(l.id)
+		}
+		return nil
+	}
+	tab.fit(0)
+	t.Env.Outln(tab.header())
+	for _, row := range tab.rows {
+		t.Env.Outln(tab.format(row))
+	}
+	return nil
+}
+
+// deleteGroups deletes groups without members. It looks at the states first, so that Kafka's
+// tool and this one refuse the same groups with the same words.
+func (t *shareGroupsTool) deleteGroups() error {
+	listings, err := shareGroups(t.Client, nil)
+	if err != nil {
+		return runtimeFailed(err)
+	}
+	groups := t.set.All(t.group)
+	if t.set.Has(t.allGroups) {
+		for _, l := range listings {
+			groups = append(groups, l.id)
+		}
+	}
+	slices.Sort(groups)
+	groups = slices.Compact(groups)
+	var deleted, failed []string
+	for _, g := range groups {
+		err := deletable(g, listings)
+		if err == nil {
+			var outcome map[string]error
+			if outcome, err = deleteEach(t.Client, []string{g}); err == nil {
+				err = outcome[g]
+			}
+		}
+		if err != nil {
+			failed = append(failed, fmt.Sprintf("* Group '%s' could not be deleted due to: %s", g, java.ExceptionLine(err)))
+		} else {
+			deleted = append(deleted, "'"+g+"'")
+		}
+	}
+	if len(failed) == 0 {
+		t.Env.Outln("Deletion of requested share groups (" + strings.Join(deleted, ", ") + ") was successful.")
+		return nil
+	}
+	printGroupsError(t.Env, "Deletion of some share groups failed:")
+	for _, line := range failed {
+		t.Env.Outln(line)
+	}
+	if len(deleted) > 0 {
+		t.Env.Outln("\nThese share groups were deleted successfully: " + strings.Join(deleted, ", "))
+	}
+	return nil
+}
+
+func deletable(group string, listings []groupListing) error {
+	i := slices.IndexFunc(listings, func(l groupListing) bool { return l.id == group })
+	switch {
+	case i < 0:
+		return &java.Exception{Class: java.ErrorsPackage + "GroupIdNotFoundException", Text: "Group '" + group + "' is not a share group."}
+	case listings[i].state == "Dead":
+		return &java.Exception{Class: "java.lang.IllegalStateException", Text: "Share group '" + group + "' group state is DEAD."}
+	case listings[i].state != "Empty":
+		return &java.Exception{Class: java.ErrorsPackage + "GroupNotEmptyException", Text: "Share group '" + group + "' is not EMPTY."}
+	}
+	return nil
+}
+
+// deleteGroupOffsets runs --delete-offsets.
+func (t *shareGroupsTool) deleteGroupOffsets() error {
+	group, err := t.set.Value(t.group)
+	if err != nil {
+		return err
+	}
+	topics := slices.Clone(t.set.All(t.topic))
+	slices.Sort(topics)
+	topics = slices.Compact(topics)
+	outcome, top := t.deleteTopics(group, topics)
+	switch {
+	case top == nil, java.HasCode(top, wire.TopicAuthorizationFailed), java.HasCode(top, wire.UnknownTopicOrPartition):
+	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
+		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
+		printGroupsError(t.Env, top.Error())
+	default:
+		printGroupsError(t.Env, "Encounter some unknown error: "+java.ExceptionLine(top))
+	}
+	tab := &table{columns: []tableColumn{{"TOPIC", 15}, {"STATUS", 0}}}
+	for _, topic := range topics {
+		status := "Successful"
+		if err := outcome[topic]; err != nil {
+			status = "Error: " + err.Error()
+		}
+		tab.add(topic, status)
+	}
+	tab.fit(0)
+	t.Env.Outf("\n%s", tab.header())
+	for _, row := range tab.rows {
+		t.Env.Outf("\n%s", tab.format(row))
+	}
+	t.Env.Outln("")
+	return nil
+}
+
+// deleteTopics deletes a group's offsets for topics. It returns the error of each topic and the
+// error of the whole request or, if there is none, the first one of a topic.
+func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[string]error, error) {
+	req := kmsg.NewPtrDeleteShareGroupOffsetsRequest()
+	req.GroupID = group
+	for _, topic := range topics {
+		rt := kmsg.NewDeleteShareGroupOffsetsRequestTopic()
+		rt.Topic = topic
+		req.Topics = append(req.Topics, rt)
+	}
+	outcome := map[string]error{}
+	resp, err := admin.Call[*kmsg.DeleteShareGroupOffsetsResponse](t.Client, t.CoordinatorCall("deleteShareGroupOffsets"), req)
+	if err == nil {
+		err = java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
+	}
+	if err != nil {
+		for _, topic := range topics {
+			outcome[topic] = err
+		}
+		return outcome, err
+	}
+	var first error
+	for _, rt := range resp.Topics {
+		outcome[rt.Topic] = java.BrokerError(rt.ErrorCode, rt.ErrorMessage)
+		first = cmp.Or(first, outcome[rt.Topic])
+	}
+	return outcome, first
+}

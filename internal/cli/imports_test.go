@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"go/build"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestToolFamiliesDoNotImportEachOther(t *testing.T) {
+	families := []string{"acls", "cluster", "configs", "dumplog", "groups", "messages", "ops", "reassign", "topics", "transactions"}
+	for _, dir := range append([]string{"admin"}, families...) {
+		pkg, err := build.ImportDir(dir, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, path := range slices.Concat(pkg.Imports, pkg.TestImports) {
+			if _, name, _ := strings.Cut(path, "/internal/cli/"); slices.Contains(families, name) {
+				t.Errorf("%s imports %s, want shared code in admin", dir, name)
+			}
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package messages
+
+import (
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// formatterOptions say how the console consumers print records.
+type formatterOptions struct {
+	set *joptsimple.OptionSet
+
+	formatter, property, formatterProperty      *joptsimple.Option
+	formatterConfig, keyDeserial, valueDeserial *joptsimple.Option
+}
+
+const formatterPropertyText = "The properties to initialize the message formatter. Default properties include: \n" +
+	" print.timestamp=true|false\n" +
+	" print.key=true|false\n" +
+	" print.offset=true|false\n" +
+	" print.epoch=true|false\n" +
+	" print.partition=true|false\n" +
+	" print.headers=true|false\n" +
+	" print.value=true|false\n" +
+	" key.separator=<key.separator>\n" +
+	" line.separator=<line.separator>\n" +
+	" headers.separator=<headers.separator>\n" +
+	" null.literal=<null.literal>\n" +
+	" key.deserializer=<key.deserializer>\n" +
+	" value.deserializer=<value.deserializer>\n" +
+	" header.deserializer=<header.deserializer>\n" +
+	"\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers."
+
+func (o *formatterOptions) acceptFormatter(p *joptsimple.Parser, class, properties string) {
+	o.formatter = p.Accepts("formatter", class).WithRequired("class").DefaultsTo("org.apache.kafka.tools.consumer.DefaultMessageFormatter")
+	o.property = p.Accepts("property", "(DEPRECATED) "+properties+"\nThis option will be removed in a future version. Use --formatter-property instead.").WithRequired("prop")
+	o.formatterProperty = p.Accepts("formatter-property", properties).WithRequired("prop")
+	o.formatterConfig = p.Accepts("formatter-config", "Config properties file to initialize the message formatter. Note that [formatter-property] takes precedence over this config.").WithRequired("config file")
+	o.keyDeserial = p.Accepts("key-deserializer", "The name of the class to use for deserializing keys.").WithRequired("deserializer for keys")
+	o.valueDeserial = p.Accepts("value-deserializer", "The name of the class to use for deserializing values.").WithRequired("deserializer for values")
+}
+
+// read creates the formatter. Any error in its options prints the usage.
+func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
+	class, err := o.set.Value(o.formatter)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := newFormatter(env, class, client.Props{}); err != nil {
+		return nil, joptsimple.Usage("%s", err.Error())
+	}
+	props, err := o.formatterProps(env)
+	if err != nil {
+		return nil, joptsimple.Usage("%s", err.Error())
+	}
+	return newFormatter(env, class, props)
+}
+
+// formatterProps returns the formatter's properties. A property wins over the deserializer
+// option of the same name.
+func (o *formatterOptions) formatterProps(env *process.Env) (client.Props, error) {
+	if o.set.Has(o.formatterProperty) && o.set.Has(o.property) {
+		return nil, joptsimple.Usage("Options --property and --formatter-property cannot be specified together.")
+	}
+	if o.set.Has(o.property) {
+		env.Outln("Option --property is deprecated and will be removed in a future version. Use --formatter-property instead.")
+		o.formatterProperty = o.property
+	}
+	props, err := client.ReadPropsOption(o.set, o.formatterConfig)
+	if err != nil {
+		return nil, err
+	}
+	for key, opt := range map[string]*joptsimple.Option{"key.deserializer": o.keyDeserial, "value.deserializer": o.valueDeserial} {
+		class, err := o.set.Value(opt)
+		if err != nil {
+			return nil, err
+		}
+		if class != "" {
+			props[key] = class
+		}
+	}
+	return props.Merge(joptsimple.ParseKeyValues(o.set.All(o.formatterProperty))), nil
+}

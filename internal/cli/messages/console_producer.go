@@ -1,0 +1,212 @@
+package messages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunConsoleProducer runs kafka-console-producer.
+func RunConsoleProducer(env *process.Env, args []string) int {
+	o := newProducerOptions()
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	p, err := openConsoleProducer(env, o)
+	var wrong *joptsimple.OptionError
+	if errors.As(err, &wrong) {
+		env.Errln(err.Error())
+		return 1
+	}
+	if err != nil {
+		env.Errln(java.ExceptionLine(err))
+		return 1
+	}
+	return p.run()
+}
+
+// consoleProducer sends each line of stdin as a record.
+type consoleProducer struct {
+	env        *process.Env
+	client     *client.Client
+	reader     *lineReader
+	topic      string
+	sync       bool
+	maxBlock   time.Duration
+	maxRequest int64
+	waiter     *topicWaiter
+	known      bool // the topic has been seen at least once
+}
+
+func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer, error) {
+	topic, err := o.set.Value(o.topic)
+	if err != nil {
+		return nil, err
+	}
+	reader, err := openLineReader(o, topic)
+	if err != nil {
+		return nil, err
+	}
+	props, err := o.props()
+	if err != nil {
+		return nil, err
+	}
+	conf, err := newProducerConfig(props)
+	if err != nil {
+		return nil, err
+	}
+	client, err := client.New(env, "Producer", props, conf.opts...)
+	if err != nil {
+		return nil, &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka producer\n" + err.Error(), Cause: err}
+	}
+	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: o.set.Has(o.sync),
+		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil
+}
+
+func openLineReader(o *producerOptions, topic string) (*lineReader, error) {
+	class, err := o.set.Value(o.lineReader)
+	if err != nil {
+		return nil, err
+	}
+	switch class {
+	case "org.apache.kafka.tools.LineMessageReader", "kafka.tools.ConsoleProducer$LineMessageReader":
+	default:
+		return nil, &java.Exception{Class: "java.lang.ClassNotFoundException", Text: class}
+	}
+	props, err := o.readerProps()
+	if err != nil {
+		return nil, err
+	}
+	return newLineReader(topic, props)
+}
+
+// run reads until the input ends, an error occurs or a signal arrives. In each case it sends
+// what has been read.
+func (p *consoleProducer) run() int {
+	stopped := p.env.UntilStopped()
+	defer p.client.Close()
+	defer func() { _ = p.client.Flush(p.env.UntilCut()) }()
+	lines := make(chan inputLine)
+	quit := make(chan struct{})
+	defer close(quit)
+	// Do not wait for this goroutine: reading from a terminal cannot be interrupted.
+	go p.runInput(lines, quit)
+	for {
+		select {
+		case <-stopped.Done():
+			return process.ExitCode(p.env.Stopped())
+		case line := <-lines:
+			if line.err == io.EOF {
+				return 0
+			}
+			err := line.err
+			if err == nil {
+				err = p.send(line.text)
+			}
+			if stopped.Err() != nil {
+				return process.ExitCode(p.env.Stopped())
+			}
+			if err != nil {
+				p.env.Errln(java.ExceptionLine(err))
+				return 1
+			}
+		}
+	}
+}
+
+type inputLine struct {
+	text string
+	err  error
+}
+
+// runInput reads lines and, on a terminal, prints a prompt before each.
+func (p *consoleProducer) runInput(lines chan<- inputLine, quit <-chan struct{}) {
+	in := newLineInput(p.env.Stdin)
+	for {
+		if p.env.Console {
+			p.env.Outf(">")
+			_ = p.env.Flush()
+		}
+		text, err := in.next()
+		select {
+		case lines <- inputLine{text, err}:
+		case <-quit:
+			return
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// send returns an error only if the tool must end.
+func (p *consoleProducer) send(line string) error {
+	record, err := p.reader.record(line)
+	if err != nil {
+		return err
+	}
+	if err := p.awaitTopic(); err != nil {
+		return p.failed(record, err)
+	}
+	if err := checkRecordSize(record, p.maxRequest); err != nil {
+		return p.failed(record, err)
+	}
+	if p.sync {
+		if err := p.client.ProduceSync(p.env.UntilCut(), record).FirstErr(); err != nil {
+			return p.failed(record, err)
+		}
+		return nil
+	}
+	p.client.Produce(context.Background(), record, func(r *kgo.Record, err error) {
+		if err != nil {
+			_ = p.failed(r, err)
+		}
+	})
+	return nil
+}
+
+// awaitTopic waits for the topic's metadata, as Java's send does.
+func (p *consoleProducer) awaitTopic() error {
+	if p.known {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(p.env.UntilStopped(), p.maxBlock)
+	defer cancel()
+	err := p.waiter.wait(ctx, p.topic)
+	if err != nil && ctx.Err() != nil && p.env.Stopped() == nil {
+		return java.TimedOut(fmt.Sprintf("Topic %s not present in metadata after %d ms.", p.topic, p.maxBlock.Milliseconds()))
+	}
+	p.known = err == nil
+	return err
+}
+
+// failed handles a record that was not written. With --sync the tool ends, otherwise it logs
+// the error and continues.
+func (p *consoleProducer) failed(r *kgo.Record, err error) error {
+	if stopped := p.env.Stopped(); stopped != nil {
+		return stopped
+	}
+	err = p.client.ProduceError(r, err)
+	if p.sync {
+		return java.ExecutionFailed(err)
+	}
+	p.env.LogException("ERROR", fmt.Sprintf("Error when sending message to topic %s with key: %s, value: %s with error:",
+		r.Topic, sizeText(r.Key), sizeText(r.Value)), "org.apache.kafka.clients.producer.internals.ErrorLoggingCallback", err)
+	return nil
+}
+
+func sizeText(b []byte) string {
+	if b == nil {
+		return "null"
+	}
+	return fmt.Sprintf("%d bytes", len(b))
+}

@@ -1,0 +1,219 @@
+package messages
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/joptsimple"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+const shareConsumerLogger = "org.apache.kafka.tools.consumer.ConsoleShareConsumer"
+
+// RunConsoleShareConsumer runs kafka-console-share-consumer (KIP-932).
+func RunConsoleShareConsumer(env *process.Env, args []string) int {
+	o := newShareConsumerOptions()
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	c, err := newConsoleShareConsumer(env, o)
+	var wrong *joptsimple.OptionError
+	switch {
+	case errors.As(err, &wrong):
+		return o.parser.Stop(env, joptsimple.Usage("%s", err.Error()))
+	case err != nil:
+		return o.parser.Stop(env, err)
+	}
+	return c.run(o)
+}
+
+// consoleShareConsumer is one run of kafka-console-share-consumer.
+type consoleShareConsumer struct {
+	env           *process.Env
+	props         client.Props
+	formatter     recordFormatter
+	topic         string
+	timeout       time.Duration // 0: wait for ever
+	outcome       kgo.AckStatus // of each record
+	rejectOnError bool
+	systest       bool
+	client        *client.Client
+}
+
+func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consoleShareConsumer, error) {
+	c := &consoleShareConsumer{env: env, outcome: kgo.AckAccept, rejectOnError: o.set.Has(o.rejectOnError), systest: o.set.Has(o.systestEvents)}
+	switch {
+	case o.set.Has(o.reject):
+		c.outcome = kgo.AckReject
+	case o.set.Has(o.release):
+		c.outcome = kgo.AckRelease
+	}
+	var err error
+	if c.props, err = o.props(); err != nil {
+		return nil, err
+	}
+	if c.formatter, err = o.read(env); err != nil {
+		return nil, err
+	}
+	if c.topic, err = o.set.Value(o.topic); err != nil {
+		return nil, err
+	}
+	if !o.set.Has(o.timeoutMs) {
+		return c, nil
+	}
+	ms, err := o.set.Number(o.timeoutMs)
+	if ms >= 0 {
+		c.timeout = max(time.Duration(ms), 1) * time.Millisecond
+	}
+	return c, err
+}
+
+// run prints records until it has to stop, then prints their number.
+func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
+	c.env.UntilStopped()
+	opts, err := shareOptions(c.props)
+	if err == nil {
+		c.client, err = client.New(c.env, "ShareConsumer", c.props, append(opts, kgo.ConsumeTopics(c.topic))...)
+	}
+	if err != nil {
+		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, shareNotConstructed(err))
+		return 1
+	}
+	count, err := c.consume(o)
+	_ = c.env.Flush()
+	c.client.Close() // sends the outcomes and gives back what was not printed
+	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))
+	code := 0
+	var stopped *process.SignalError
+	switch {
+	case errors.As(err, &stopped):
+		code = process.SignalExit(stopped.Signal)
+	case err != nil:
+		c.env.LogException("ERROR", "Unknown error when running consumer: ", shareConsumerLogger, err)
+		code = 1
+	}
+	if c.systest {
+		c.env.Outln("shutdown_complete")
+	}
+	return code
+}
+
+func shareNotConstructed(cause error) error {
+	return &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct Kafka share consumer", Cause: cause}
+}
+
+// shareOptions converts Java's properties of a share consumer.
+func shareOptions(props client.Props) ([]kgo.Opt, error) {
+	mode, err := props.OneOf("share.acquire.mode", "batch_optimized", "batch_optimized", "record_limit")
+	if err != nil {
+		return nil, err
+	}
+	n := client.Numbers{Props: props}
+	opts := []kgo.Opt{
+		kgo.ShareGroup(props["group.id"]),
+		kgo.ShareMaxRecords(int32(n.Int("max.poll.records", 500, 1))),
+		kgo.FetchMinBytes(int32(n.Int("fetch.min.bytes", 1, 0))),
+		kgo.FetchMaxBytes(int32(min(n.Int("fetch.max.bytes", 50<<20, 0), math.MaxInt32))),
+		kgo.FetchMaxWait(n.Millis("fetch.max.wait.ms", 500)),
+		kgo.MetadataMaxAge(max(n.Millis("metadata.max.age.ms", 300_000), time.Second)),
+	}
+	if mode == "record_limit" {
+		opts = append(opts, kgo.ShareMaxRecordsStrict())
+	}
+	if rack := props["client.rack"]; rack != "" {
+		opts = append(opts, kgo.Rack(rack))
+	}
+	if !n.Boolean("check.crcs", true) {
+		opts = append(opts, kgo.DisableFetchCRCValidation())
+	}
+	return opts, n.Err
+}
+
+// consume returns the number of records printed and the error that ended the loop, if any.
+func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
+	limit := int64(-1)
+	if o.set.Has(o.maxMessages) {
+		n, err := o.set.Number(o.maxMessages)
+		if err != nil {
+			return 0, err
+		}
+		limit = n
+	}
+	for count := int64(0); ; {
+		if limit != -1 && count >= limit {
+			return count, nil
+		}
+		records, err := c.poll()
+		var stopped *process.SignalError
+		if errors.As(err, &stopped) {
+			return count, err
+		}
+		if err != nil {
+			c.env.LogException("ERROR", "Error processing message, terminating consumer process: ", shareConsumerLogger, err)
+			return count, nil
+		}
+		if limit != -1 && count+int64(len(records)) >= limit {
+			c.client.PauseFetchTopics(c.topic) // or what is released now could come back here at once
+		}
+		for _, r := range records {
+			count++
+			if err := c.print(r); err != nil {
+				return count, err
+			}
+			if count == limit {
+				break
+			}
+		}
+		if err := c.env.Flush(); err != nil {
+			c.env.Errln("Unable to write to standard out, closing consumer.")
+			return count, nil
+		}
+	}
+}
+
+func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
+	stopped := c.env.UntilStopped()
+	ctx, cancel := stopped, context.CancelFunc(func() {})
+	if c.timeout > 0 {
+		ctx, cancel = context.WithTimeout(stopped, c.timeout)
+	}
+	defer cancel()
+	for {
+		fetches := c.client.PollRecords(ctx, 0)
+		if records := fetches.Records(); len(records) > 0 {
+			return records, nil
+		}
+		if stopped.Err() != nil {
+			return nil, context.Cause(stopped)
+		}
+		if ctx.Err() != nil {
+			return nil, java.TimedOut("")
+		}
+		if err := pollError(fetches); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// print writes a record and tells the group what became of it. An error ends the tool and
+// gives the record back, unless --reject-message-on-error is set.
+func (c *consoleShareConsumer) print(r *kgo.Record) error {
+	err := c.formatter.write(c.env.Stdout, r)
+	if err == nil {
+		c.client.MarkAcks(c.outcome, r)
+		return nil
+	}
+	if !c.rejectOnError {
+		return err
+	}
+	c.env.LogException("ERROR", "Error processing message, rejecting this message: ", shareConsumerLogger, err)
+	c.client.MarkAcks(kgo.AckReject, r)
+	return nil
+}

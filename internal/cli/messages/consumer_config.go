@@ -1,0 +1,155 @@
+package messages
+
+import (
+	"math"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// consumerConfig is a set of Java consumer properties, converted to client options and to the
+// settings that the tools handle themselves.
+type consumerConfig struct {
+	opts       []kgo.Opt
+	reset      kgo.Offset
+	isolation  int8
+	autoCommit bool
+	interval   time.Duration
+	autoCreate bool
+	// pollRecords is the maximum number of records per poll.
+	pollRecords int
+}
+
+// newConsumerConfig converts Java's consumer properties.
+func newConsumerConfig(env *process.Env, props client.Props) (*consumerConfig, error) {
+	c := &consumerConfig{}
+	isolation, err := props.OneOf("isolation.level", "read_uncommitted", "read_committed", "read_uncommitted")
+	if err != nil {
+		return nil, err
+	}
+	level := kgo.ReadUncommitted()
+	if isolation == "read_committed" {
+		level, c.isolation = kgo.ReadCommitted(), 1
+	}
+	if c.reset, err = resetOffset(env, props["auto.offset.reset"]); err != nil {
+		return nil, err
+	}
+	n := client.Numbers{Props: props}
+	c.autoCommit = n.Boolean("enable.auto.commit", true)
+	c.interval = n.Millis("auto.commit.interval.ms", 5000)
+	c.autoCreate = n.Boolean("allow.auto.create.topics", true)
+	minBytes, maxBytes := n.Int("fetch.min.bytes", 1, 0), n.Int("fetch.max.bytes", 50<<20, 0)
+	partitionBytes := n.Int("max.partition.fetch.bytes", 1<<20, 0)
+	c.pollRecords = int(n.Int("max.poll.records", 500, 1))
+	checkCRCs := n.Boolean("check.crcs", true)
+	maxWait, age := n.Millis("fetch.max.wait.ms", 500), n.Millis("metadata.max.age.ms", 300_000)
+	if n.Err != nil {
+		return nil, n.Err
+	}
+	c.opts = []kgo.Opt{
+		kgo.FetchIsolationLevel(level),
+		kgo.ConsumeResetOffset(c.reset),
+		kgo.FetchMinBytes(int32(minBytes)),
+		kgo.FetchMaxBytes(int32(min(maxBytes, math.MaxInt32))),
+		kgo.FetchMaxPartitionBytes(int32(min(partitionBytes, maxBytes, math.MaxInt32))),
+		kgo.FetchMaxWait(maxWait),
+		kgo.MetadataMaxAge(max(age, time.Second)),
+	}
+	if rack := props["client.rack"]; rack != "" {
+		c.opts = append(c.opts, kgo.Rack(rack))
+	}
+	if c.autoCreate {
+		c.opts = append(c.opts, kgo.AllowAutoTopicCreation())
+	}
+	if !checkCRCs {
+		c.opts = append(c.opts, kgo.DisableFetchCRCValidation())
+	}
+	return c, nil
+}
+
+// resetOffset is where consumers start if a partition has no valid committed offset.
+func resetOffset(env *process.Env, policy string) (kgo.Offset, error) {
+	switch policy {
+	case "earliest":
+		return kgo.NewOffset().AtStart(), nil
+	case "latest":
+		return kgo.NewOffset().AtEnd(), nil
+	case "none":
+		return kgo.NoResetOffset(), nil
+	}
+	if text, ok := strings.CutPrefix(policy, "by_duration:"); ok {
+		if d, err := java.ParseDuration(text); err == nil && d >= 0 {
+			return kgo.NewOffset().AfterMilli(env.Now().Add(-d).UnixMilli()), nil
+		}
+	}
+	return kgo.Offset{}, client.ConfigError("Invalid value " + policy + " for configuration auto.offset.reset: Invalid value `" + policy +
+		"` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.")
+}
+
+// groupOptions returns the client options for members of a group.
+func groupOptions(props client.Props) ([]kgo.Opt, error) {
+	protocol, err := props.OneOf("group.protocol", "classic", "classic", "consumer", "CLASSIC", "CONSUMER")
+	if err != nil {
+		return nil, err
+	}
+	n := client.Numbers{Props: props}
+	opts := []kgo.Opt{
+		kgo.ConsumerGroup(props["group.id"]),
+		kgo.RebalanceTimeout(n.Millis("max.poll.interval.ms", 300_000)),
+		kgo.DisableAutoCommit(),
+		kgo.BlockRebalanceOnPoll(),
+	}
+	if strings.EqualFold(protocol, "consumer") {
+		opts = append(opts, kgo.ServerSideBalancer(), kgo.Balancers(serverAssignor(props["group.remote.assignor"])))
+	} else {
+		balancers, err := balancers(props["partition.assignment.strategy"])
+		if err != nil {
+			return nil, err
+		}
+		opts = append(opts, kgo.Balancers(balancers...),
+			kgo.SessionTimeout(n.Millis("session.timeout.ms", 45_000)),
+			kgo.HeartbeatInterval(n.Millis("heartbeat.interval.ms", 3000)))
+	}
+	if id := props["group.instance.id"]; id != "" {
+		opts = append(opts, kgo.InstanceID(id))
+	}
+	return opts, n.Err
+}
+
+// serverAssignor maps the name of a server-side assignor to the library's. Without a name the
+// broker uses its default, uniform.
+func serverAssignor(name string) kgo.GroupBalancer {
+	if name == "range" {
+		return kgo.RangeBalancer()
+	}
+	return kgo.StickyBalancer()
+}
+
+// balancers converts a list of Java assignor classes. The default is the same as Java's.
+func balancers(classes string) ([]kgo.GroupBalancer, error) {
+	if classes == "" {
+		return []kgo.GroupBalancer{kgo.RangeBalancer(), kgo.CooperativeStickyBalancer()}, nil
+	}
+	var list []kgo.GroupBalancer
+	for _, class := range strings.Split(classes, ",") {
+		class = strings.TrimSpace(class)
+		switch class[strings.LastIndexByte(class, '.')+1:] {
+		case "RangeAssignor", "range":
+			list = append(list, kgo.RangeBalancer())
+		case "RoundRobinAssignor", "roundrobin":
+			list = append(list, kgo.RoundRobinBalancer())
+		case "StickyAssignor", "sticky":
+			list = append(list, kgo.StickyBalancer())
+		case "CooperativeStickyAssignor", "cooperative-sticky":
+			list = append(list, kgo.CooperativeStickyBalancer())
+		default:
+			return nil, client.ConfigError("Invalid value " + class + " for configuration partition.assignment.strategy: Class " + class + " could not be found.")
+		}
+	}
+	return list, nil
+}

@@ -1,0 +1,207 @@
+package messages
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunConsumerPerf runs kafka-consumer-perf-test.
+func RunConsumerPerf(env *process.Env, args []string) int {
+	o := newConsumerPerfOptions(env)
+	if err := o.parse(env, args); err != nil {
+		return o.parser.Stop(env, err)
+	}
+	if !o.set.Has(o.hideHeader) {
+		printConsumerPerfHeader(env, o.set.Has(o.details))
+	}
+	c, err := openConsumerPerf(env, o)
+	if err == nil {
+		err = c.run()
+	}
+	var exit *process.ExitError
+	switch {
+	case err == nil:
+		return 0
+	case errors.As(err, &exit):
+		return exit.Code
+	}
+	return env.FailCaused(err)
+}
+
+func printConsumerPerfHeader(env *process.Env, details bool) {
+	first := "start.time, end.time"
+	if details {
+		first = "time, threadId"
+	}
+	env.Outln(first + ", data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec")
+}
+
+// consumerPerf is one run of kafka-consumer-perf-test.
+type consumerPerf struct {
+	*consumerPerfPlan
+	env          *process.Env
+	conf         *consumerConfig
+	client       *client.Client
+	metrics      *clientMetrics
+	clientID     string
+	printMetrics bool
+	positions    *positions
+	joining      *joinClock
+}
+
+// openConsumerPerf creates the client before it validates the rest of the command line, as
+// Kafka's tool does. So the same error is reported if there are several.
+func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, error) {
+	env.UntilStopped()
+	props, err := o.props()
+	if err != nil {
+		return nil, err
+	}
+	c := &consumerPerf{env: env, clientID: client.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env), printMetrics: o.set.Has(o.printMetrics)}
+	c.metrics = newClientMetrics("consumer", props["client.id"])
+	opts, err := c.options(o, props)
+	if err != nil {
+		return nil, err
+	}
+	if c.client, err = client.New(env, "Consumer", props, opts...); err != nil {
+		return nil, java.NotConstructed("consumer", err)
+	}
+	if c.consumerPerfPlan, err = o.plan(); err != nil {
+		c.client.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *consumerPerf) options(o *consumerPerfOptions, props client.Props) ([]kgo.Opt, error) {
+	var err error
+	if c.conf, err = newConsumerConfig(c.env, props); err != nil {
+		return nil, err
+	}
+	group, err := groupOptions(props)
+	if err != nil {
+		return nil, err
+	}
+	topics, err := o.topics()
+	if err != nil {
+		return nil, err
+	}
+	opts := append(append(c.conf.opts, group...), topics...)
+	return append(opts, kgo.WithHooks(c.metrics), kgo.OnPartitionsAssigned(c.assigned),
+		kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost)), nil
+}
+
+func (o *consumerPerfOptions) topics() ([]kgo.Opt, error) {
+	topic, err := o.set.Value(o.topic)
+	if err != nil {
+		return nil, err
+	}
+	if o.set.Has(o.topic) {
+		return []kgo.Opt{kgo.ConsumeTopics(topic)}, nil
+	}
+	include, err := o.set.Value(o.include)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := regexp.Compile(include); err != nil {
+		return nil, &java.Exception{Class: "java.util.regex.PatternSyntaxException", Text: err.Error()}
+	}
+	return []kgo.Opt{kgo.ConsumeRegex(), kgo.ConsumeTopics("^(?:" + include + ")$")}, nil
+}
+
+func (c *consumerPerf) assigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	c.joining.assigned(partitions)
+}
+
+func (c *consumerPerf) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+	if c.conf.autoCommit {
+		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+c.clientID+"]")
+	}
+	c.lost(ctx, cl, partitions)
+}
+
+func (c *consumerPerf) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	c.positions.forget(partitions)
+	c.joining.revoked(partitions)
+}
+
+func (c *consumerPerf) run() error {
+	report := newConsumerPerfReport(c.env, c.consumerPerfPlan, c.joining)
+	err := c.consume(report)
+	end := c.env.Now()
+	if err == nil && report.records < c.numRecords {
+		report.warnOfTimeout()
+	}
+	c.close()
+	if err != nil {
+		return err
+	}
+	if !c.details {
+		report.printTotal(end)
+	}
+	if c.printMetrics {
+		c.metrics.print(c.env)
+	}
+	return nil
+}
+
+const perfPoll = 100 * time.Millisecond
+
+// consume polls until it has enough records or none arrive for too long.
+func (c *consumerPerf) consume(report *consumerPerfReport) error {
+	now := c.env.Now()
+	idleSince, committed := now, now
+	for report.records < c.numRecords && now.Sub(idleSince).Milliseconds() <= c.timeoutMs {
+		ctx, cancel := context.WithTimeout(c.env.UntilStopped(), perfPoll)
+		fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
+		cancel()
+		if err := c.env.Stopped(); err != nil {
+			return err
+		}
+		now = c.env.Now()
+		if c.count(fetches, report, now) {
+			idleSince = now
+		} else if err := pollError(fetches); err != nil {
+			return err
+		}
+		if c.conf.autoCommit && now.Sub(committed) >= c.conf.interval {
+			c.positions.commit(c.env.UntilCut(), c.client.Client, c.env, c.client.Name)
+			committed = now
+		}
+		c.client.AllowRebalance()
+	}
+	return nil
+}
+
+// count adds the records of a poll and reports whether there were any.
+func (c *consumerPerf) count(fetches kgo.Fetches, report *consumerPerfReport, now time.Time) bool {
+	any := false
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if len(p.Records) == 0 {
+			return
+		}
+		any = true
+		for _, r := range p.Records {
+			report.record(len(r.Key)+len(r.Value), now)
+		}
+		c.positions.advance(p.Records[len(p.Records)-1])
+	})
+	return any
+}
+
+func (c *consumerPerf) close() {
+	if c.conf.autoCommit {
+		ctx, cancel := context.WithTimeout(c.env.UntilCut(), 5*time.Second)
+		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
+		cancel()
+	}
+	c.client.Close()
+}

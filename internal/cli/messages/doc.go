@@ -1,0 +1,3 @@
+// Package messages implements the tools that produce and consume records: the console clients, the
+// performance tests, the verifiable clients and kafka-e2e-latency.
+package messages

@@ -1,0 +1,101 @@
+package messages
+
+import (
+	"math"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+)
+
+// producerConfig is a set of Java producer properties, converted to client options and to the
+// limits that the tools enforce themselves.
+type producerConfig struct {
+	opts       []kgo.Opt
+	maxBlock   time.Duration
+	maxRequest int64 // in bytes (max.request.size)
+}
+
+// newProducerConfig converts Java's producer properties.
+func newProducerConfig(props client.Props) (*producerConfig, error) {
+	acks, err := props.OneOf("acks", "all", "all", "-1", "0", "1")
+	if err != nil {
+		return nil, err
+	}
+	codec, err := producerCodec(props)
+	if err != nil {
+		return nil, err
+	}
+	n := client.Numbers{Props: props}
+	linger := n.Millis("linger.ms", 5)
+	requestTimeout := n.Millis("request.timeout.ms", 30_000)
+	deliveryTimeout := n.Millis("delivery.timeout.ms", 120_000)
+	metadataAge := n.Millis("metadata.max.age.ms", 300_000)
+	transactionTimeout := n.Millis("transaction.timeout.ms", 60_000)
+	c := &producerConfig{maxBlock: n.Millis("max.block.ms", 60_000)}
+	retries := n.Int("retries", math.MaxInt32, 0)
+	memory := n.Number("buffer.memory", 32<<20)
+	batchSize := n.Int("batch.size", 16<<10, 0)
+	c.maxRequest = n.Int("max.request.size", 1<<20, 0)
+	inFlight := n.Int("max.in.flight.requests.per.connection", 5, 1)
+	ignoreKeys := n.Boolean("partitioner.ignore.keys", false)
+	idempotent := n.Boolean("enable.idempotence", true)
+	if n.Err != nil {
+		return nil, n.Err
+	}
+	c.opts = []kgo.Opt{
+		kgo.ProducerBatchCompression(codec),
+		kgo.ProducerLinger(linger),
+		kgo.RecordRetries(int(retries)),
+		kgo.RecordDeliveryTimeout(max(deliveryTimeout, time.Second)),
+		// The library requires at least 100 ms.
+		kgo.ProduceRequestTimeout(max(requestTimeout, 100*time.Millisecond)),
+		// Like Java's producer, give up a connection after request.timeout.ms without a response.
+		// Otherwise a broker that hangs would delay a record by more than ten seconds.
+		kgo.RequestTimeoutOverhead(max(requestTimeout, 100*time.Millisecond)),
+		kgo.MetadataMaxAge(max(metadataAge, time.Second)),
+		kgo.TransactionTimeout(transactionTimeout),
+		kgo.MaxBufferedBytes(int(memory)),
+		// In Java, batch.size only determines when a batch is full. A larger record gets a batch
+		// of its own, up to max.request.size. The library accepts 512 B to 1 GiB; checkRecordSize
+		// handles all sizes.
+		kgo.ProducerBatchMaxBytes(int32(min(max(c.maxRequest, 512), 1<<30))),
+		kgo.BrokerMaxWriteBytes(int32(min(max(c.maxRequest, 100<<20), 1<<30))),
+		kgo.RecordPartitioner(kgo.UniformBytesPartitioner(int(max(batchSize, 1)), true, !ignoreKeys, nil)),
+		kgo.AllowAutoTopicCreation(),
+	}
+	switch acks {
+	case "0":
+		c.opts = append(c.opts, kgo.RequiredAcks(kgo.NoAck()))
+		idempotent = false
+	case "1":
+		c.opts = append(c.opts, kgo.RequiredAcks(kgo.LeaderAck()))
+		idempotent = false
+	default:
+		c.opts = append(c.opts, kgo.RequiredAcks(kgo.AllISRAcks()))
+	}
+	// As in Java, idempotent writes need retries.
+	if !idempotent || retries == 0 {
+		c.opts = append(c.opts, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(int(max(inFlight, 1))))
+	}
+	return c, nil
+}
+
+func producerCodec(props client.Props) (kgo.CompressionCodec, error) {
+	name, err := props.OneOf("compression.type", "none", "none", "gzip", "snappy", "lz4", "zstd")
+	if err != nil {
+		return kgo.NoCompression(), err
+	}
+	switch name {
+	case "gzip":
+		return kgo.GzipCompression(), nil
+	case "snappy":
+		return kgo.SnappyCompression(), nil
+	case "lz4":
+		return kgo.Lz4Compression(), nil
+	case "zstd":
+		return kgo.ZstdCompression(), nil
+	}
+	return kgo.NoCompression(), nil
+}

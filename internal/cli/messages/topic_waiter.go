@@ -1,0 +1,69 @@
+package messages
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// topicWaiter requests a topic's metadata until it exists. The request creates the topic if
+// the cluster allows that. Meanwhile it logs the same warnings as Java's clients.
+type topicWaiter struct {
+	*client.Client
+	create      bool
+	correlation int
+}
+
+// wait returns nil once the topic exists. It returns the error of Java's producer if the topic
+// cannot be used or the context ends.
+func (w *topicWaiter) wait(ctx context.Context, topic string) error {
+	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
+		err := w.ask(ctx, topic)
+		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) || java.HasCode(err, wire.None) {
+			return err
+		}
+		if process.Sleep(ctx, backoff) != nil {
+			return ctx.Err()
+		}
+	}
+}
+
+func (w *topicWaiter) ask(ctx context.Context, topic string) error {
+	w.correlation++
+	req := kmsg.NewPtrMetadataRequest()
+	req.AllowAutoTopicCreation = w.create
+	rt := kmsg.NewMetadataRequestTopic()
+	rt.Topic = kmsg.StringPtr(topic)
+	req.Topics = append(req.Topics, rt)
+	resp, err := w.Request(ctx, req)
+	if err != nil {
+		return err
+	}
+	code := wire.None
+	for _, t := range resp.(*kmsg.MetadataResponse).Topics {
+		code = wire.ErrorCode(t.ErrorCode)
+	}
+	if code == wire.None {
+		return nil
+	}
+	w.Env.Log("WARN", fmt.Sprintf("%s The metadata response from the cluster reported a recoverable issue with correlation id %d : {%s=%s}",
+		w.Name, w.correlation, topic, code.Name()), "org.apache.kafka.clients.NetworkClient")
+	err = java.BrokerError(int16(code), nil)
+	switch e := err.(*java.Exception); code {
+	case wire.InvalidTopicException:
+		w.Env.Log("ERROR", fmt.Sprintf("%s Metadata response reported invalid topics [%s]", w.Name, topic), "org.apache.kafka.clients.Metadata")
+		e.Text = "Invalid topics: [" + topic + "]"
+	case wire.TopicAuthorizationFailed:
+		w.Env.Log("ERROR", fmt.Sprintf("%s Topic authorization failed for topics [%s]", w.Name, topic), "org.apache.kafka.clients.Metadata")
+		e.Text = "Not authorized to access topics: [" + strings.TrimSpace(topic) + "]"
+	}
+	return err
+}

@@ -1,0 +1,259 @@
+package messages
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/argparse"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// RunVerifiableConsumer runs kafka-verifiable-consumer.
+func RunVerifiableConsumer(env *process.Env, args []string) int {
+	p := newVerifiableConsumerArgs()
+	return argparse.Run(p.Parser, env, args, p.plan, consumeVerifiably)
+}
+
+// verifiableConsumer is one run of kafka-verifiable-consumer.
+type verifiableConsumer struct {
+	*verifiableConsumerPlan
+	env       *process.Env
+	events    *eventWriter
+	conf      *consumerConfig
+	client    *client.Client
+	positions *positions
+	consumed  int64
+}
+
+func consumeVerifiably(env *process.Env, plan *verifiableConsumerPlan) error {
+	env.UntilStopped()
+	c := &verifiableConsumer{verifiableConsumerPlan: plan, env: env, events: &eventWriter{env: env}, positions: newPositions()}
+	var err error
+	if c.conf, err = newConsumerConfig(env, plan.props); err != nil {
+		return err
+	}
+	group, err := groupOptions(plan.props)
+	if err != nil {
+		return java.NotConstructed("consumer", err)
+	}
+	// Creating the client joins the group.
+	c.events.write("startup_complete", nil)
+	opts := append(append(c.conf.opts, group...), kgo.ConsumeTopics(plan.topic),
+		kgo.OnPartitionsAssigned(c.assigned), kgo.OnPartitionsRevoked(c.revoked), kgo.OnPartitionsLost(c.lost))
+	if c.client, err = client.New(env, "Consumer", plan.props, opts...); err != nil {
+		return java.NotConstructed("consumer", err)
+	}
+	return c.run()
+}
+
+// run consumes until it has enough records, a signal arrives or an error occurs. As in Kafka's
+// tool, an error is logged but the exit code is 0.
+func (c *verifiableConsumer) run() error {
+	err := c.consume()
+	var stopped *process.SignalError
+	interrupted := errors.As(err, &stopped)
+	switch {
+	case interrupted:
+		c.events.write("shutdown_requested", nil)
+	case err != nil:
+		c.env.LogException("ERROR", "Error during processing, terminating consumer process: ", "org.apache.kafka.tools.VerifiableConsumer", err)
+	}
+	c.close()
+	c.events.write("shutdown_complete", nil)
+	if interrupted {
+		return &process.ExitError{Code: process.SignalExit(stopped.Signal)}
+	}
+	c.events.write("shutdown_requested", nil)
+	return nil
+}
+
+func (c *verifiableConsumer) close() {
+	ctx, cancel := context.WithTimeout(c.env.UntilCut(), c.closing)
+	defer cancel()
+	if c.autocommit {
+		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
+	}
+	c.client.AllowRebalance()
+	_ = c.client.LeaveGroupContext(ctx) // the group finds out by itself if this fails
+	c.client.Close()
+}
+
+func (c *verifiableConsumer) consume() error {
+	committed := c.env.Now()
+	for c.maxMessages < 0 || c.consumed < c.maxMessages {
+		stopped := c.env.UntilStopped()
+		ctx, cancel := context.WithTimeout(stopped, perfPoll)
+		fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
+		cancel()
+		if stopped.Err() != nil {
+			return context.Cause(stopped)
+		}
+		if fetches.NumRecords() == 0 {
+			if err := pollError(fetches); err != nil {
+				return err
+			}
+		} else if err := c.received(fetches); err != nil {
+			return err
+		}
+		if now := c.env.Now(); c.autocommit && now.Sub(committed) >= c.conf.interval {
+			c.positions.commit(c.env.UntilCut(), c.client.Client, c.env, c.client.Name)
+			committed = now
+		}
+		c.client.AllowRebalance()
+	}
+	return nil
+}
+
+type partitionEvent struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+}
+
+type recordsEvent struct {
+	partitionEvent
+	Count     int   `json:"count"`
+	MinOffset int64 `json:"minOffset"`
+	MaxOffset int64 `json:"maxOffset"`
+}
+
+// received prints an event for the records of a poll, without those beyond the maximum, and
+// commits them unless auto-commit is on.
+func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
+	summaries := []recordsEvent{}
+	offsets := map[string]map[int32]kgo.EpochOffset{}
+	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		records := p.Records
+		if c.maxMessages >= 0 {
+			records = records[:min(int64(len(records)), c.maxMessages-c.consumed)]
+		}
+		if len(records) == 0 {
+			return
+		}
+		last := records[len(records)-1]
+		summaries = append(summaries, recordsEvent{partitionEvent{p.Topic, p.Partition}, len(records), records[0].Offset, last.Offset})
+		if offsets[p.Topic] == nil {
+			offsets[p.Topic] = map[int32]kgo.EpochOffset{}
+		}
+		offsets[p.Topic][p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: last.Offset + 1}
+		c.positions.advance(last)
+		if c.verbose {
+			c.printRecords(records)
+		}
+		c.consumed += int64(len(records))
+	})
+	c.events.write("records_consumed", struct {
+		Count      int            `json:"count"`
+		Partitions []recordsEvent `json:"partitions"`
+	}{fetches.NumRecords(), summaries})
+	if c.autocommit {
+		return nil
+	}
+	return c.commit(offsets)
+}
+
+func (c *verifiableConsumer) printRecords(records []*kgo.Record) {
+	for _, r := range records {
+		c.events.write("record_data", recordEvent(r))
+	}
+}
+
+func recordEvent(r *kgo.Record) any {
+	return struct {
+		Key   jsonText `json:"key"`
+		Value jsonText `json:"value"`
+		partitionEvent
+		Offset int64 `json:"offset"`
+	}{jsonText{r.Key}, jsonText{r.Value}, partitionEvent{r.Topic, r.Partition}, r.Offset}
+}
+
+type commitEvent struct {
+	partitionEvent
+	Offset int64 `json:"offset"`
+}
+
+// commit prints the result of a commit. Only if the member is fenced does it return an error.
+func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset) error {
+	var failed error
+	ctx := kgo.PreCommitFnContext(c.env.UntilCut(), withoutMetadata)
+	c.client.CommitOffsetsSync(ctx, offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
+		failed = commitFailure(resp, err)
+	})
+	var e *java.Exception
+	if errors.As(failed, &e) && e.Class == java.ErrorsPackage+"FencedInstanceIdException" {
+		return failed
+	}
+	event := struct {
+		Offsets []commitEvent `json:"offsets"`
+		Error   string        `json:"error,omitempty"`
+		Success bool          `json:"success"`
+	}{Offsets: []commitEvent{}, Success: failed == nil}
+	if failed != nil {
+		event.Error = failed.Error()
+	}
+	for topic, partitions := range offsets {
+		for id, at := range partitions {
+			event.Offsets = append(event.Offsets, commitEvent{partitionEvent{topic, id}, at.Offset})
+		}
+	}
+	slices.SortFunc(event.Offsets, func(a, b commitEvent) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	c.events.write("offsets_committed", event)
+	return nil
+}
+
+// commitFailure returns the first error of a commit.
+func commitFailure(resp *kmsg.OffsetCommitResponse, err error) error {
+	if known, ok := java.AsBrokerError(err); ok {
+		return known
+	}
+	if err != nil || resp == nil {
+		return err
+	}
+	for _, t := range resp.Topics {
+		for _, p := range t.Partitions {
+			err = cmp.Or(err, java.BrokerError(p.ErrorCode, nil))
+		}
+	}
+	return err
+}
+
+func (c *verifiableConsumer) assigned(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	c.partitionsEvent("partitions_assigned", partitions)
+}
+
+func (c *verifiableConsumer) revoked(ctx context.Context, cl *kgo.Client, partitions map[string][]int32) {
+	if c.autocommit {
+		c.positions.commit(ctx, cl, c.env, "[Consumer clientId="+client.ClientLabel("Consumer", c.props)+"]")
+	}
+	c.lost(ctx, cl, partitions)
+}
+
+// lost prints the same event as revoked, because a Java listener that does not implement
+// onPartitionsLost does so too.
+func (c *verifiableConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	c.positions.forget(partitions)
+	c.partitionsEvent("partitions_revoked", partitions)
+}
+
+func (c *verifiableConsumer) partitionsEvent(name string, partitions map[string][]int32) {
+	list := []partitionEvent{}
+	for topic, ids := range partitions {
+		for _, id := range ids {
+			list = append(list, partitionEvent{topic, id})
+		}
+	}
+	slices.SortFunc(list, func(a, b partitionEvent) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	})
+	c.events.write(name, struct {
+		Partitions []partitionEvent `json:"partitions"`
+	}{list})
+}

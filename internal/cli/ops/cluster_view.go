@@ -1,0 +1,213 @@
+package ops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/cli/admin"
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/cli/java"
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// connectionArgs are the options that say how to reach a cluster, named as in Kafka's tools.
+type connectionArgs struct {
+	servers, commandConfig string
+}
+
+func (a *connectionArgs) flags(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&a.servers, "bootstrap-server", "", "`host:port` of a running broker; several with commas")
+	cmd.Flags().StringVar(&a.commandConfig, "command-config", "", "properties `file` of the client: security and timeouts")
+}
+
+func (a *connectionArgs) given() bool { return a.servers != "" }
+
+// clusterView is what brolga's own commands know of a running cluster, brolga's or Kafka's.
+type clusterView struct {
+	*admin.Client
+	props   client.Props
+	cluster *admin.Cluster // the brokers that are up
+	fenced  []int32        // registered brokers that are down
+	self    int32          // the broker at the bootstrap address, -1 if unknown
+}
+
+// open connects to the cluster. If that fails, the error is a sentence for the user.
+func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
+	props := client.Props{}
+	if a.commandConfig != "" {
+		var err error
+		if props, err = client.ReadProps(a.commandConfig); err != nil {
+			return nil, fmt.Errorf("Cannot read %s: %w", a.commandConfig, err)
+		}
+	}
+	if err := reachable(a.servers, props); err != nil {
+		return nil, err
+	}
+	props.OrDefault("default.api.timeout.ms", "10000")
+	quiet := *env
+	quiet.Stderr = io.Discard // the error below replaces a warning for each attempt
+	client, err := admin.New(&quiet, props, a.servers)
+	if err != nil {
+		return nil, err
+	}
+	t := &clusterView{Client: client, props: props, self: -1}
+	if t.cluster, err = t.DescribeCluster(admin.ClusterQuery{}); err != nil {
+		t.Close()
+		return nil, fmt.Errorf("%s answers, but does not describe its cluster: %w", a.servers, err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
+	defer cancel()
+	if id, ok := identifyBroker(ctx, t.SeedBrokers()[0], t.cluster.IDs()); ok {
+		t.self = id
+	}
+	if all, err := t.DescribeCluster(admin.ClusterQuery{Fenced: true}); err == nil { // since Kafka 4.0
+		for _, n := range all.Nodes {
+			if n.Fenced {
+				t.fenced = append(t.fenced, n.ID)
+			}
+		}
+	}
+	return t, nil
+}
+
+// reachable returns nil if a Kafka broker answers at any of the addresses.
+func reachable(servers string, props client.Props) error {
+	var why []string
+	for _, address := range strings.Split(servers, ",") {
+		p := probe(context.Background(), strings.TrimSpace(address), props)
+		if p.speaksKafka {
+			return nil
+		}
+		why = append(why, strings.TrimSpace(address)+" "+p.trouble)
+	}
+	return fmt.Errorf("No broker can be reached: %s", strings.Join(why, "; "))
+}
+
+// unreachable returns the brokers whose advertised addresses cannot be reached from here. If
+// there are any, later requests go to the bootstrap broker.
+func (t *clusterView) unreachable() map[int32]bool {
+	lost := map[int32]bool{}
+	var routes []*clientRoute
+	for _, n := range t.cluster.Nodes {
+		r := unnamedRoute(n)
+		r.Protocol = protocolOf(t.props)
+		routes = append(routes, r)
+	}
+	followRoutes(routes, t.props)
+	for _, r := range routes {
+		if !r.path.speaksKafka {
+			t.Only = t.SeedBrokers()[0]
+			lost[r.Broker] = true
+		}
+	}
+	return lost
+}
+
+// chooseBroker returns the wanted broker or, if wanted is negative, the one at the bootstrap
+// address.
+func (t *clusterView) chooseBroker(wanted int32) (int32, error) {
+	ids := t.cluster.IDs()
+	if t.self >= 0 && (wanted < 0 || wanted == t.self) {
+		t.Only = t.SeedBrokers()[0] // its advertised address may be unreachable
+		return t.self, nil
+	}
+	for _, id := range ids {
+		if id == wanted {
+			return id, nil
+		}
+	}
+	if wanted >= 0 {
+		return 0, fmt.Errorf("There is no broker %d; the brokers are %s", wanted, admin.JoinIDs(ids, ", "))
+	}
+	if len(ids) == 0 {
+		return 0, errors.New("The cluster has no broker")
+	}
+	return ids[0], nil
+}
+
+// localPort returns the port of a broker that runs on this machine or in this container,
+// otherwise 0. The advertised address may be wrong, so the bootstrap address counts too.
+func (t *clusterView) localPort(broker int32) int {
+	var ways []string
+	if broker == t.self {
+		ways = strings.Split(t.props["bootstrap.servers"], ",")[:1]
+	}
+	for _, n := range t.cluster.Nodes {
+		if n.ID == broker {
+			ways = append(ways, net.JoinHostPort(n.Host, fmt.Sprint(n.Port)))
+		}
+	}
+	for _, address := range ways {
+		host, _, _ := net.SplitHostPort(strings.TrimSpace(address))
+		if ips, _ := net.LookupHost(host); slices.ContainsFunc(ips, ownAddress) {
+			return portOf(strings.TrimSpace(address))
+		}
+	}
+	return 0
+}
+
+// localServerArgs returns the arguments of a broker that runs on this machine, otherwise nil.
+func (t *clusterView) localServerArgs(broker int32) *localArgs {
+	if port := t.localPort(broker); port > 0 {
+		if p := listenerProcess(port); p != nil {
+			return serverArguments(p.pid)
+		}
+	}
+	return nil
+}
+
+// identifyBroker finds out which broker a connection leads to: only that one describes its own
+// configuration.
+func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, bool) {
+	for _, id := range ids {
+		resp, err := b.Request(ctx, askConfigs(id, "node.id"))
+		if err != nil {
+			return 0, false
+		}
+		for _, r := range resp.(*kmsg.DescribeConfigsResponse).Resources {
+			if r.ErrorCode == 0 {
+				return id, true
+			}
+		}
+	}
+	return 0, false
+}
+
+func askConfigs(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
+	req := kmsg.NewPtrDescribeConfigsRequest()
+	resource := kmsg.NewDescribeConfigsRequestResource()
+	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker)
+	resource.ConfigNames = names
+	req.Resources = append(req.Resources, resource)
+	return req
+}
+
+// brokerConfigs returns the configuration that a broker runs with.
+func (t *clusterView) brokerConfigs(broker int32) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+	asked := *t.Client
+	if asked.Only != nil && broker != t.self {
+		asked.Only = t.Broker(int(broker))
+	}
+	resp, err := admin.Call[*kmsg.DescribeConfigsResponse](&asked, "describeConfigs", askConfigs(broker))
+	if err != nil {
+		return nil, err
+	}
+	if len(resp.Resources) == 0 {
+		return nil, fmt.Errorf("Broker %d does not describe its configuration", broker)
+	}
+	r := resp.Resources[0]
+	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {
+		return nil, err
+	}
+	admin.SortConfigs(r.Configs)
+	return r.Configs, nil
+}

@@ -1,0 +1,182 @@
+package ops
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+// configArgs holds the options of `brolga config`.
+type configArgs struct {
+	local      localArgs
+	connection connectionArgs
+	broker     int32
+	changed    bool
+	names      []string
+	json       bool
+}
+
+// RunConfig runs `brolga config`, which prints every key of a node's configuration with its
+// value and its source.
+func RunConfig(env *process.Env, args []string) int {
+	a := configArgs{broker: -1}
+	cmd := &cobra.Command{
+		Use:   "config [server.properties]",
+		Short: "Show every key of a node's configuration, its value and where that comes from",
+		Long: `Shows every key of a node's configuration, its value and where that comes from: the default,
+the file, the environment (of a container), the command line, or a dynamic config, of this
+broker or of all.
+
+Without --bootstrap-server it is what a server would start with: the same file and --override
+arguments as for brolga server; without a file, in a container of the image, what its
+environment says. With --bootstrap-server it is what a running broker has, brolga or Kafka.`,
+		Example: `  brolga config server.properties --changed
+  brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
+  brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
+		RunE: func(_ *cobra.Command, args []string) error {
+			if err := a.local.parse(args); err != nil {
+				return err
+			}
+			return a.run(env)
+		},
+	}
+	f := cmd.Flags()
+	a.local.flags(cmd)
+	a.connection.flags(cmd)
+	f.Int32Var(&a.broker, "broker", a.broker, "the `node.id` of the broker to ask; otherwise the one behind the address")
+	f.BoolVar(&a.changed, "changed", false, "only keys that are not left at their default")
+	f.StringArrayVar(&a.names, "name", nil, "only keys with this `text` in their name, or of this form: 'log.*.ms'; may be repeated")
+	f.BoolVar(&a.json, "json", false, "print JSON")
+	return runCobra(env, cmd, args)
+}
+
+// runCobra runs one of brolga's own commands. Errors are printed as a sentence, without the
+// usage.
+func runCobra(env *process.Env, cmd *cobra.Command, args []string) int {
+	root := &cobra.Command{Use: "brolga", SilenceUsage: true, SilenceErrors: true}
+	root.AddCommand(cmd)
+	root.CompletionOptions.DisableDefaultCmd = true
+	root.SetHelpCommand(&cobra.Command{Hidden: true})
+	cmd.Flags().SortFlags = false
+	cmd.DisableFlagsInUseLine = true
+	root.SetArgs(append([]string{cmd.Name()}, args...))
+	root.SetOut(env.Stdout)
+	root.SetErr(env.Stderr)
+	err := root.Execute()
+	var end *process.ExitError
+	switch {
+	case errors.As(err, &end):
+		return end.Code
+	case err != nil:
+		env.Errln(err.Error())
+		return 1
+	}
+	return 0
+}
+
+func (a *configArgs) run(env *process.Env) error {
+	settings, about, err := a.settings(env)
+	if err != nil {
+		return err
+	}
+	shown := []setting{}
+	for _, s := range settings {
+		if (!a.changed || s.changed()) && a.named(s.Name) {
+			shown = append(shown, s)
+		}
+	}
+	if a.json {
+		out := json.NewEncoder(env.Stdout)
+		out.SetEscapeHTML(false)
+		out.SetIndent("", "  ")
+		return out.Encode(shown)
+	}
+	env.Outln("# " + about)
+	printSettings(env, shown)
+	return nil
+}
+
+// settings returns the configuration of a running broker, or the one that a server would start
+// with here.
+func (a *configArgs) settings(env *process.Env) (all []setting, about string, err error) {
+	if !a.connection.given() {
+		if a.broker >= 0 {
+			return nil, "", errors.New("--broker needs --bootstrap-server")
+		}
+		cfg, err := loadLocal(env, &a.local)
+		if err != nil {
+			return nil, "", err
+		}
+		return cfg.settings(), "What a server starts with by " + cfg.about, nil
+	}
+	t, err := a.connection.open(env)
+	if err != nil {
+		return nil, "", err
+	}
+	defer t.Close()
+	broker, err := t.chooseBroker(a.broker)
+	if err != nil {
+		return nil, "", err
+	}
+	all, err = t.brokerSettings(broker)
+	if err != nil {
+		return nil, "", err
+	}
+	about = fmt.Sprintf("What broker %d runs with", broker)
+	if started := a.startedWith(t, broker); started != nil {
+		if cfg, err := loadLocal(env, started); err == nil && cfg.given {
+			cfg.addSources(all)
+			return all, about, nil
+		}
+	}
+	return all, about + "; a static value is from its file, environment or command line", nil
+}
+
+// startedWith returns the arguments that a running broker was started with, from our command
+// line or from the broker's process if it runs on this machine. It returns nil if they are
+// unknown.
+func (a *configArgs) startedWith(t *clusterView, broker int32) *localArgs {
+	if a.local.file != "" || len(a.local.overrides) > 0 || t.Env.ContainerConfig != nil {
+		return &a.local
+	}
+	return t.localServerArgs(broker)
+}
+
+// named reports whether a key matches one of the names on the command line.
+func (a *configArgs) named(key string) bool {
+	for _, n := range a.names {
+		if fits, err := path.Match(n, key); err == nil && fits || strings.Contains(key, n) {
+			return true
+		}
+	}
+	return len(a.names) == 0
+}
+
+// printSettings prints a table. Long values do not widen their column.
+func printSettings(env *process.Env, all []setting) {
+	name, value := 0, 0
+	const widest = 32
+	for i := range all {
+		name = max(name, len(all[i].Name))
+		if n := len(all[i].text()); n <= widest {
+			value = max(value, n)
+		}
+	}
+	for i := range all {
+		s := &all[i]
+		source := s.Source
+		if s.From != "" {
+			source += " " + s.From
+		}
+		if s.Note != "" {
+			source += " (" + s.Note + ")"
+		}
+		env.Outf("%-*s  %-*s  %s\n", name, s.Name, value, s.text(), source)
+	}
+}

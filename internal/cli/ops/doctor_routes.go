@@ -1,0 +1,112 @@
+package ops
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/cli/client"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// clientRoute is an address that a listener of a broker sends clients to.
+type clientRoute struct {
+	Listener string `json:"listener"`
+	Protocol string `json:"protocol"`
+	Broker   int32  `json:"broker"`
+	Address  string `json:"address"`
+	// Reached is true if clients on this machine can use the address. Result describes what
+	// happened.
+	Reached bool   `json:"reached"`
+	Result  string `json:"result"`
+
+	used bool // this examination uses the same listener
+	path *probeResult
+}
+
+// routesOf returns the addresses that a broker with this configuration gives to clients. host
+// replaces an empty host name.
+func routesOf(cfg *config.Static, host string) []*clientRoute {
+	var routes []*clientRoute
+	for _, l := range cfg.AdvertisedListeners() {
+		if l.Host == "" {
+			l.Host = host
+		}
+		routes = append(routes, &clientRoute{Listener: l.Name, Protocol: l.Protocol.String(), Broker: cfg.NodeID(),
+			Address: net.JoinHostPort(l.Host, fmt.Sprint(l.Port))})
+	}
+	return routes
+}
+
+// followRoutes tries all addresses at once, as clients with these properties would.
+func followRoutes(routes []*clientRoute, props client.Props) {
+	var all sync.WaitGroup
+	for _, r := range routes {
+		own := props
+		if !strings.EqualFold(r.Protocol, protocolOf(props)) {
+			own = nil
+		}
+		all.Go(func() { r.path = probe(context.Background(), r.Address, own) })
+	}
+	all.Wait()
+}
+
+func protocolOf(props client.Props) string {
+	if p := props["security.protocol"]; p != "" {
+		return p
+	}
+	return "PLAINTEXT"
+}
+
+// explain sets Reached and Result after the address has been tried.
+func (r *clientRoute) explain(clusterID string) {
+	p := r.path
+	r.Result = p.trouble
+	switch {
+	case p.trouble != "":
+	case !p.speaksKafka:
+		r.Reached = true
+		r.Result = "accepts connections; --command-config with security.protocol=" + r.Protocol + " lets doctor see more"
+	case p.clusterID != clusterID:
+		r.Result = "leads to another cluster, " + p.clusterID
+	case p.node >= 0 && p.node != r.Broker:
+		r.Result = fmt.Sprintf("leads to broker %d instead", p.node)
+	default:
+		r.Reached, r.Result = true, "can be followed from here"+p.resolvedText()
+	}
+}
+
+func (d *doctor) printRoutes() {
+	if len(d.report.Listeners) == 0 {
+		return
+	}
+	rows := [][]string{{"LISTENER", "PROTOCOL", "BROKER", "CLIENTS ARE SENT TO", "FROM THIS MACHINE"}}
+	for _, r := range d.report.Listeners {
+		rows = append(rows, []string{r.Listener, r.Protocol, fmt.Sprint(r.Broker), r.Address, r.Result})
+	}
+	width := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, cell := range row {
+			width[i] = max(width[i], len(cell))
+		}
+	}
+	d.env.Outln("")
+	for _, row := range rows {
+		for i, cell := range row[:len(row)-1] {
+			d.env.Outf("%-*s  ", width[i], cell)
+		}
+		d.env.Outln(row[len(row)-1])
+	}
+}
+
+// loopback reports whether an address only works on the broker's own machine.
+func loopback(address string) bool {
+	host, _, err := net.SplitHostPort(address)
+	if err != nil {
+		return false
+	}
+	ip := net.ParseIP(host)
+	return strings.EqualFold(host, "localhost") || ip != nil && ip.IsLoopback()
+}

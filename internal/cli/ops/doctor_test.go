@@ -1,0 +1,253 @@
+package ops
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/config"
+)
+
+// report is the output of `brolga doctor --json`.
+type report struct {
+	Listeners []clientRoute
+	Findings  []finding
+}
+
+func examine(t *testing.T, args ...string) (int, report) {
+	t.Helper()
+	code, out, errs := runOwnCommand(t, nil, append([]string{"doctor", "--json"}, args...)...)
+	var r report
+	if err := json.Unmarshal([]byte(out), &r); err != nil {
+		t.Fatalf("exit %d, %v: %s%s", code, err, out, errs)
+	}
+	return code, r
+}
+
+// finding returns the finding with this text, or fails the test.
+func (r *report) finding(t *testing.T, level, says string) finding {
+	t.Helper()
+	for _, f := range r.Findings {
+		if strings.Contains(f.What, says) {
+			if f.Level != level || len(f.Fix) == 0 {
+				t.Errorf("%+v, want it %s and with a fix", f, level)
+			}
+			return f
+		}
+	}
+	t.Errorf("nothing says %q in %+v", says, r.Findings)
+	return finding{}
+}
+
+func (r *report) not(t *testing.T, says string) {
+	t.Helper()
+	for _, f := range r.Findings {
+		if strings.Contains(f.What, says) {
+			t.Errorf("%+v", f)
+		}
+	}
+}
+
+func TestDoctorOfAFile(t *testing.T) {
+	t.Parallel()
+	taken, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer taken.Close()
+	free := clitest.ClosedPort(t)
+	file := writeFile(t, "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:1,2@b:1\n"+
+		"listeners=IN://"+taken.Addr().String()+",OUT://127.0.0.1:"+free+"\nadvertised.listeners=IN://"+taken.Addr().String()+",OUT://no.such.host.invalid:9092\n"+
+		"listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=IN\n"+
+		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // and the last line has no line end
+	code, r := examine(t, file)
+	if code != 1 || len(r.Listeners) != 2 || r.Listeners[0].Reached || r.Listeners[1].Reached {
+		t.Errorf("exit %d, %+v", code, r.Listeners)
+	}
+	r.finding(t, serious, "Listener IN cannot be opened")
+	r.finding(t, serious, "no.such.host.invalid:9092, a name that this machine does not know")
+	r.finding(t, warning, "There are two controllers")
+	r.finding(t, warning, "default.replication.factor=1")
+	r.finding(t, warning, "min.insync.replicas=1")
+	r.finding(t, serious, "The data is in /tmp/no-such-dir/data")
+	fix := r.finding(t, serious, "unclean.leader.election.enable=true").Fix
+	if out, err := exec.Command("sh", "-c", strings.Join(fix, "\n")).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	_, r = examine(t, file)
+	r.not(t, "unclean")
+	r.finding(t, serious, "The data is in /tmp/no-such-dir/data")
+}
+
+// A server does not start with the data of another node or cluster.
+func TestDoctorFindsForeignData(t *testing.T) {
+	var dirs []string
+	for _, identity := range []string{"version=1\nnode.id=1\ncluster.id=one\n", "version=1\nnode.id=5\ncluster.id=one\n", "version=1\nnode.id=1\ncluster.id=two\n", "nonsense", ""} {
+		dir := t.TempDir()
+		if identity != "" {
+			if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(identity), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		dirs = append(dirs, dir)
+	}
+	_, r := examine(t, writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:1\n"+
+		"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0\nlog.dirs="+strings.Join(dirs, ",")+"\n"))
+	r.finding(t, serious, dirs[1]+" belongs to node 5, but this node is 1")
+	r.finding(t, serious, dirs[0]+" and "+dirs[2]+" belong to two clusters, one and two")
+	r.finding(t, serious, "It cannot be read whose the data directory is: "+dirs[3])
+	r.not(t, dirs[4]+"/meta.properties")
+}
+
+// The console and its certificate are looked at too.
+func TestDoctorOfAConsole(t *testing.T) {
+	const node = "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0\nconsole.listener="
+	_, r := examine(t, writeFile(t, node+"http://0.0.0.0:8080\n"))
+	r.finding(t, warning, "The console at http://0.0.0.0:8080: whoever reaches it sees and changes the cluster")
+	_, r = examine(t, writeFile(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
+	r.finding(t, warning, "Listener console: its certificate cannot be used")
+	r.not(t, "The console at")
+}
+
+// TestDoctorOfARunningBroker follows doctor's advice and runs it again.
+func TestDoctorOfARunningBroker(t *testing.T) {
+	t.Parallel()
+	b := clitest.StartBroker(t, 1)
+	_, r := examine(t, "--bootstrap-server", b.Bootstrap)
+	if len(r.Listeners) != 1 || !r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" || r.Listeners[0].Address != b.Bootstrap {
+		t.Errorf("%+v", r.Listeners)
+	}
+	r.not(t, "could not be looked at")
+	r.not(t, "unclean")
+	for _, args := range [][]string{
+		{"configs", "--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "unclean.leader.election.enable=true"},
+		{"topics", "--create", "--topic", "strict", "--config", "min.insync.replicas=2"},
+	} {
+		runBrolga(t, append(args, "--bootstrap-server", b.Bootstrap)...)
+	}
+	code, r := examine(t, "--bootstrap-server", b.Bootstrap)
+	if code != 1 {
+		t.Errorf("exit %d", code)
+	}
+	for _, says := range []string{"unclean.leader.election.enable=true", "min.insync.replicas is more than the replicas of strict-0"} {
+		for _, line := range r.finding(t, serious, says).Fix {
+			runBrolga(t, strings.Fields(line)[1:]...)
+		}
+	}
+	_, r = examine(t, "--bootstrap-server", b.Bootstrap)
+	r.not(t, "unclean")
+	r.not(t, "min.insync.replicas is more")
+}
+
+func TestDoctorFindsClientsSentAstray(t *testing.T) {
+	t.Parallel()
+	bootstrap, controller := "127.0.0.1:"+clitest.ClosedPort(t), "127.0.0.1:"+clitest.ClosedPort(t)
+	clitest.StartNode(t, 1, bootstrap, controller, "1@"+controller, false, "advertised.listeners=PLAINTEXT://no.such.host.invalid:9092")
+	clitest.AwaitPort(t, bootstrap)
+	code, r := examine(t, "--bootstrap-server", bootstrap)
+	if code != 1 || len(r.Listeners) != 1 || r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" {
+		t.Errorf("exit %d, %+v", code, r.Listeners)
+	}
+	f := r.finding(t, serious, "are sent to no.such.host.invalid:9092, which cannot be followed")
+	if !strings.Contains(strings.Join(f.Fix, "\n"), "/etc/hosts") {
+		t.Errorf("%+v", f)
+	}
+	if all := jsonSettings(t, nil, "--bootstrap-server", bootstrap); len(all) == 0 {
+		t.Error("no configuration")
+	}
+}
+
+// TestDoctorFindsOneBrokerAstray: one broker with a wrong address does not stop the
+// examination of the others, and only that one needs a change.
+func TestDoctorFindsOneBrokerAstray(t *testing.T) {
+	t.Parallel()
+	var clients, controllers, voters []string
+	for id := 1; id <= 3; id++ {
+		clients = append(clients, "127.0.0.1:"+clitest.ClosedPort(t))
+		controllers = append(controllers, "127.0.0.1:"+clitest.ClosedPort(t))
+		voters = append(voters, fmt.Sprintf("%d@%s", id, controllers[id-1]))
+	}
+	away := "127.0.0.1:" + clitest.ClosedPort(t)
+	for i := range clients {
+		advertised := clients[i]
+		if i == 1 {
+			advertised = away
+		}
+		clitest.StartNode(t, i+1, clients[i], controllers[i], strings.Join(voters, ","), true,
+			"advertised.listeners=PLAINTEXT://"+advertised)
+	}
+	for _, c := range clients {
+		clitest.AwaitPort(t, c)
+	}
+	var r report
+	for end := time.Now().Add(time.Minute); len(r.Listeners) < 3 && time.Now().Before(end); { // wait until all have registered
+		_, r = examine(t, "--bootstrap-server", clients[0])
+	}
+	for _, l := range r.Listeners {
+		if l.Listener != "PLAINTEXT" || l.Reached != (l.Broker != 2) {
+			t.Errorf("%+v", l)
+		}
+	}
+	fix := strings.Join(r.finding(t, serious, "are sent to "+away).Fix, "\n")
+	if !strings.Contains(fix, "# on broker 2, then restart it") {
+		t.Error(fix)
+	}
+	if f := r.finding(t, warning, "default.replication.factor=1"); !slices.Equal(f.Brokers, []int32{1, 3}) {
+		t.Errorf("brokers %v describe themselves", f.Brokers)
+	}
+}
+
+// TestDoctorInAContainer: in a container the name of a data directory means nothing, and the
+// advice is for whoever starts the container.
+func TestDoctorInAContainer(t *testing.T) {
+	for inside, want := range map[bool]string{false: "The data is in /tmp/kraft", true: "-p 127.0.0.1:9092:9092"} {
+		d := doctor{env: &process.Env{}}
+		if inside {
+			d.env.ContainerConfig = func() (config.Properties, map[string]string, error) { return nil, nil, nil }
+		}
+		nothing := func(string, string, bool) []string { return nil }
+		d.checkTemporaryDirs(&nodeSettings{get: func(key string) string { return map[string]string{"log.dirs": "/tmp/kraft"}[key] },
+			inContainer: func(string) bool { return inside }, setAtStart: nothing})
+		d.checkSecurity(nil, []string{"PLAINTEXT://0.0.0.0:9092"})
+		var all []string
+		for _, f := range d.report.Findings {
+			all = append(all, f.What+strings.Join(f.Fix, " "))
+		}
+		if text := strings.Join(all, "\n"); !strings.Contains(text, want) || strings.Contains(text, "ufw") == inside || strings.Contains(text, "/tmp/") == inside {
+			t.Errorf("inside %v:\n%s", inside, text)
+		}
+	}
+}
+
+func TestDoctorPrintsForPeople(t *testing.T) {
+	var out bytes.Buffer
+	d := doctor{env: &process.Env{Stdout: &out}}
+	d.report.About = "Cluster x"
+	d.addFinding(warning, []int32{1}, "It is slow", "make it fast")
+	d.addFinding(warning, []int32{2}, "It is slow", "make it fast")
+	d.report.Listeners = []*clientRoute{{Listener: "PLAINTEXT", Protocol: "PLAINTEXT", Broker: 1, Address: "a:1", Result: "leads here"}}
+	if err := d.print(); err != nil {
+		t.Fatal(err)
+	}
+	want := `Cluster x
+
+LISTENER   PROTOCOL   BROKER  CLIENTS ARE SENT TO  FROM THIS MACHINE
+PLAINTEXT  PLAINTEXT  1       a:1                  leads here
+
+WARNING  It is slow (brokers 1, 2)
+         make it fast
+`
+	if out.String() != want {
+		t.Errorf("got\n%s", out.String())
+	}
+}

@@ -1,0 +1,114 @@
+package ops
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/cli/process"
+)
+
+func TestHealth(t *testing.T) {
+	ready := true
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !ready || r.URL.Path != "/readyz" {
+			http.Error(w, "the broker is fenced", http.StatusServiceUnavailable)
+		}
+	}))
+	defer srv.Close()
+	health := func(fromEnv string, args ...string) (int, string) {
+		var stdout, stderr bytes.Buffer
+		env := &process.Env{Stdout: &stdout, Stderr: &stderr, Getenv: func(string) string { return fromEnv }}
+		code := RunHealth(env, args)
+		return code, stdout.String() + stderr.String()
+	}
+	for _, args := range [][]string{{srv.URL}, {srv.URL + "/"}} {
+		if code, out := health("", args...); code != 0 || out != "" {
+			t.Errorf("%v of a ready node: %d %q", args, code, out)
+		}
+	}
+	if code, out := health(strings.Replace(srv.URL, "127.0.0.1", "0.0.0.0", 1)); code != 0 {
+		t.Errorf("address of the environment: %d %q", code, out)
+	}
+	ready = false
+	if code, out := health(srv.URL); code != 1 || !strings.Contains(out, "the broker is fenced") {
+		t.Errorf("of a node that is not ready: %d %q", code, out)
+	}
+	srv.Close()
+	for what, args := range map[string][]string{"no node": {srv.URL}, "no address": {"::"}, "an option": {"--x"}, "too much": {"a", "b"}, "no time": {"--watch", "x"}} {
+		if code, out := health("", args...); code != 1 || strings.Count(out, "\n") != 1 {
+			t.Errorf("%s: %d %q", what, code, out)
+		}
+	}
+}
+
+// With --watch, a check that follows a successful one continues until the node is no longer
+// ready or the time is up.
+func TestHealthWatches(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	asked := 0
+	readyUntil := 1 << 20
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if asked++; asked > readyUntil {
+			http.Error(w, "the broker is fenced", http.StatusServiceUnavailable)
+		}
+	}))
+	defer srv.Close()
+	health := func() (code, questions int, stayed bool) {
+		asked = 0
+		var stderr bytes.Buffer
+		begin := time.Now()
+		const watch = 200 * time.Millisecond
+		code = RunHealth(&process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(string) string { return "" }},
+			[]string{"--watch", watch.String(), srv.URL})
+		return code, asked, time.Since(begin) >= watch
+	}
+	if code, questions, _ := health(); code != 0 || questions != 1 {
+		t.Errorf("the first good check: %d after %d questions", code, questions)
+	}
+	if code, questions, stayed := health(); code != 0 || questions < 2 || !stayed {
+		t.Errorf("the next one: %d after %d questions, stayed: %v", code, questions, stayed)
+	}
+	readyUntil = 2
+	if code, questions, _ := health(); code != 1 || questions != 3 {
+		t.Errorf("of a node that is fenced meanwhile: %d after %d questions", code, questions)
+	}
+	readyUntil = 1 << 20
+	if code, questions, _ := health(); code != 0 || questions != 1 {
+		t.Errorf("the first good check after a bad one: %d after %d questions", code, questions)
+	}
+}
+
+// A container that only runs the console has no metrics listener, so the console's answer
+// counts.
+func TestHealthOfConsole(t *testing.T) {
+	ready := true
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !ready || r.URL.Path != "/ui/readyz" {
+			http.Error(w, "not here", http.StatusServiceUnavailable)
+		}
+	}))
+	defer srv.Close()
+	_, port, _ := strings.Cut(strings.TrimPrefix(srv.URL, "http://"), ":")
+	nobody := httptest.NewServer(nil)
+	nobody.Close()
+	for what, vars := range map[string]map[string]string{
+		"as in Kafka UI": {"SERVER_PORT": port, "SERVER_SERVLET_CONTEXT_PATH": "/ui"},
+		"by our key":     {"KAFKA_CONSOLE_LISTENER": "http://0.0.0.0:" + port + "/ui"},
+	} {
+		vars["KAFKA_METRICS_LISTENER"] = nobody.URL
+		var stderr bytes.Buffer
+		env := &process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(name string) string { return vars[name] }}
+		ready = true
+		if code := RunHealth(env, nil); code != 0 {
+			t.Errorf("%s: %d %s", what, code, stderr.String())
+		}
+		ready = false
+		if code := RunHealth(env, nil); code != 1 {
+			t.Errorf("%s, not ready: %d", what, code)
+		}
+	}
+}

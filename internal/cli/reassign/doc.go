@@ -1,0 +1,3 @@
+// Package reassign implements the tools for replicas and leaders: kafka-reassign-partitions,
+// kafka-leader-election and kafka-replica-verification.
+package reassign

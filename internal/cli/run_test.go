@@ -1,0 +1,48 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/cli/clitest"
+)
+
+func TestRunUnknown(t *testing.T) {
+	env, stdout, stderr := clitest.Env("")
+	if code := Run(env, "brolga", []string{"nonsense"}); code != 1 || !strings.Contains(stderr.String(), "unknown command nonsense") {
+		t.Errorf("exit %d, %q", code, stderr)
+	}
+	if code := Run(env, "/usr/bin/brolga", []string{}); code != 0 {
+		t.Errorf("exit %d", code)
+	}
+	for _, tool := range tools() {
+		if !strings.Contains(stdout.String(), " "+tool.name+" ") {
+			t.Errorf("the help does not list %s", tool.name)
+		}
+	}
+}
+
+// The name of a link selects the tool, as does a sub-command.
+func TestRunByName(t *testing.T) {
+	for _, call := range [][]string{{"/opt/kafka/bin/kafka-storage.sh", "random-uuid"}, {"kafka-storage", "random-uuid"},
+		{"brolga", "storage", "random-uuid"}, {"brolga", "kafka-storage.sh", "random-uuid"}} {
+		env, stdout, stderr := clitest.Env("")
+		if code := Run(env, call[0], call[1:]); code != 0 || len(stdout.String()) != 23 {
+			t.Errorf("%v: exit %d, %q%q", call, code, stdout, stderr)
+		}
+	}
+}
+
+func TestFind(t *testing.T) {
+	for _, name := range []string{"kafka-topics", "kafka-topics.sh", "topics", filepath.Join("/usr/bin", "kafka-topics.sh")} {
+		if tool, ok := find(name); !ok || tool.name != "kafka-topics" {
+			t.Errorf("find(%q) = %q, %v", name, tool.name, ok)
+		}
+	}
+	for _, name := range []string{"run-class", "brolga", "kafka", "nonsense", ""} {
+		if tool, ok := find(name); ok {
+			t.Errorf("find(%q) = %q", name, tool.name)
+		}
+	}
+}
