@@ -13,7 +13,8 @@
 // one coroutine runs at a time. Time is that of a testing/synctest bubble and only advances
 // between events.
 //
-// go test runs a few hundred seeds. BROLGA_SIM_SEEDS and BROLGA_SIM_FIRST_SEED select others,
+// go test runs 20 seeds and the pinned runs; with BROLGA_TEST_FULL=1 it runs 200 seeds and checks
+// that every kind of fault took effect. BROLGA_SIM_SEEDS and BROLGA_SIM_FIRST_SEED select others,
 // and make simulate runs many. The package deliberately does not look for races, deadlocks or
 // wrong socket timeouts, because packages testcluster and test/cluster run the real code for
 // these. Package api, connections and the storage below raft's core are not included.

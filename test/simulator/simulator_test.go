@@ -31,13 +31,21 @@ func number(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// bySize selects the amount of work for go test -short, a default run and BROLGA_TEST_FULL=1.
+func bySize(short, normal, full uint64) uint64 {
+	switch {
+	case testing.Short():
+		return short
+	case os.Getenv("BROLGA_TEST_FULL") == "1":
+		return full
+	}
+	return normal
+}
+
 // TestSeeds runs BROLGA_SIM_SEEDS seeds, starting with BROLGA_SIM_FIRST_SEED. A seed that
 // fails is shrunk and printed in the format of TestPinned.
 func TestSeeds(t *testing.T) {
-	otherwise := uint64(200)
-	if testing.Short() {
-		otherwise = 20
-	}
+	otherwise := bySize(5, 20, 200)
 	seeds, first := number(t, "BROLGA_SIM_SEEDS", otherwise), number(t, "BROLGA_SIM_FIRST_SEED", 1)
 	more := number(t, "BROLGA_SIM_TXNS", 0) // for runs that concentrate on transactions
 	began := time.Now()
@@ -64,7 +72,7 @@ func TestSeeds(t *testing.T) {
 
 // TestReplay: repeating a seed results in the same events.
 func TestReplay(t *testing.T) {
-	for seed := uint64(1); seed <= 6; seed++ {
+	for seed := uint64(1); seed <= bySize(1, 2, 6); seed++ {
 		one, two := Of(seed).Do(t, nil), Of(seed).Do(t, nil)
 		if one.Hash != two.Hash || one.Events != two.Events {
 			t.Errorf("seed %d: %d events with hash %x, and then %d with %x", seed, one.Events, one.Hash, two.Events, two.Hash)
