@@ -20,20 +20,24 @@ import (
 // ways that recovery can detect, before and after the point up to which they are known to be
 // synced.
 func TestNATS7549DamagedLog(t *testing.T) {
-	for name, spoil := range map[string]func(c *Cluster, b []byte) []byte{
-		"a bit of a header": flipHeaderBit,
-		"cut short":         func(c *Cluster, b []byte) []byte { return b[:c.rng.IntN(len(b)/4)] },
-		"emptied":           func(*Cluster, []byte) []byte { return nil },
-		"the last batch":    flipLastByte,
-	} {
-		t.Run(name, func(t *testing.T) {
+	type corruption struct {
+		name  string
+		spoil func(c *Cluster, b []byte) []byte
+	}
+	for _, k := range sample([]corruption{
+		{"cut short", func(c *Cluster, b []byte) []byte { return b[:c.rng.IntN(len(b)/4)] }},
+		{"a bit of a header", flipHeaderBit},
+		{"emptied", func(*Cluster, []byte) []byte { return nil }},
+		{"the last batch", flipLastByte},
+	}, 4) {
+		t.Run(k.name, func(t *testing.T) {
 			runScenario(t, scenario{want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
 				for range 3 {
 					m := w.c.randomMember()
 					time.Sleep(w.c.randomDuration(6*time.Second, 12*time.Second)) // so that the checkpoints cover it
 					m.Kill()
 					for p := range w.partitions {
-						if m.spoilLog(fmt.Sprintf("%s-%d", w.topic, p), spoil) {
+						if m.spoilLog(fmt.Sprintf("%s-%d", w.topic, p), k.spoil) {
 							did["damaged"]++
 						}
 					}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -93,14 +94,12 @@ func writeDurably(files *vfs.Mem, name string, b []byte) error {
 }
 
 // damaged runs a scenario in which each member in turn is stopped, damaged and started again,
-// while the others continue.
-func damaged(t *testing.T, f damage.Family) {
+// while the others continue. Unless the run is full, it applies every nth kind of the family.
+func damaged(t *testing.T, f damage.Family, n int) {
+	kinds := slices.DeleteFunc(damage.InFamily(f), func(k damage.Kind) bool { return k.Promise() == damage.Refuses })
 	runScenario(t, scenario{want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
 		c := w.c
-		for i, k := range damage.InFamily(f) {
-			if k.Promise() == damage.Refuses {
-				continue
-			}
+		for i, k := range sample(kinds, n) {
 			m := c.randomMember()
 			if i%2 == 0 {
 				m.Kill()
@@ -134,55 +133,52 @@ func (w *Workload) without(m *Member) error {
 
 // TestDamagedTails: everything after the last valid batch is truncated, and the lost records
 // are copied from the other replicas.
-func TestDamagedTails(t *testing.T) { damaged(t, damage.Tail) }
+func TestDamagedTails(t *testing.T) { damaged(t, damage.Tail, 2) }
 
 // TestDamagedFiles: files that can be rebuilt are rebuilt.
-func TestDamagedFiles(t *testing.T) { damaged(t, damage.Auxiliary) }
+func TestDamagedFiles(t *testing.T) { damaged(t, damage.Auxiliary, 7) }
 
 // TestDamagedBatches: bits are flipped in old data that was flushed and replicated long ago,
 // which recovery does not read.
-func TestDamagedBatches(t *testing.T) { damaged(t, damage.Flip) }
+func TestDamagedBatches(t *testing.T) { damaged(t, damage.Flip, 2) }
 
 // TestLostFiles: partitions, logs or the whole content of a disk are missing or have been
 // reset to an earlier state.
-func TestLostFiles(t *testing.T) { damaged(t, damage.Loss) }
+func TestLostFiles(t *testing.T) { damaged(t, damage.Loss, 1) }
 
 // TestDamagedQuorum: damage to the metadata log's directory that can be repaired.
-func TestDamagedQuorum(t *testing.T) { damaged(t, damage.Quorum) }
+func TestDamagedQuorum(t *testing.T) { damaged(t, damage.Quorum, 2) }
 
 // TestRefusals: a node with a damaged identity or damaged quorum state does not start, and
 // says why. With its files restored, it rejoins the cluster. Meanwhile the other nodes
 // continue.
 func TestRefusals(t *testing.T) {
-	for _, f := range []damage.Family{damage.Identity, damage.Quorum, damage.Loss} {
-		for _, k := range damage.InFamily(f) {
-			if k.Promise() != damage.Refuses {
-				continue
-			}
-			t.Run(string(k), func(t *testing.T) {
-				runScenario(t, scenario{want: []string{"refused"}, happens: func(w *Workload, did faultCounts) {
-					t := w.c.T // of the seed
-					m := w.c.randomMember()
-					m.Stop()
-					good := m.files.CrashClone(vfs.CrashOptions{})
-					if m.damage(k) == "" {
-						return
-					}
-					err := m.refusal()
-					if err == nil {
-						t.Fatalf("%s: the node starts, or says nothing", k)
-					}
-					t.Logf("%s: %v", k, err)
-					if text := err.Error(); len(text) < 20 || strings.Contains(text, "panic") || strings.Contains(text, "BUG") {
-						t.Errorf("%s: no sentence for people: %v", k, err)
-					}
-					did["refused"]++
-					time.Sleep(w.c.randomDuration(0, time.Second))
-					m.files = good
-					m.Start()
-				}})
-			})
-		}
+	kinds := slices.Concat(damage.InFamily(damage.Identity), damage.InFamily(damage.Quorum), damage.InFamily(damage.Loss))
+	kinds = slices.DeleteFunc(kinds, func(k damage.Kind) bool { return k.Promise() != damage.Refuses })
+	for _, k := range sample(kinds, 5) {
+		t.Run(string(k), func(t *testing.T) {
+			runScenario(t, scenario{want: []string{"refused"}, happens: func(w *Workload, did faultCounts) {
+				t := w.c.T // of the seed
+				m := w.c.randomMember()
+				m.Stop()
+				good := m.files.CrashClone(vfs.CrashOptions{})
+				if m.damage(k) == "" {
+					return
+				}
+				err := m.refusal()
+				if err == nil {
+					t.Fatalf("%s: the node starts, or says nothing", k)
+				}
+				t.Logf("%s: %v", k, err)
+				if text := err.Error(); len(text) < 20 || strings.Contains(text, "panic") || strings.Contains(text, "BUG") {
+					t.Errorf("%s: no sentence for people: %v", k, err)
+				}
+				did["refused"]++
+				time.Sleep(w.c.randomDuration(0, time.Second))
+				m.files = good
+				m.Start()
+			}})
+		})
 	}
 }
 

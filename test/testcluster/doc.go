@@ -13,8 +13,10 @@
 // when each of them waits for another or for a timer. Product code that waits for a mutex
 // which is held during I/O stops the clock; that is a bug in the product.
 //
-// By default, go test runs every scenario with one seed. BROLGA_CLUSTER_SEEDS=20 uses twenty
-// seeds, BROLGA_CLUSTER_FIRST_SEED=7 starts with the seventh.
+// By default, go test runs every scenario with one seed, a fixed sample of the kinds of damage,
+// and clients at a fifth of their request rate. BROLGA_TEST_FULL=1 runs every kind at the full
+// rate. BROLGA_CLUSTER_SEEDS=20 uses twenty seeds, BROLGA_CLUSTER_FIRST_SEED=7 starts with the
+// seventh.
 //
 // It deliberately does not make runs repeatable: the seed determines the faults and their
 // times, but the scheduler determines the rest. A goroutine cannot be frozen either. A paused

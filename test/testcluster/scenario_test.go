@@ -27,6 +27,30 @@ func number(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
+// full reports whether to run every case, at the full request rate.
+func full() bool { return os.Getenv("BROLGA_TEST_FULL") == "1" }
+
+// slowdown returns the factor by which clients slow down. Most of the CPU time of a scenario is
+// spent on their requests.
+func slowdown() int {
+	if full() {
+		return 1
+	}
+	return 5
+}
+
+// sample returns every nth case, starting with the first, or all cases in a full run.
+func sample[T any](cases []T, n int) []T {
+	if full() {
+		return cases
+	}
+	var some []T
+	for chunk := range slices.Chunk(cases, n) {
+		some = append(some, chunk[0])
+	}
+	return some
+}
+
 // faultCounts counts the effects of each fault in a run. A fault that is missing had none.
 type faultCounts map[string]int
 
@@ -49,13 +73,14 @@ func runScenario(t *testing.T, s scenario) {
 	if testing.Short() && !slices.Contains(shortScenarios, t.Name()) {
 		t.Skip("make test runs this scenario")
 	}
+	t.Parallel()
 	first, n := number(t, firstSeedVariable, 1), number(t, seedsVariable, 1)
 	for seed := first; seed < first+n; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			Run(t, seed, max(3, s.nodes), s.overrides, func(c *Cluster) {
 				const partitions = 2
 				c.CreateTopic("t", partitions)
-				w := c.Workload("t", partitions, 2)
+				w := c.Workload("t", partitions, 2, slowdown())
 				time.Sleep(quietTime)
 				did := faultCounts{}
 				s.happens(w, did)

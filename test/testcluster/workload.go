@@ -28,13 +28,15 @@ type Workload struct {
 	stop       context.CancelFunc
 	ctx        context.Context
 	running    sync.WaitGroup
+	slowdown   int
 }
 
 // Workload starts producers, one of them not idempotent, and consumers, one of them in a
 // group. Other clients ask for the end of the log, and each broker for its high watermark.
-func (c *Cluster) Workload(topic string, partitions int32, minISR int) *Workload {
+// slowdown, at least 1, multiplies the pauses between requests; at 1 each producer pauses for 20 ms.
+func (c *Cluster) Workload(topic string, partitions int32, minISR, slowdown int) *Workload {
 	ctx, cancel := context.WithCancel(context.Background())
-	w := &Workload{c: c, topic: topic, partitions: partitions, h: &history.History{MinISR: minISR}, ctx: ctx, stop: cancel}
+	w := &Workload{c: c, topic: topic, partitions: partitions, h: &history.History{MinISR: minISR}, ctx: ctx, stop: cancel, slowdown: slowdown}
 	c.work = append(c.work, w)
 	for i := range 2 {
 		w.produce(fmt.Sprintf("%s%d", history.Idempotent, i), 20*time.Millisecond)
@@ -88,9 +90,9 @@ func (w *Workload) at(p int32) history.Partition {
 	return history.Partition{Topic: w.topic, Number: p}
 }
 
-// pause waits. It returns false when the workload has to end.
+// pause waits for d times the slowdown. It returns false when the workload has to end.
 func (w *Workload) pause(d time.Duration) bool {
-	t := time.NewTimer(d)
+	t := time.NewTimer(d * time.Duration(w.slowdown))
 	defer t.Stop()
 	select {
 	case <-w.ctx.Done():
