@@ -5,8 +5,19 @@ import { assertCommand, close, visit, withPage } from "./page.mjs";
 
 after(close);
 
-const offsets = (page) => page.locator('[role=table][aria-label="Offsets by partition"] [role=row][aria-rowindex]:not([aria-rowindex="1"])');
-const committed = (page) => offsets(page).evaluateAll((rows) => rows.map((r) => [...r.querySelectorAll("[role=cell]")].slice(1, 3).map((c) => c.textContent).join(":")).sort());
+const offsets = (page) =>
+  page.locator('[role=table][aria-label="Offsets by partition"] [role=row][aria-rowindex]:not([aria-rowindex="1"])');
+const committed = (page) =>
+  offsets(page).evaluateAll((rows) =>
+    rows
+      .map((r) =>
+        [...r.querySelectorAll("[role=cell]")]
+          .slice(1, 3)
+          .map((c) => c.textContent)
+          .join(":"),
+      )
+      .sort(),
+  );
 
 test("a reset is shown, done and undone", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
@@ -22,7 +33,8 @@ test("a reset is shown, done and undone", { timeout: 180_000 }, async (t) => {
     await page.getByRole("button", { name: "Undo the reset…" }).click();
     await dialog.getByRole("button", { name: "Undo", exact: true }).click();
     await page.getByRole("button", { name: "Undo the reset…" }).waitFor({ state: "detached" });
-    for (const end = Date.now() + 20_000; Date.now() < end && String(await committed(page)) !== String(before);) await page.waitForTimeout(200);
+    for (const end = Date.now() + 20_000; Date.now() < end && String(await committed(page)) !== String(before); )
+      await page.waitForTimeout(200);
     assert.deepEqual(await committed(page), before);
   });
 });

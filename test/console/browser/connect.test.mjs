@@ -29,7 +29,10 @@ test("a failed task is found, explained and restarted", { timeout: 180_000 }, as
     await page.keyboard.press("Escape");
     await table.getByRole("button", { name: "Actions" }).click();
     await page.getByRole("menuitem", { name: "Restart what failed in…" }).click();
-    await assertCommand(dialog, `curl -X POST -u etl '${process.env.CONNECT_URL}/connectors/orders%2Fsink/restart?includeTasks=true&onlyFailed=true'`);
+    await assertCommand(
+      dialog,
+      `curl -X POST -u etl '${process.env.CONNECT_URL}/connectors/orders%2Fsink/restart?includeTasks=true&onlyFailed=true'`,
+    );
     await dialog.getByRole("button", { name: "Restart", exact: true }).click();
     await table.getByText("1 of 1 task running").waitFor();
     await inTheme(page, "light");

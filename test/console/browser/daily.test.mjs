@@ -83,7 +83,11 @@ test("a topic's records are counted while other pages are open", { timeout: 180_
     await page.getByRole("link", { name: "Config", exact: true }).click();
     await page.getByRole("link", { name: "Statistics", exact: true }).click();
     await page.getByText(/^200 records in/).waitFor();
-    for (const [name, value] of [["Null keys", "4 (2.0 %)"], ["Tombstones", "4 (2.0 %)"], ["Different keys", "196"]]) {
+    for (const [name, value] of [
+      ["Null keys", "4 (2.0 %)"],
+      ["Tombstones", "4 (2.0 %)"],
+      ["Different keys", "196"],
+    ]) {
       assert.equal(await page.locator("dt", { hasText: name }).locator("xpath=following-sibling::dd[1]").innerText(), value);
     }
     for (const theme of themes) {
@@ -99,7 +103,10 @@ test("a topic's records are counted while other pages are open", { timeout: 180_
 test("a broker's metrics are those of its requests", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "brokers/1/metrics", "Broker 1");
-    await page.getByRole("table", { name: "Requests" }).getByRole("row", { name: /^Produce / }).waitFor();
+    await page
+      .getByRole("table", { name: "Requests" })
+      .getByRole("row", { name: /^Produce / })
+      .waitFor();
     await page.getByLabel("Search metrics").fill("replicamanager leadercount");
     await page.getByRole("table", { name: "All metrics" }).getByText("kafka_server_replicamanager_leadercount").waitFor();
     for (const theme of themes) {

@@ -11,10 +11,23 @@ const patient = { timeout: 180_000 };
 
 test("no address makes a page white", { timeout: 180_000 }, async (t) => {
   const places = [
-    "from=time&time=1797597906000000000", "from=time&time=99999999999999999999", "from=time&time=-5", "from=offset&offset=9999999999999999999",
-    "partitions=1e99,-1,x", "message=x", "message=-", "message=99-99", "limit=x&from=x&until=999999999999999999", "filter=%28%28&q=%00",
+    "from=time&time=1797597906000000000",
+    "from=time&time=99999999999999999999",
+    "from=time&time=-5",
+    "from=offset&offset=9999999999999999999",
+    "partitions=1e99,-1,x",
+    "message=x",
+    "message=-",
+    "message=99-99",
+    "limit=x&from=x&until=999999999999999999",
+    "filter=%28%28&q=%00",
   ].map((query) => [`topics/orders/messages?${query}`, "orders"]);
-  places.push(["groups?sort=x&state=%00&desc=7", "Consumer groups"], ["topics?sort=x&health=x", "Topics"], ["brokers/x/configs", "Broker NaN"], ["learn?step=x&topic=%00", "Learn"]);
+  places.push(
+    ["groups?sort=x&state=%00&desc=7", "Consumer groups"],
+    ["topics?sort=x&health=x", "Topics"],
+    ["brokers/x/configs", "Broker NaN"],
+    ["learn?step=x&topic=%00", "Learn"],
+  );
   await withPage(t, { allow: /status of 4/ }, async (page) => {
     for (const [place, heading] of places) await visit(page, place, heading);
     await visit(page, "topics/orders/messages?from=time&time=1797597906000000000", "orders");
@@ -35,7 +48,11 @@ test("a long value is copied whole", { timeout: 180_000 }, async (t) => {
   const cluster = (await (await fetch(`${base}/api/v1/meta`)).json()).defaultCluster;
   const value = `{"long":"${"é".repeat(400_000)}"}`;
   await run("topics", ["--create", "--topic", "long"]);
-  const sent = await fetch(`${base}/api/v1/clusters/${cluster}/topics/long/messages`, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ messages: [{ value }] }) });
+  const sent = await fetch(`${base}/api/v1/clusters/${cluster}/topics/long/messages`, {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify({ messages: [{ value }] }),
+  });
   assert.equal(sent.status, 200);
   await withPage(t, { context: { permissions: ["clipboard-read", "clipboard-write"] } }, async (page) => {
     await visit(page, "topics/long/messages?message=0-0", "long");
@@ -85,11 +102,17 @@ test("the overview's numbers are those of the other pages", { timeout: 180_000 }
     const row = page.getByRole("row").filter({ hasText: "brolga" }).first();
     await row.waitFor();
     const heads = await page.getByRole("columnheader").allInnerTexts();
-    const here = await row.getByRole("cell").nth(heads.findIndex((h) => h.startsWith("Topics"))).innerText();
+    const here = await row
+      .getByRole("cell")
+      .nth(heads.findIndex((h) => h.startsWith("Topics")))
+      .innerText();
     await visit(page, "overview", "Overview");
     const group = page.getByRole("table", { name: "Groups that are behind" }).getByRole("row").filter({ hasText: "Pizza" });
     await group.getByText(/\d+ (ms|s|min)/).waitFor(patient);
-    const there = await page.locator("dt", { hasText: /^Topics$/ }).locator("xpath=following-sibling::dd[1]").innerText();
+    const there = await page
+      .locator("dt", { hasText: /^Topics$/ })
+      .locator("xpath=following-sibling::dd[1]")
+      .innerText();
     assert.equal(there, here);
   });
 });

@@ -44,19 +44,23 @@ async function work(page, table) {
   const used = await mainThread(page);
   const before = await used();
   await scrolled(page, table);
-  return (await used() - before) / frames;
+  return ((await used()) - before) / frames;
 }
 
 /** Scrolls through the list and returns the time that nine frames of ten stayed below. */
-export const scrolled = (page, table) => page.evaluate(async ([frames, table]) => {
-  const area = document.querySelector(`[aria-label="${table}, scrollable"]`);
-  const gaps = [];
-  let last = performance.now();
-  for (let i = 0; i < frames; i++) {
-    area.scrollTop = (i * 400) % (area.scrollHeight - area.clientHeight);
-    await new Promise(requestAnimationFrame);
-    gaps.push(performance.now() - last);
-    last = performance.now();
-  }
-  return gaps.sort((a, b) => a - b)[Math.floor(gaps.length * 0.9)];
-}, [frames, table]);
+export const scrolled = (page, table) =>
+  page.evaluate(
+    async ([frames, table]) => {
+      const area = document.querySelector(`[aria-label="${table}, scrollable"]`);
+      const gaps = [];
+      let last = performance.now();
+      for (let i = 0; i < frames; i++) {
+        area.scrollTop = (i * 400) % (area.scrollHeight - area.clientHeight);
+        await new Promise(requestAnimationFrame);
+        gaps.push(performance.now() - last);
+        last = performance.now();
+      }
+      return gaps.sort((a, b) => a - b)[Math.floor(gaps.length * 0.9)];
+    },
+    [frames, table],
+  );

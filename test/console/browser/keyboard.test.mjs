@@ -5,7 +5,11 @@ import { close, visit, withPage } from "./page.mjs";
 
 after(close);
 
-const focused = (page) => page.evaluate(() => document.activeElement?.getAttribute("aria-label") || document.activeElement?.textContent?.trim() || document.activeElement?.tagName);
+const focused = (page) =>
+  page.evaluate(
+    () =>
+      document.activeElement?.getAttribute("aria-label") || document.activeElement?.textContent?.trim() || document.activeElement?.tagName,
+  );
 
 /** Waits until what has the focus is called so. */
 async function focusOn(page, name) {
@@ -57,7 +61,10 @@ test("a walk by keyboard alone", { timeout: 180_000 }, async (t) => {
 test("everything that can be pressed can be reached and is seen", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages", "orders");
-    await page.getByRole("button", { name: /^Open partition/ }).first().waitFor();
+    await page
+      .getByRole("button", { name: /^Open partition/ })
+      .first()
+      .waitFor();
     const seen = new Set();
     for (let i = 0; i < 120; i++) {
       await page.keyboard.press("Tab");
@@ -65,13 +72,21 @@ test("everything that can be pressed can be reached and is seen", { timeout: 180
         const e = document.activeElement;
         if (!e || e === document.body) return null;
         const box = e.getBoundingClientRect();
-        return { name: e.getAttribute("aria-label") || e.textContent.trim() || e.tagName, seen: box.width > 0 && box.height > 0, outline: getComputedStyle(e).outlineStyle };
+        return {
+          name: e.getAttribute("aria-label") || e.textContent.trim() || e.tagName,
+          seen: box.width > 0 && box.height > 0,
+          outline: getComputedStyle(e).outlineStyle,
+        };
       });
       if (!at) break;
       assert.ok(at.seen, `${at.name} has the focus and no place`);
       assert.notEqual(at.outline, "none", `${at.name} has the focus and does not show it`);
       seen.add(at.name);
     }
-    for (const name of ["Overview", "Topics", "Produce", "Read from", "Refresh"]) assert.ok([...seen].some((s) => s.includes(name)), `${name} is never reached`);
+    for (const name of ["Overview", "Topics", "Produce", "Read from", "Refresh"])
+      assert.ok(
+        [...seen].some((s) => s.includes(name)),
+        `${name} is never reached`,
+      );
   });
 });

@@ -12,8 +12,14 @@ const topic = "testreplicated";
 const patient = { timeout: 180_000 };
 
 /** The rows of the topic's partitions as {leader, isr}. */
-const partitions = (page) => page.locator('[role=table][aria-label=Partitions] [role=row][aria-rowindex]:not([aria-rowindex="1"])').evaluateAll((rows) =>
-  rows.map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent)).map((c) => ({ state: c[1], leader: Number.parseInt(c[2], 10), isr: c[4].split(", ").map(Number) })));
+const partitions = (page) =>
+  page
+    .locator('[role=table][aria-label=Partitions] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
+    .evaluateAll((rows) =>
+      rows
+        .map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent))
+        .map((c) => ({ state: c[1], leader: Number.parseInt(c[2], 10), isr: c[4].split(", ").map(Number) })),
+    );
 
 /** Waits until the partitions are as they should be, without touching the page. */
 async function until(page, what, holds) {
@@ -27,7 +33,8 @@ async function until(page, what, holds) {
 
 const toTopic = (page) => page.getByRole("link", { name: "All about its partitions" }).click();
 const toLab = (page) => page.getByRole("link", { name: "Lab", exact: true }).click();
-const row = (page, broker) => page.getByRole("table", { name: "Brokers of the lab" }).getByRole("row", { name: new RegExp(`^Broker ${broker} `) });
+const row = (page, broker) =>
+  page.getByRole("table", { name: "Brokers of the lab" }).getByRole("row", { name: new RegExp(`^Broker ${broker} `) });
 
 test("a broker is stopped and started by click", { timeout: 240_000 }, async (t) => {
   await run("topics", ["--create", "--topic", topic, "--partitions", "3", "--replication-factor", "3"]);
@@ -42,7 +49,9 @@ test("a broker is stopped and started by click", { timeout: 240_000 }, async (t)
     await row(page, 2).getByText("stopped").waitFor(patient);
     await assertCommand(page.locator("main"), "brolga lab stop 2");
     await toTopic(page);
-    await until(page, "2 has left", (rows) => rows.every((p) => p.leader !== 2 && p.leader > 0 && !p.isr.includes(2) && p.isr.length === 2));
+    await until(page, "2 has left", (rows) =>
+      rows.every((p) => p.leader !== 2 && p.leader > 0 && !p.isr.includes(2) && p.isr.length === 2),
+    );
 
     // One sentence says all of it, once; one event has the rest behind it.
     await page.getByRole("link", { name: "Overview", exact: true }).click();
@@ -51,7 +60,13 @@ test("a broker is stopped and started by click", { timeout: 240_000 }, async (t)
     assert.equal(await verdict.count(), 1);
     const event = page.getByText(/^Broker 2 is gone: .*partitions have a replica less/);
     await event.waitFor(patient);
-    assert.equal(await page.getByText(/in-sync replicas; left are/).filter({ visible: true }).count(), 0);
+    assert.equal(
+      await page
+        .getByText(/in-sync replicas; left are/)
+        .filter({ visible: true })
+        .count(),
+      0,
+    );
     await event.click();
     await page.getByText(`${topic}-0: broker 2 left the in-sync replicas`).waitFor();
 
@@ -104,7 +119,11 @@ test("the Lab is accessible in both themes, with a broker away", { timeout: 180_
     await page.getByRole("button", { name: "Stop broker 3" }).click();
     await row(page, 3).getByText("stopped").waitFor(patient);
     await page.getByRole("img", { name: /broker \d leads, in sync \d \d(;|$)/ }).waitFor(patient);
-    await page.getByRole("button", { name: "Dismiss" }).first().click({ timeout: 1000 }).catch(() => undefined);
+    await page
+      .getByRole("button", { name: "Dismiss" })
+      .first()
+      .click({ timeout: 1000 })
+      .catch(() => undefined);
     for (const place of ["lab", "topic"]) {
       if (place === "topic") await toTopic(page);
       await settled(page);

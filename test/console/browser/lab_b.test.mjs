@@ -19,8 +19,13 @@ async function produce(page, { key, value, copies }) {
 
 /** The rows of the messages table as {partition, key, value}. */
 async function messages(page) {
-  return page.locator('[role=table][aria-label=Messages] [role=row][aria-rowindex]:not([aria-rowindex="1"])').evaluateAll((rows) =>
-    rows.map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent)).map(([partition, offset, , key, value]) => ({ partition, offset, key, value })));
+  return page
+    .locator('[role=table][aria-label=Messages] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
+    .evaluateAll((rows) =>
+      rows
+        .map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent))
+        .map(([partition, offset, , key, value]) => ({ partition, offset, key, value })),
+    );
 }
 
 async function refreshed(page, n) {
@@ -73,11 +78,20 @@ test("the form keeps its contents, one message in full, a tombstone", { timeout:
     await visit(page, "topics/mytopic/messages", "mytopic");
     await produce(page, { key: "k", value: '{"id":9007199254740993,"name":"<b>x</b>"}', copies: 1 + 1 });
     await page.getByRole("button", { name: "Produce", exact: true }).click();
-    assert.match(await page.getByRole("dialog", { name: /^Produce/ }).getByRole("textbox", { name: "Value", exact: true }).inputValue(), /9007199254740993/);
+    assert.match(
+      await page
+        .getByRole("dialog", { name: /^Produce/ })
+        .getByRole("textbox", { name: "Value", exact: true })
+        .inputValue(),
+      /9007199254740993/,
+    );
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Refresh" }).click();
     await page.getByRole("table", { name: "Messages" }).getByText("9007199254740993").first().waitFor();
-    await page.getByRole("button", { name: /^Open partition/ }).first().click();
+    await page
+      .getByRole("button", { name: /^Open partition/ })
+      .first()
+      .click();
     const panel = page.getByRole("complementary", { name: "Message" });
     await panel.getByText("9007199254740993", { exact: true }).waitFor();
     await panel.getByText('"<b>x</b>"').waitFor(); // text, never markup
@@ -89,7 +103,7 @@ test("search and filter run on the server", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/mytopic/messages?q=KEYED", "mytopic");
     await page.getByText(/^10 found/).waitFor();
-    await visit(page, "topics/mytopic/messages?filter=" + encodeURIComponent('key == "my key" && offset >= 0'), "mytopic");
+    await visit(page, `topics/mytopic/messages?filter=${encodeURIComponent('key == "my key" && offset >= 0')}`, "mytopic");
     await page.getByText(/^10 found/).waitFor();
     const box = page.getByRole("searchbox", { name: "Search: a text or an expression" });
     assert.match(await box.inputValue(), /^key == /);

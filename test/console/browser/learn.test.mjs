@@ -13,9 +13,18 @@ const patient = { timeout: 180_000 };
 const topic = "mytopic";
 const key = "my key";
 
-const open = (page, name) => page.getByRole("button", { name: new RegExp(name) }).first().click();
+const open = (page, name) =>
+  page
+    .getByRole("button", { name: new RegExp(name) })
+    .first()
+    .click();
 const noticed = (page, n) => page.getByText(`${n} of 7 done`).waitFor(patient);
-const told = async (page) => (await page.getByRole("region", { name: "What happened" }).or(page.locator("section", { has: page.getByRole("heading", { name: "What happened" }) })).first().innerText());
+const told = async (page) =>
+  await page
+    .getByRole("region", { name: "What happened" })
+    .or(page.locator("section", { has: page.getByRole("heading", { name: "What happened" }) }))
+    .first()
+    .innerText();
 const keyed = (from, n) => Array.from({ length: n }, (_, i) => `${key}:${from + i}`);
 const consume = () => tool("console-consumer", ["--topic", topic, "--group", "Pizza", "--from-beginning"]);
 const send = (lines) => run("console-producer", ["--topic", topic, "--property", "parse.key=true", "--property", "key.separator=:"], lines);
@@ -82,8 +91,10 @@ test("a key by the command line, told with its numbers", { timeout: 180_000 }, a
     assert.match(text, new RegExp(`All of them are in partition ${process.env.KEY_PARTITION}`));
     assert.ok(text.includes("murmur2") && text.includes(String(positive % 5)), text);
     await page.getByText("Number by number").click();
-    await page.getByText(`As a signed number ${hash}, without its sign bit ${positive}; divided by 5 the remainder is ${positive % 5}.`).waitFor();
-    assert.ok(await page.getByRole("table", { name: "Steps of murmur2" }).getByRole("row").count() >= 4); // its head, and a row for each step
+    await page
+      .getByText(`As a signed number ${hash}, without its sign bit ${positive}; divided by 5 the remainder is ${positive % 5}.`)
+      .waitFor();
+    assert.ok((await page.getByRole("table", { name: "Steps of murmur2" }).getByRole("row").count()) >= 4); // its head, and a row for each step
     await shot(page, "learn-key-light");
   });
 });

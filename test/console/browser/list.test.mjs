@@ -13,7 +13,10 @@ const rows = (page) => table(page).locator("[role=row][aria-rowindex]");
 test("a click opens, arrows walk, Escape closes, Back returns", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages?from=oldest&partitions=0", "orders");
-    await rows(page).nth(1).getByText(/"id":0/).click();
+    await rows(page)
+      .nth(1)
+      .getByText(/"id":0/)
+      .click();
     await panel(page).getByRole("heading", { name: "Partition 0, offset 0" }).waitFor();
     assert.deepEqual(await heads(page), ["Time", "Value"]);
     await page.keyboard.press("ArrowDown");
@@ -25,7 +28,10 @@ test("a click opens, arrows walk, Escape closes, Back returns", { timeout: 180_0
     await shot(page, "list-open");
     await page.keyboard.press("Escape");
     await panel(page).waitFor({ state: "detached" });
-    await rows(page).nth(3).getByText(/"id":10/).click();
+    await rows(page)
+      .nth(3)
+      .getByText(/"id":10/)
+      .click();
     await panel(page).getByRole("heading", { name: "offset 2" }).waitFor();
     await page.keyboard.press("ArrowDown");
     await page.goBack();
@@ -93,7 +99,8 @@ test("a search is saved for everybody", { timeout: 180_000 }, async (t) => {
     await saved.getByRole("button", { name: "large orders", exact: true }).waitFor();
     await shot(page, "list-saved");
   });
-  await withPage(t, {}, async (page) => { // another person
+  await withPage(t, {}, async (page) => {
+    // another person
     await visit(page, "topics/orders/messages", "orders");
     await page.getByRole("button", { name: "Saved", exact: true }).click();
     await page.getByRole("button", { name: "large orders", exact: true }).click();

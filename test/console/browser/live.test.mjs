@@ -23,7 +23,11 @@ test("a live tail of 100,000 messages keeps its heap", { timeout: 180_000 }, asy
     const text = await page.locator("main").innerText();
     const number = (pattern) => Number(text.match(pattern)?.[1].replaceAll(",", "") ?? NaN);
     assert.ok(number(/([\d,]+) seen/) >= 100_000, text.match(/.* seen.*/)?.[0]);
-    assert.equal(number(/([\d,]+) shown/) + (number(/([\d,]+) dropped/) || 0) >= 100_000, true, "shown and dropped add up to what was seen");
+    assert.equal(
+      number(/([\d,]+) shown/) + (number(/([\d,]+) dropped/) || 0) >= 100_000,
+      true,
+      "shown and dropped add up to what was seen",
+    );
     assert.ok(most < 200 << 20, `heap of ${Math.round(most / (1 << 20))} MB`);
 
     await page.getByRole("button", { name: "Pause", exact: true }).click();

@@ -11,7 +11,10 @@ async function firstRows(page) {
   await visit(page, "overview", "Overview");
   const began = Date.now();
   await page.getByRole("link", { name: "Topics", exact: true }).first().click();
-  await page.getByRole("link", { name: /^many-/ }).first().waitFor();
+  await page
+    .getByRole("link", { name: /^many-/ })
+    .first()
+    .waitFor();
   return Date.now() - began;
 }
 
@@ -25,7 +28,10 @@ test("10,000 topics", { timeout: 180_000 }, async (t) => {
       assert.ok(frame < 50, `nine frames of ten within ${frame.toFixed(1)} ms`);
     }
 
-    await page.evaluate(() => { const a = document.querySelector('[aria-label="Topics, scrollable"]'); a.scrollTop = a.scrollHeight; });
+    await page.evaluate(() => {
+      const a = document.querySelector('[aria-label="Topics, scrollable"]');
+      a.scrollTop = a.scrollHeight;
+    });
     await page.getByRole("link", { name: "many-9999", exact: true }).waitFor();
     await page.getByRole("searchbox").fill("many-1234");
     await page.getByRole("link", { name: "many-1234", exact: true }).waitFor();

@@ -11,7 +11,10 @@ test("10,000 transactional ids", { timeout: 180_000 }, async (t) => {
     await visit(page, "transactions?all=1", "Transactions");
     await page.getByRole("link", { name: "many-0000", exact: true }).waitFor();
     await assertSmooth(page, "Transactions", "many-12");
-    await page.evaluate(() => { const a = document.querySelector('[aria-label="Transactions, scrollable"]'); a.scrollTop = a.scrollHeight; });
+    await page.evaluate(() => {
+      const a = document.querySelector('[aria-label="Transactions, scrollable"]');
+      a.scrollTop = a.scrollHeight;
+    });
     await page.getByRole("link", { name: "many-9999", exact: true }).waitFor();
     await page.getByRole("searchbox").fill("many-1234");
     await page.getByRole("link", { name: "many-1234", exact: true }).waitFor();

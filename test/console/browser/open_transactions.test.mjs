@@ -49,7 +49,10 @@ test("both are aborted, after a question", { timeout: 180_000 }, async (t) => {
   });
   await withPage(t, {}, async (page) => {
     await visit(page, "transactions", "Transactions");
-    for (const [name, command, effect] of [["shop", "forceTerminateTransaction --transactionalId shop", "is fenced"], ["lost", "abort --topic ledger --partition 0 --start-offset 1", "No coordinator"]]) {
+    for (const [name, command, effect] of [
+      ["shop", "forceTerminateTransaction --transactionalId shop", "is fenced"],
+      ["lost", "abort --topic ledger --partition 0 --start-offset 1", "No coordinator"],
+    ]) {
       await page.getByRole("button", { name: `Abort ${name}` }).click(long);
       const dialog = page.getByRole("dialog");
       await dialog.getByText(effect).waitFor();

@@ -22,14 +22,25 @@ test("charts show the brokers' own metrics over the time that was chosen", { tim
 
 test("the bar and the page end at the same edge, at every width", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    for (const [place, heading] of [["overview", "Overview"], ["topics", "Topics"], ["topics/orders/config", "orders"], ["groups", "Consumer groups"], ["brokers", "Brokers"]]) {
+    for (const [place, heading] of [
+      ["overview", "Overview"],
+      ["topics", "Topics"],
+      ["topics/orders/config", "orders"],
+      ["groups", "Consumer groups"],
+      ["brokers", "Brokers"],
+    ]) {
       await visit(page, place, heading);
       await page.getByRole("table").first().waitFor();
       for (const width of [360, 1280, 1920, 2560]) {
         await page.setViewportSize({ width, height: 900 });
-        const [bar, body] = await page.evaluate(() => [document.querySelector("header"), document.querySelector("main h1").closest("main > div")].map((e) =>
-          e.getBoundingClientRect().right - Number.parseFloat(getComputedStyle(e).paddingRight)));
-        const table = await page.evaluate(() => Math.max(...[...document.querySelectorAll("main [role=region]")].map((e) => e.getBoundingClientRect().right)));
+        const [bar, body] = await page.evaluate(() =>
+          [document.querySelector("header"), document.querySelector("main h1").closest("main > div")].map(
+            (e) => e.getBoundingClientRect().right - Number.parseFloat(getComputedStyle(e).paddingRight),
+          ),
+        );
+        const table = await page.evaluate(() =>
+          Math.max(...[...document.querySelectorAll("main [role=region]")].map((e) => e.getBoundingClientRect().right)),
+        );
         assert.deepEqual([body, table], [bar, bar], `${place} at ${width} px`);
       }
     }

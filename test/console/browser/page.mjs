@@ -17,7 +17,8 @@ let browser;
 
 async function open() {
   browser ??= await chromium.launch({
-    executablePath: process.env.CHROMIUM, headless: true,
+    executablePath: process.env.CHROMIUM,
+    headless: true,
     args: ["--no-sandbox", "--disable-dev-shm-usage", "--enable-precise-memory-info", "--js-flags=--expose-gc"],
   });
   return browser;
@@ -38,9 +39,14 @@ const harmless = /status of 4\d\d|net::ERR_NETWORK_CHANGED/;
  * is not filled in yet does not.
  */
 export async function withPage(t, options, run) {
-  const context = await (await open()).newContext({ viewport: { width: 1280, height: 800 }, bypassCSP: options.axe === true, ...options.context });
+  const context = await (await open()).newContext({
+    viewport: { width: 1280, height: 800 },
+    bypassCSP: options.axe === true,
+    ...options.context,
+  });
   const page = await context.newPage();
-  if (process.env.CONSOLE_SLOWER) { // as on a processor so many times slower: finds what only waits by luck
+  if (process.env.CONSOLE_SLOWER) {
+    // as on a processor so many times slower: finds what only waits by luck
     await (await context.newCDPSession(page)).send("Emulation.setCPUThrottlingRate", { rate: Number(process.env.CONSOLE_SLOWER) });
   }
   page.setDefaultTimeout(60_000);
@@ -66,15 +72,28 @@ export async function inTheme(page, theme) {
   await page.emulateMedia({ colorScheme: theme });
   await page.evaluate(async () => {
     for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
-    await Promise.allSettled(document.getAnimations().filter((a) => a.effect?.getTiming().iterations !== Infinity).map((a) => a.finished));
+    await Promise.allSettled(
+      document
+        .getAnimations()
+        .filter((a) => a.effect?.getTiming().iterations !== Infinity)
+        .map((a) => a.finished),
+    );
   });
 }
 
 /** Fails with every rule of WCAG AA that the page breaks. */
 export async function assertAccessible(page, what) {
   await page.evaluate(axe);
-  const result = await page.evaluate(() => globalThis.axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] }));
-  const broken = result.violations.map((v) => `${v.id}: ${v.help}\n${v.nodes.slice(0, 3).map((n) => `    ${n.html.slice(0, 160)}\n    ${n.failureSummary.split("\n").slice(1, 3).join(" ")}`).join("\n")}`);
+  const result = await page.evaluate(() =>
+    globalThis.axe.run(document, { runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"] }),
+  );
+  const broken = result.violations.map(
+    (v) =>
+      `${v.id}: ${v.help}\n${v.nodes
+        .slice(0, 3)
+        .map((n) => `    ${n.html.slice(0, 160)}\n    ${n.failureSummary.split("\n").slice(1, 3).join(" ")}`)
+        .join("\n")}`,
+  );
   assert.deepEqual(broken, [], what);
 }
 

@@ -25,14 +25,24 @@ const pages = [
   ["producers", "topics/orders/producers", "orders"],
   ["groups", "groups", "Consumer groups"],
   ["group", "groups/Pizza", "Pizza"],
-  ["reset", "groups/Pizza", "Pizza", async (page) => {
-    await page.getByRole("button", { name: "Reset offsets…" }).click();
-    await page.getByText("will be read again").waitFor();
-  }],
+  [
+    "reset",
+    "groups/Pizza",
+    "Pizza",
+    async (page) => {
+      await page.getByRole("button", { name: "Reset offsets…" }).click();
+      await page.getByText("will be read again").waitFor();
+    },
+  ],
   ["brokers", "brokers", "Brokers"],
   ["broker", "brokers/1/configs", "Broker 1"],
   ["broker-disks", "brokers/1/logdirs", "Broker 1"],
-  ["access-of-all", "access?name=orders", "Access", (page) => page.getByText("This cluster has no authorizer: everybody may do everything.").waitFor()],
+  [
+    "access-of-all",
+    "access?name=orders",
+    "Access",
+    (page) => page.getByText("This cluster has no authorizer: everybody may do everything.").waitFor(),
+  ],
   ["learn", "learn", "Learn"],
 ];
 

@@ -10,7 +10,10 @@ let cluster;
 /** Asks the console's API about the built-in cluster. */
 async function ask(path, body) {
   cluster ??= (await (await fetch(`${base}/api/v1/meta`)).json()).defaultCluster;
-  const response = await fetch(`${base}/api/v1/clusters/${cluster}/${path}`, body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+  const response = await fetch(
+    `${base}/api/v1/clusters/${cluster}/${path}`,
+    body && { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) },
+  );
   assert.equal(response.status, 200, path);
   return response;
 }
@@ -46,18 +49,39 @@ test("a key is typed and sent; null and empty keys are told apart", { timeout: 1
     await shot(page, "produce-null");
     await send();
     const sent = await Promise.all([0, 1, 2].map((offset) => message("keys", offset)));
-    assert.deepEqual(sent.map((m) => [m.key.data, m.key.null, m.value.data, m.value.null]), [["typed", false, "v", false], ["", false, "v", false], ["", true, "", true]]);
+    assert.deepEqual(
+      sent.map((m) => [m.key.data, m.key.null, m.value.data, m.value.null]),
+      [
+        ["typed", false, "v", false],
+        ["", false, "v", false],
+        ["", true, "", true],
+      ],
+    );
   });
 });
 
 const binary = Buffer.from([0, 1, 0xff, 0xfe, 13, 10, 0xc3]);
-const headers = [["null", null], ["empty", Buffer.alloc(0)], ["binary", binary], ["text", Buffer.from("a\r\nb")]];
+const headers = [
+  ["null", null],
+  ["empty", Buffer.alloc(0)],
+  ["binary", binary],
+  ["text", Buffer.from("a\r\nb")],
+];
 
 /** Writes a record as it is, then sends it through the form, where act may edit it. */
 async function editAndSend(t, topic, { key, value }, act) {
   await create(topic, { "max.message.bytes": "20000000" });
   const text = (b) => b?.toString("base64") ?? null;
-  await ask(`topics/${topic}/messages`, { messages: [{ encoding: "base64", key: text(key) ?? undefined, value: text(value) ?? undefined, headers: headers.map(([name, b]) => ({ name, value: text(b) })) }] });
+  await ask(`topics/${topic}/messages`, {
+    messages: [
+      {
+        encoding: "base64",
+        key: text(key) ?? undefined,
+        value: text(value) ?? undefined,
+        headers: headers.map(([name, b]) => ({ name, value: text(b) })),
+      },
+    ],
+  });
   await withPage(t, {}, async (page) => {
     await visit(page, `topics/${topic}/messages?message=0-0`, topic);
     await page.getByRole("button", { name: "Edit and send…" }).click();
@@ -68,7 +92,10 @@ async function editAndSend(t, topic, { key, value }, act) {
     await dialog.waitFor({ state: "detached" });
   });
   const m = await message(topic, 1);
-  assert.deepEqual(m.headers.map((h) => [h.name, h.value.null]), headers.map(([name, b]) => [name, b === null]));
+  assert.deepEqual(
+    m.headers.map((h) => [h.name, h.value.null]),
+    headers.map(([name, b]) => [name, b === null]),
+  );
   for (const [i, [name, b]] of headers.entries()) assert.deepEqual(await bytes(topic, 1, `header-${i}`), b ?? Buffer.alloc(0), name);
   return { key: m.key.null ? null : await bytes(topic, 1, "key"), value: m.value.null ? null : await bytes(topic, 1, "value") };
 }
@@ -76,7 +103,13 @@ async function editAndSend(t, topic, { key, value }, act) {
 const long = Buffer.alloc(5 << 20, Buffer.from([0xff, 0, 0x41, 0xc3, 0x0a]));
 const longText = Buffer.from("one line of é\r\n".repeat(40_000)); // more than the page fetches at first
 
-for (const [name, key, value] of [["binary", binary, binary], ["emptykey", Buffer.alloc(0), null], ["nullkey", null, Buffer.alloc(0)], ["megabytes", binary, long], ["longtext", Buffer.from("a\nb"), longText]]) {
+for (const [name, key, value] of [
+  ["binary", binary, binary],
+  ["emptykey", Buffer.alloc(0), null],
+  ["nullkey", null, Buffer.alloc(0)],
+  ["megabytes", binary, long],
+  ["longtext", Buffer.from("a\nb"), longText],
+]) {
   test(`edit and send without an edit: ${name}`, { timeout: 180_000 }, async (t) => {
     assert.deepEqual(await editAndSend(t, name, { key, value }), { key, value });
   });

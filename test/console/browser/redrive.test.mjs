@@ -8,8 +8,24 @@ after(close);
 
 /** What came back, as partition, headers, key and value. */
 const returned = async (n) =>
-  (await run("console-consumer", ["--topic", "payments", "--from-beginning", "--max-messages", String(n),
-    "--property", "print.partition=true", "--property", "print.headers=true", "--property", "print.key=true"])).split("\n").filter((l) => l.startsWith("Partition")).sort();
+  (
+    await run("console-consumer", [
+      "--topic",
+      "payments",
+      "--from-beginning",
+      "--max-messages",
+      String(n),
+      "--property",
+      "print.partition=true",
+      "--property",
+      "print.headers=true",
+      "--property",
+      "print.key=true",
+    ])
+  )
+    .split("\n")
+    .filter((l) => l.startsWith("Partition"))
+    .sort();
 
 test("one dead letter goes back, then the rest, and none twice by mistake", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
@@ -42,7 +58,10 @@ test("one dead letter goes back, then the rest, and none twice by mistake", { ti
     }
     await dialog.getByRole("button", { name: "Send back", exact: true }).click();
     await page.getByText("6 records, 6 sent back").waitFor();
-    assert.deepEqual(await returned(6), Array.from({ length: 6 }, (_, i) => `Partition:${i % 2}\ttrace:t-${i}\tkey-${i}\tvalue-${i}`).sort());
+    assert.deepEqual(
+      await returned(6),
+      Array.from({ length: 6 }, (_, i) => `Partition:${i % 2}\ttrace:t-${i}\tkey-${i}\tvalue-${i}`).sort(),
+    );
 
     await page.getByRole("button", { name: "Send all back…" }).click();
     await dialog.getByText("6 records were sent back before.").waitFor();

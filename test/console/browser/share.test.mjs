@@ -23,8 +23,23 @@ test("a queue says what is in flight, and what it gave up goes back", { timeout:
     await page.getByRole("button", { name: "Send all back…" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Send back", exact: true }).click();
     await page.getByText("2 records, 2 sent back").waitFor();
-    const jobs = await run("console-consumer", ["--topic", "jobs", "--from-beginning", "--max-messages", "9", "--property", "print.key=true"]);
-    assert.deepEqual(jobs.split("\n").filter((l) => l.startsWith("key-")).slice(7).sort(), ["key-1\tjob-1", "key-5\tjob-5"]);
+    const jobs = await run("console-consumer", [
+      "--topic",
+      "jobs",
+      "--from-beginning",
+      "--max-messages",
+      "9",
+      "--property",
+      "print.key=true",
+    ]);
+    assert.deepEqual(
+      jobs
+        .split("\n")
+        .filter((l) => l.startsWith("key-"))
+        .slice(7)
+        .sort(),
+      ["key-1\tjob-1", "key-5\tjob-5"],
+    );
     await inTheme(page, "light");
     await page.goBack();
     await queue.waitFor();

@@ -23,7 +23,8 @@ async function tenTabs(t, topic, shared, context) {
     const tabs = [first];
     while (tabs.length < 10) tabs.push(await browser.newPage());
     const all = (act) => Promise.all(tabs.map(act));
-    const seen = (text) => all((page) => page.getByRole("table", { name: "Messages" }).getByText(text, { exact: true }).waitFor({ timeout: 180_000 }));
+    const seen = (text) =>
+      all((page) => page.getByRole("table", { name: "Messages" }).getByText(text, { exact: true }).waitFor({ timeout: 180_000 }));
     for (const page of tabs) await visit(page, `topics/${topic}/messages?from=live`, topic);
     await produce(topic, ["to all"]);
     await seen("to all");
@@ -41,20 +42,32 @@ async function tenTabs(t, topic, shared, context) {
     await tabs.shift().close();
     await produce(topic, ["to those that are left"]);
     await seen("to those that are left");
-    await all((page) => page.getByText(/2 records/).first().waitFor());
+    await all((page) =>
+      page
+        .getByText(/2 records/)
+        .first()
+        .waitFor(),
+    );
   });
 }
 
 test("ten tabs with live tails share one stream, which outlives the first", { timeout: 240_000 }, (t) => tenTabs(t, "shared", 1));
 
-test("ten tabs where workers cannot be shared", { timeout: 240_000 }, (t) => tenTabs(t, "alone", 0, () => { delete globalThis.SharedWorker; }));
+test("ten tabs where workers cannot be shared", { timeout: 240_000 }, (t) =>
+  tenTabs(t, "alone", 0, () => {
+    delete globalThis.SharedWorker;
+  }),
+);
 
 test("a burst of 500 is shown whole", { timeout: 180_000 }, async (t) => {
   await run("topics", ["--create", "--topic", "burst"]);
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/burst/messages?from=live", "burst");
     await page.getByText(/0 seen/).waitFor();
-    await produce("burst", Array.from({ length: 500 }, (_, i) => `line ${i}`));
+    await produce(
+      "burst",
+      Array.from({ length: 500 }, (_, i) => `line ${i}`),
+    );
     await page.getByText("500 seen · 500 shown").waitFor();
     assert.equal(await page.getByText("dropped").count(), 0);
   });

@@ -23,78 +23,130 @@ async function open(p, page, ...names) {
 
 /** What is done, in how many clicks and fields, and how. */
 const tasks = [
-  ["find order 4711", 2, 1, async (p, page) => {
-    await open(p, page, "Topics", "orders");
-    await p.fill(search(page), "4711");
-    await messages(page).getByText(/"id":4711,/).waitFor();
-  }],
-  ["why does Pizza lag", 1, 0, async (p, page) => {
-    await open(p, page, "Pizza");
-    await page.getByText("Nobody is reading: the group has no members.").waitFor();
-  }],
-  ["put a failed record back", 5, 0, async (p, page) => {
-    await open(p, page, "Topics", "payments-dlt");
-    await p.click(page.getByRole("button", { name: "IllegalStateException: no such account 3" }));
-    await p.click(button(dialogOf(page), "Send back…"));
-    await p.click(button(dialogOf(page), "Send back"));
-    await page.getByText("6 records, 1 sent back").waitFor();
-  }],
-  ["watch what arrives", 4, 0, async (p, page) => {
-    await open(p, page, "Topics", "tail");
-    await p.choose(page.getByRole("combobox", { name: "Read from" }), "live");
-    await page.getByText(/0 seen/).waitFor();
-    await run("console-producer", ["--topic", "tail"], ["hello"]);
-    await messages(page).getByText("hello").waitFor();
-  }],
-  ["let Pizza read everything again", 3, 0, async (p, page) => {
-    await open(p, page, "Pizza");
-    await p.click(button(page, "Reset offsets…"));
-    await p.click(button(dialogOf(page), "Reset"));
-    await button(page, "Undo the reset…").waitFor();
-  }],
-  ["keep the orders for 30 days", 5, 1, async (p, page) => {
-    await open(p, page, "Topics", "orders", "Config");
-    await p.click(button(page, "Change retention.ms"));
-    await p.fill(dialogOf(page).getByLabel("Value", { exact: true }), "30 days");
-    await p.click(button(dialogOf(page), "Set"));
-    await page.getByRole("table", { name: "Configs" }).getByText("30 days").waitFor();
-  }],
-  ["create a topic with 6 partitions", 3, 2, async (p, page) => {
-    await open(p, page, "Topics");
-    await p.click(button(page, "Create a topic"));
-    await p.fill(dialogOf(page).getByLabel("Name", { exact: true }), "invoices");
-    await p.fill(dialogOf(page).getByLabel("Partitions", { exact: true }), "6");
-    await p.click(button(dialogOf(page), "Create"));
-    await page.getByRole("heading", { level: 1, name: "invoices" }).waitFor();
-  }],
-  ["correct order 42 and send it again", 5, 2, async (p, page) => {
-    await open(p, page, "Topics", "orders");
-    await p.fill(search(page), "value.id == 42");
-    await p.click(messages(page).getByText(/"id":42,/));
-    await p.click(button(page, "Edit and send…"));
-    await p.fill(dialogOf(page).getByRole("textbox", { name: "Value", exact: true }), '{"id":42,"amount":1}');
-    await p.click(button(dialogOf(page), "Send 1 message"));
-    await gone(dialogOf(page));
-  }],
-  ["all orders of customer c-5 as a file", 4, 1, async (p, page) => {
-    await open(p, page, "Topics", "orders");
-    await p.fill(search(page), 'value.customer == "c-5"');
-    await page.getByText(/^\d+ found/).waitFor();
-    await p.click(button(page, "Options"));
-    const download = page.waitForEvent("download");
-    await p.click(page.getByRole("link", { name: "CSV file" }));
-    const lines = (await readFile(await (await download).path(), "utf8")).trim().split("\n");
-    assert.ok(lines.length > 100 && lines.slice(1).every((l) => l.includes("c-5")));
-  }],
-  ["delete two old topics", 5, 1, async (p, page) => {
-    await open(p, page, "Topics");
-    await p.click(page.getByRole("checkbox", { name: "Select old.1" }));
-    await p.click(page.getByRole("checkbox", { name: "Select old.2" }));
-    await p.click(button(page, "Delete"));
-    await p.fill(dialogOf(page).getByLabel("Type 2 to confirm"), "2");
-    await p.click(button(dialogOf(page), "Delete"));
-    await gone(page.getByRole("link", { name: "old.1", exact: true }));
-  }],
+  [
+    "find order 4711",
+    2,
+    1,
+    async (p, page) => {
+      await open(p, page, "Topics", "orders");
+      await p.fill(search(page), "4711");
+      await messages(page)
+        .getByText(/"id":4711,/)
+        .waitFor();
+    },
+  ],
+  [
+    "why does Pizza lag",
+    1,
+    0,
+    async (p, page) => {
+      await open(p, page, "Pizza");
+      await page.getByText("Nobody is reading: the group has no members.").waitFor();
+    },
+  ],
+  [
+    "put a failed record back",
+    5,
+    0,
+    async (p, page) => {
+      await open(p, page, "Topics", "payments-dlt");
+      await p.click(page.getByRole("button", { name: "IllegalStateException: no such account 3" }));
+      await p.click(button(dialogOf(page), "Send back…"));
+      await p.click(button(dialogOf(page), "Send back"));
+      await page.getByText("6 records, 1 sent back").waitFor();
+    },
+  ],
+  [
+    "watch what arrives",
+    4,
+    0,
+    async (p, page) => {
+      await open(p, page, "Topics", "tail");
+      await p.choose(page.getByRole("combobox", { name: "Read from" }), "live");
+      await page.getByText(/0 seen/).waitFor();
+      await run("console-producer", ["--topic", "tail"], ["hello"]);
+      await messages(page).getByText("hello").waitFor();
+    },
+  ],
+  [
+    "let Pizza read everything again",
+    3,
+    0,
+    async (p, page) => {
+      await open(p, page, "Pizza");
+      await p.click(button(page, "Reset offsets…"));
+      await p.click(button(dialogOf(page), "Reset"));
+      await button(page, "Undo the reset…").waitFor();
+    },
+  ],
+  [
+    "keep the orders for 30 days",
+    5,
+    1,
+    async (p, page) => {
+      await open(p, page, "Topics", "orders", "Config");
+      await p.click(button(page, "Change retention.ms"));
+      await p.fill(dialogOf(page).getByLabel("Value", { exact: true }), "30 days");
+      await p.click(button(dialogOf(page), "Set"));
+      await page.getByRole("table", { name: "Configs" }).getByText("30 days").waitFor();
+    },
+  ],
+  [
+    "create a topic with 6 partitions",
+    3,
+    2,
+    async (p, page) => {
+      await open(p, page, "Topics");
+      await p.click(button(page, "Create a topic"));
+      await p.fill(dialogOf(page).getByLabel("Name", { exact: true }), "invoices");
+      await p.fill(dialogOf(page).getByLabel("Partitions", { exact: true }), "6");
+      await p.click(button(dialogOf(page), "Create"));
+      await page.getByRole("heading", { level: 1, name: "invoices" }).waitFor();
+    },
+  ],
+  [
+    "correct order 42 and send it again",
+    5,
+    2,
+    async (p, page) => {
+      await open(p, page, "Topics", "orders");
+      await p.fill(search(page), "value.id == 42");
+      await p.click(messages(page).getByText(/"id":42,/));
+      await p.click(button(page, "Edit and send…"));
+      await p.fill(dialogOf(page).getByRole("textbox", { name: "Value", exact: true }), '{"id":42,"amount":1}');
+      await p.click(button(dialogOf(page), "Send 1 message"));
+      await gone(dialogOf(page));
+    },
+  ],
+  [
+    "all orders of customer c-5 as a file",
+    4,
+    1,
+    async (p, page) => {
+      await open(p, page, "Topics", "orders");
+      await p.fill(search(page), 'value.customer == "c-5"');
+      await page.getByText(/^\d+ found/).waitFor();
+      await p.click(button(page, "Options"));
+      const download = page.waitForEvent("download");
+      await p.click(page.getByRole("link", { name: "CSV file" }));
+      const lines = (await readFile(await (await download).path(), "utf8")).trim().split("\n");
+      assert.ok(lines.length > 100 && lines.slice(1).every((l) => l.includes("c-5")));
+    },
+  ],
+  [
+    "delete two old topics",
+    5,
+    1,
+    async (p, page) => {
+      await open(p, page, "Topics");
+      await p.click(page.getByRole("checkbox", { name: "Select old.1" }));
+      await p.click(page.getByRole("checkbox", { name: "Select old.2" }));
+      await p.click(button(page, "Delete"));
+      await p.fill(dialogOf(page).getByLabel("Type 2 to confirm"), "2");
+      await p.click(button(dialogOf(page), "Delete"));
+      await gone(page.getByRole("link", { name: "old.1", exact: true }));
+    },
+  ],
 ];
 
 for (const [name, clicks, fields, work] of tasks) {

@@ -17,7 +17,10 @@ export function tool(name, args, lines = []) {
 export async function run(name, args, lines) {
   const process_ = tool(name, args, lines);
   let text = "";
-  for (const stream of [process_.stdout, process_.stderr]) stream.on("data", (d) => { text += d; });
+  for (const stream of [process_.stdout, process_.stderr])
+    stream.on("data", (d) => {
+      text += d;
+    });
   const [code] = await once(process_, "close");
   if (code !== 0) throw new Error(`${name} ended with ${code}: ${text}`);
   return text;

@@ -16,7 +16,10 @@ for (const name of readdirSync(join(dist, "assets"))) {
   sizes.set(name, Math.min(gz.length, data.length));
   if (data.length < 1024 || name.endsWith(".woff2")) continue;
   writeFileSync(`${file}.gz`, gz);
-  writeFileSync(`${file}.br`, brotliCompressSync(data, { params: { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_SIZE_HINT]: data.length } }));
+  writeFileSync(
+    `${file}.br`,
+    brotliCompressSync(data, { params: { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_SIZE_HINT]: data.length } }),
+  );
   rmSync(file);
 }
 

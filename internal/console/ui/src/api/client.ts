@@ -7,13 +7,22 @@ interface Failure {
 
 /** A request that was refused or did not arrive. */
 export class ApiError extends Error {
-  constructor(readonly code: string, message: string, readonly hint = "", readonly field = "") {
+  constructor(
+    readonly code: string,
+    message: string,
+    readonly hint = "",
+    readonly field = "",
+  ) {
     super(message);
   }
 
   static of(e: unknown): ApiError {
     if (e instanceof ApiError) return e;
-    return new ApiError("UNREACHABLE", "The console's server does not answer.", "Is the node still running? The page tries again by itself.");
+    return new ApiError(
+      "UNREACHABLE",
+      "The console's server does not answer.",
+      "Is the node still running? The page tries again by itself.",
+    );
   }
 }
 
@@ -36,7 +45,9 @@ export const seg = encodeURIComponent;
 /** Sends a request and reads its answer as JSON. */
 export async function request<T>(method: string, path: string, query: Query = {}, body?: unknown, signal?: AbortSignal): Promise<T> {
   const response = await fetch(address(path, query), {
-    method, signal, credentials: "same-origin",
+    method,
+    signal,
+    credentials: "same-origin",
     headers: method === "GET" ? {} : { "Content-Type": "application/json" }, // what a form of another site cannot send
     body: body === undefined ? undefined : JSON.stringify(body),
   });
@@ -56,4 +67,5 @@ export async function failure(response: Response): Promise<ApiError> {
 }
 
 export const get = <T>(path: string, query: Query = {}, signal?: AbortSignal) => request<T>("GET", path, query, undefined, signal);
-export const post = <T>(path: string, body: unknown = {}, query: Query = {}, signal?: AbortSignal) => request<T>("POST", path, query, body, signal);
+export const post = <T>(path: string, body: unknown = {}, query: Query = {}, signal?: AbortSignal) =>
+  request<T>("POST", path, query, body, signal);

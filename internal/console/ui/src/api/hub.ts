@@ -22,7 +22,9 @@ let channel = new AbortController();
 let wake = () => {};
 
 const tell = (tab: Tab, message: FromHub) => tab.port.postMessage(message);
-const tellAll = (message: FromHub) => tabs.forEach((tab) => tell(tab, message));
+const tellAll = (message: FromHub) => {
+  for (const tab of tabs.values()) tell(tab, message);
+};
 addEventListener("brolga:login", () => tellAll({ login: true }));
 
 /** Names of a tab as the server knows them. */
@@ -63,7 +65,10 @@ function onEvent(event: StreamEvent): void {
 /** Keeps the channel open while there are tabs; after a loss it waits a little longer each time. */
 async function run(): Promise<void> {
   for (let wait = 250; ; wait = Math.min(wait * 2, 5000)) {
-    if (tabs.size === 0) await new Promise<void>((done) => { wake = done; });
+    if (tabs.size === 0)
+      await new Promise<void>((done) => {
+        wake = done;
+      });
     const since = performance.now();
     channel = new AbortController();
     try {
@@ -104,7 +109,9 @@ function onMessage(tab: Tab, m: ToHub): void {
 
 /** A tab speaks twice a minute, in the background once: one that was killed does not. */
 const silenceMs = 150_000;
-setInterval(() => tabs.forEach((tab) => performance.now() - tab.heard > silenceMs && leave(tab)), 30_000);
+setInterval(() => {
+  for (const tab of tabs.values()) if (performance.now() - tab.heard > silenceMs) leave(tab);
+}, 30_000);
 
 (self as unknown as { onconnect: (e: MessageEvent) => void }).onconnect = (e) => {
   const port = e.ports[0]!;

@@ -127,7 +127,9 @@ export function connect(): void {
   };
   const alone = () => void import("./poll.ts").then((m) => listen(m.pollingPort()));
   try {
-    const rules = (globalThis as { trustedTypes?: { createPolicy: (name: string, rules: object) => { createScriptURL: (url: string) => string } } }).trustedTypes;
+    const rules = (
+      globalThis as { trustedTypes?: { createPolicy: (name: string, rules: object) => { createScriptURL: (url: string) => string } } }
+    ).trustedTypes;
     const url = rules ? rules.createPolicy("brolga", { createScriptURL: (u: string) => u }).createScriptURL(hubUrl) : hubUrl;
     const worker = new SharedWorker(url, { name: basePath });
     worker.onerror = alone;
@@ -136,11 +138,15 @@ export function connect(): void {
     alone(); // this browser has no such workers
   }
   let timer = 0;
-  addEventListener("visibilitychange", () => {
-    clearTimeout(timer);
-    if (document.visibilityState === "hidden") timer = window.setTimeout(leave, hiddenMs);
-    else if (!here) enter();
-  }, true);
+  addEventListener(
+    "visibilitychange",
+    () => {
+      clearTimeout(timer);
+      if (document.visibilityState === "hidden") timer = window.setTimeout(leave, hiddenMs);
+      else if (!here) enter();
+    },
+    true,
+  );
   addEventListener("pagehide", leave);
   addEventListener("pageshow", (e) => e.persisted && enter());
   setInterval(() => say({}), aliveMs);
@@ -154,10 +160,21 @@ const tails = new Map<string, Tail>();
 let lastTail = 0;
 
 /** Follows a topic; hold pauses it, or lets it go on where it stopped or from the newest. */
-export function follow(cluster: string, topic: string, query: TailQuery, each: (event: TailEvent) => void): { end: () => void; hold: (paused: boolean, skip: boolean) => Promise<void> } {
+export function follow(
+  cluster: string,
+  topic: string,
+  query: TailQuery,
+  each: (event: TailEvent) => void,
+): { end: () => void; hold: (paused: boolean, skip: boolean) => Promise<void> } {
   const name = `tail-${++lastTail}`;
   let id = "";
-  const tail: Tail = { follow: { name, cluster, topic, query }, each: (event) => { id = event.hello?.id ?? id; each(event); } };
+  const tail: Tail = {
+    follow: { name, cluster, topic, query },
+    each: (event) => {
+      id = event.hello?.id ?? id;
+      each(event);
+    },
+  };
   tails.set(name, tail);
   say({ follow: [tail.follow] });
   return {

@@ -37,7 +37,10 @@ export function pollingPort(): HubPort {
     }
   };
   const round = async () => {
-    await Promise.all([look([...subs.values()]), ...[...tails.values()].map((t) => lookAtTail(t, (event) => say({ tail: { sub: t.follow.name, event } })))]);
+    await Promise.all([
+      look([...subs.values()]),
+      ...[...tails.values()].map((t) => lookAtTail(t, (event) => say({ tail: { sub: t.follow.name, event } }))),
+    ]);
     if (subs.size + tails.size > 0) timer = window.setTimeout(() => void round(), everyMs);
   };
   const port: HubPort = {
@@ -65,20 +68,35 @@ async function lookAtTail(t: Tail, tell: (event: TailEvent) => void): Promise<vo
   if (t.paused) return;
   const { cluster, topic, query } = t.follow;
   try {
-    const page = await get<MessagePage>(`/clusters/${seg(cluster)}/topics/${seg(topic)}/messages`, { ...query, back: undefined, position: "newest", limit: most });
+    const page = await get<MessagePage>(`/clusters/${seg(cluster)}/topics/${seg(topic)}/messages`, {
+      ...query,
+      back: undefined,
+      position: "newest",
+      limit: most,
+    });
     const before = t.next;
     const fresh = (m: Message) => !before || BigInt(m.offset) >= (before.get(m.partition) ?? 0n);
-    const messages = page.messages.filter(fresh).slice(0, before ? most : query.back).reverse();
+    const messages = page.messages
+      .filter(fresh)
+      .slice(0, before ? most : query.back)
+      .reverse();
     t.next = new Map(page.ranges.map((r) => [r.partition, BigInt(r.end)]));
     const came = before ? page.ranges.reduce((n, r) => n + BigInt(r.end) - (before.get(r.partition) ?? BigInt(r.start)), 0n) : 0n;
     t.seen += came;
     if (before) t.sent += messages.length;
     const plain = !query.q && !query.filter;
     if (messages.length > 0) tell({ messages });
-    tell({ status: {
-      paused: false, seen: String(t.seen), matched: String(plain ? t.seen : t.sent), sent: String(t.sent),
-      dropped: plain && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0", errors: "0", rate: Number(came) / (everyMs / 1000),
-    } });
+    tell({
+      status: {
+        paused: false,
+        seen: String(t.seen),
+        matched: String(plain ? t.seen : t.sent),
+        sent: String(t.sent),
+        dropped: plain && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0",
+        errors: "0",
+        rate: Number(came) / (everyMs / 1000),
+      },
+    });
   } catch (e) {
     const { code, message, hint, field } = ApiError.of(e);
     tell({ error: { code, message, hint, field } });

@@ -12,7 +12,11 @@ export async function readEvents(url: string, signal: AbortSignal, each: (data: 
   const watch = () => setTimeout(() => silence.abort(), silenceMs);
   let timer = watch();
   try {
-    const response = await fetch(url, { signal: AbortSignal.any([signal, silence.signal]), credentials: "same-origin", headers: { Accept: "text/event-stream" } });
+    const response = await fetch(url, {
+      signal: AbortSignal.any([signal, silence.signal]),
+      credentials: "same-origin",
+      headers: { Accept: "text/event-stream" },
+    });
     if (!response.ok || !response.body) throw await failure(response);
     await readLines(response.body, (line) => {
       clearTimeout(timer);
@@ -27,8 +31,11 @@ export async function readEvents(url: string, signal: AbortSignal, each: (data: 
 /** Reads a POST's answer as lines of JSON. */
 export async function readNdjson<T>(url: string, body: unknown, signal: AbortSignal, each: (event: T) => void): Promise<void> {
   const response = await fetch(url, {
-    method: "POST", signal, credentials: "same-origin",
-    headers: { "Content-Type": "application/json" }, body: JSON.stringify(body),
+    method: "POST",
+    signal,
+    credentials: "same-origin",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(body),
   });
   if (!response.ok || !response.body) throw await failure(response);
   await readLines(response.body, (line) => {

@@ -13,7 +13,9 @@ class Reader {
     this.view = new DataView(data.buffer, data.byteOffset, data.byteLength);
   }
 
-  get done(): boolean { return this.at === this.data.length; }
+  get done(): boolean {
+    return this.at === this.data.length;
+  }
 
   take(n: number): Uint8Array {
     if (n > this.data.length - this.at) throw new RangeError("too short");
@@ -21,7 +23,9 @@ class Reader {
     return this.data.subarray(this.at - n, this.at);
   }
 
-  byte(): number { return this.take(1)[0]!; }
+  byte(): number {
+    return this.take(1)[0]!;
+  }
 
   uint(bytes: number): bigint {
     let n = 0n;
@@ -29,7 +33,9 @@ class Reader {
     return n;
   }
 
-  int(bytes: number): bigint { return BigInt.asIntN(bytes * 8, this.uint(bytes)); }
+  int(bytes: number): bigint {
+    return BigInt.asIntN(bytes * 8, this.uint(bytes));
+  }
 
   float(bytes: number): string {
     this.take(bytes);
@@ -38,7 +44,9 @@ class Reader {
     return number(bytes === 4 ? this.view.getFloat32(at) : this.view.getFloat64(at));
   }
 
-  text(bytes: number): string { return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(this.take(bytes)); }
+  text(bytes: number): string {
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(this.take(bytes));
+  }
 }
 
 const number = (n: number) => (Number.isFinite(n) ? String(n) : JSON.stringify(String(n)));
@@ -55,7 +63,8 @@ type Read = (r: Reader, depth: number) => string;
 const key = (text: string) => (text.startsWith('"') ? text : JSON.stringify(text));
 
 const list = (r: Reader, n: number, depth: number, item: Read) => `[${Array.from({ length: fits(r, n) }, () => item(r, depth)).join(",")}]`;
-const map = (r: Reader, n: number, depth: number, item: Read) => `{${Array.from({ length: fits(r, n) }, () => `${key(item(r, depth))}:${item(r, depth)}`).join(",")}}`;
+const map = (r: Reader, n: number, depth: number, item: Read) =>
+  `{${Array.from({ length: fits(r, n) }, () => `${key(item(r, depth))}:${item(r, depth)}`).join(",")}}`;
 
 /** Refuses lengths that no data can have, before memory is taken for them. */
 function fits(r: Reader, n: number): number {
@@ -111,13 +120,20 @@ const cbor: Read = (r, depth) => {
   if (info > 27) throw new RangeError("not CBOR");
   const n = info < 24 ? BigInt(info) : r.uint(2 ** (info - 24));
   switch (major) {
-    case 0: return String(n);
-    case 1: return String(-1n - n);
-    case 2: return blob(r.take(Number(n)));
-    case 3: return JSON.stringify(r.text(Number(n)));
-    case 4: return list(r, Number(n), depth, item);
-    case 5: return map(r, Number(n), depth, item);
-    default: return item(r, depth);
+    case 0:
+      return String(n);
+    case 1:
+      return String(-1n - n);
+    case 2:
+      return blob(r.take(Number(n)));
+    case 3:
+      return JSON.stringify(r.text(Number(n)));
+    case 4:
+      return list(r, Number(n), depth, item);
+    case 5:
+      return map(r, Number(n), depth, item);
+    default:
+      return item(r, depth);
   }
 };
 
@@ -145,11 +161,19 @@ function whole(read: Read, data: Uint8Array): string | undefined {
 }
 
 function uuid(data: Uint8Array): string | undefined {
-  return data.length === 16 ? toHex(data).replaceAll(" ", "").replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-") : undefined;
+  return data.length === 16
+    ? toHex(data)
+        .replaceAll(" ", "")
+        .replace(/(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
+    : undefined;
 }
 
 /** The formats that bytes may have, with what they say in each: JSON or a text. */
 export function formatsOf(data: Uint8Array): Map<string, string> {
-  const all: [string, string | undefined][] = [["MessagePack", whole(msgpack, data)], ["CBOR", whole(cbor, data)], ["UUID", uuid(data)]];
+  const all: [string, string | undefined][] = [
+    ["MessagePack", whole(msgpack, data)],
+    ["CBOR", whole(cbor, data)],
+    ["UUID", uuid(data)],
+  ];
   return new Map(all.filter((f): f is [string, string] => f[1] !== undefined));
 }

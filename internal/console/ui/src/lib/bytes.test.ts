@@ -20,5 +20,12 @@ test("text only where a field gives the same bytes back", () => {
   const of = (text: string) => new TextEncoder().encode(text);
   assert.equal(asText(of("a\tb é"), false), "a\tb é");
   assert.equal(asText(of("a\nb"), true), "a\nb");
-  for (const [bytes, lines] of [[of("a\nb"), false], [of("a\r\nb"), true], [of("\0"), true], [Uint8Array.of(0xc3), true], [of("\ufeffa"), true]] as const) assert.equal(asText(bytes, lines), undefined);
+  for (const [bytes, lines] of [
+    [of("a\nb"), false],
+    [of("a\r\nb"), true],
+    [of("\0"), true],
+    [Uint8Array.of(0xc3), true],
+    [of("\ufeffa"), true],
+  ] as const)
+    assert.equal(asText(bytes, lines), undefined);
 });

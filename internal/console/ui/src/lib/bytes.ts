@@ -33,6 +33,5 @@ export function asText(bytes: Uint8Array, lines: boolean): string | undefined {
   } catch {
     return undefined;
   }
-  // eslint-disable-next-line no-control-regex
   return (lines ? /[\0-\x08\v-\x1f\x7f\ufeff]/ : /[\0-\x08\n-\x1f\x7f\ufeff]/).test(text) ? undefined : text;
 }

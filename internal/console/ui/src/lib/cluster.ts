@@ -16,7 +16,14 @@ export interface ClusterContext {
   limits: Limits;
 }
 
-export const Cluster = createContext<ClusterContext>({ id: "", readOnly: true, lab: false, transactions: false, connect: false, limits: { bodyBytes: 0, produceMessages: 0, previewBytes: 0, pageSize: 0, streams: 0, filterBytes: 0 } });
+export const Cluster = createContext<ClusterContext>({
+  id: "",
+  readOnly: true,
+  lab: false,
+  transactions: false,
+  connect: false,
+  limits: { bodyBytes: 0, produceMessages: 0, previewBytes: 0, pageSize: 0, streams: 0, filterBytes: 0 },
+});
 
 export const useCluster = () => useContext(Cluster);
 

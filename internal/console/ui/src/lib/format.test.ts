@@ -36,7 +36,8 @@ test("times are written in the zone asked for", () => {
 });
 
 test("a time is read as it is written", () => {
-  for (const zone of ["UTC", "local"] as const) for (const ms of ["1797597906000", "1797597906123"]) assert.equal(parseTime(time(ms, zone), zone), ms);
+  for (const zone of ["UTC", "local"] as const)
+    for (const ms of ["1797597906000", "1797597906123"]) assert.equal(parseTime(time(ms, zone), zone), ms);
   assert.equal(parseTime("2026-12-18 12:45", "UTC"), "1797597900000");
   for (const text of ["", "2026-12-18", "12/18/2026 12:45", "2026-13-18 12:45"]) assert.equal(parseTime(text, "UTC"), "");
 });

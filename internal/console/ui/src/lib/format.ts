@@ -55,7 +55,12 @@ export function duration(value: string | number | null | undefined): string {
   const sign = ms < 0 ? "-" : "";
   ms = Math.abs(ms);
   if (ms < 1000) return `${sign}${ms > 0 && ms < 10 ? Number(ms.toFixed(1)) : Math.round(ms)} ms`;
-  const parts: [number, string][] = [[86_400_000, "d"], [3_600_000, "h"], [60_000, "min"], [1000, "s"]];
+  const parts: [number, string][] = [
+    [86_400_000, "d"],
+    [3_600_000, "h"],
+    [60_000, "min"],
+    [1000, "s"],
+  ];
   const first = parts.findIndex(([size]) => ms >= size);
   const [size, name] = parts[first]!;
   let text = `${sign}${Math.floor(ms / size)} ${name}`;
@@ -70,8 +75,13 @@ export type Zone = "local" | "UTC";
 function formatter(zone: Zone): Intl.DateTimeFormat {
   return new Intl.DateTimeFormat("sv-SE", {
     timeZone: zone === "UTC" ? "UTC" : undefined,
-    year: "numeric", month: "2-digit", day: "2-digit",
-    hour: "2-digit", minute: "2-digit", second: "2-digit", fractionalSecondDigits: 3,
+    year: "numeric",
+    month: "2-digit",
+    day: "2-digit",
+    hour: "2-digit",
+    minute: "2-digit",
+    second: "2-digit",
+    fractionalSecondDigits: 3,
   });
 }
 const formatters: Record<Zone, Intl.DateTimeFormat> = { local: formatter("local"), UTC: formatter("UTC") };

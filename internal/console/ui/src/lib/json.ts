@@ -102,7 +102,7 @@ function parseArray(s: Scanner, depth: number): Json {
 
 /** Writes a value again, indented by two spaces, every digit as it was. */
 export function prettyJson(value: Json, indent = ""): string {
-  const inner = indent + "  ";
+  const inner = `${indent}  `;
   switch (value.kind) {
     case "object":
       if (value.entries.length === 0) return "{}";

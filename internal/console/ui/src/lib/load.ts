@@ -24,10 +24,14 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
   useEffect(() => {
     const stop = new AbortController();
     setLoading(true);
-    latest.current(stop.signal).then(
-      (data) => !stop.signal.aborted && setState({ key, data }),
-      (e: unknown) => !stop.signal.aborted && setState((old) => ({ key, data: old.key === key ? old.data : undefined, error: ApiError.of(e) })),
-    ).finally(() => !stop.signal.aborted && setLoading(false));
+    latest
+      .current(stop.signal)
+      .then(
+        (data) => !stop.signal.aborted && setState({ key, data }),
+        (e: unknown) =>
+          !stop.signal.aborted && setState((old) => ({ key, data: old.key === key ? old.data : undefined, error: ApiError.of(e) })),
+      )
+      .finally(() => !stop.signal.aborted && setLoading(false));
     return () => stop.abort();
   }, [key, turn]);
 

@@ -3,7 +3,15 @@ import { test } from "node:test";
 import type { Message, Payload } from "../api/types.ts";
 import { bytesOf, hexDump, oneLine, Ring } from "./message.ts";
 
-const payload = (p: Partial<Payload>): Payload => ({ null: false, size: p.data?.length ?? 0, encoding: "text", data: "", truncated: false, format: "text", ...p });
+const payload = (p: Partial<Payload>): Payload => ({
+  null: false,
+  size: p.data?.length ?? 0,
+  encoding: "text",
+  data: "",
+  truncated: false,
+  format: "text",
+  ...p,
+});
 
 test("a payload on one line", () => {
   assert.equal(oneLine(payload({ null: true })), "null");
@@ -24,6 +32,9 @@ test("a dump has position, hex and text", () => {
 test("a ring keeps the newest", () => {
   const ring = new Ring(3);
   for (let i = 0; i < 5; i++) ring.push({ offset: String(i) } as Message);
-  assert.deepEqual([0, 1, 2, 3].map((i) => ring.newest(i)?.offset), ["4", "3", "2", undefined]);
+  assert.deepEqual(
+    [0, 1, 2, 3].map((i) => ring.newest(i)?.offset),
+    ["4", "3", "2", undefined],
+  );
   assert.equal(ring.forgotten, 2);
 });

@@ -7,7 +7,8 @@ export const messageId = (m: { partition: number; offset: string }) => `${m.part
 export function oneLine(p: Payload): string {
   if (p.null) return "null";
   if (p.size === 0) return "(empty)";
-  if (p.encoding === "base64") return p.number !== undefined ? `${p.number} (${p.size} bytes)` : `(binary, ${p.size} bytes) ${hexOf(p, 16)}`;
+  if (p.encoding === "base64")
+    return p.number !== undefined ? `${p.number} (${p.size} bytes)` : `(binary, ${p.size} bytes) ${hexOf(p, 16)}`;
   return p.data.slice(0, 400).replaceAll(/\s+/g, " ");
 }
 
@@ -30,7 +31,10 @@ export function hexDump(data: Uint8Array, most = maxHexLines): string {
   const lines: string[] = [];
   for (let at = 0; at < data.length && lines.length < most; at += 16) {
     const line = [...data.subarray(at, at + 16)];
-    const hex = line.map((b) => b.toString(16).padStart(2, "0")).join(" ").padEnd(47);
+    const hex = line
+      .map((b) => b.toString(16).padStart(2, "0"))
+      .join(" ")
+      .padEnd(47);
     const text = line.map((b) => (b >= 32 && b < 127 ? String.fromCharCode(b) : ".")).join("");
     lines.push(`${at.toString(16).padStart(8, "0")}  ${hex}  ${text}`);
   }

@@ -12,7 +12,14 @@ test("a place is set and the rest is shared", () => {
 });
 
 test("places are removed and added", () => {
-  assert.deepEqual(applyOps({ a: [1, 2, 3], b: 1 }, [{ path: ["a", 1], remove: true }, { path: ["b"], remove: true }, { path: ["a", 2], value: 9 }]), { a: [1, 3, 9] });
+  assert.deepEqual(
+    applyOps({ a: [1, 2, 3], b: 1 }, [
+      { path: ["a", 1], remove: true },
+      { path: ["b"], remove: true },
+      { path: ["a", 2], value: 9 },
+    ]),
+    { a: [1, 3, 9] },
+  );
 });
 
 test("an empty path is everything", () => {

@@ -30,5 +30,11 @@ export function dismiss(id: number): void {
 }
 
 export function useToasts(): Toast[] {
-  return useSyncExternalStore((tell) => { listeners.add(tell); return () => listeners.delete(tell); }, () => toasts);
+  return useSyncExternalStore(
+    (tell) => {
+      listeners.add(tell);
+      return () => listeners.delete(tell);
+    },
+    () => toasts,
+  );
 }

@@ -2,8 +2,11 @@
 // that count in milliseconds, seconds, minutes, hours or bytes.
 
 const spans: [number, string, string[]][] = [
-  [86_400_000, "day", ["d", "day", "days"]], [3_600_000, "hour", ["h", "hour", "hours"]], [60_000, "minute", ["min", "mins", "m", "minute", "minutes"]],
-  [1000, "second", ["s", "sec", "secs", "second", "seconds"]], [1, "ms", ["ms", "millisecond", "milliseconds"]],
+  [86_400_000, "day", ["d", "day", "days"]],
+  [3_600_000, "hour", ["h", "hour", "hours"]],
+  [60_000, "minute", ["min", "mins", "m", "minute", "minutes"]],
+  [1000, "second", ["s", "sec", "secs", "second", "seconds"]],
+  [1, "ms", ["ms", "millisecond", "milliseconds"]],
 ];
 const weeks = ["w", "week", "weeks"];
 const sizes = ["B", "KiB", "MiB", "GiB", "TiB"];

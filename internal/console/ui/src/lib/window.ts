@@ -28,7 +28,7 @@ export function useWindow<T>(key: string): Windowed<T> {
   const fill = useCallback((offset: number, list: T[], version: unknown) => {
     if (rows.current.version === version) return;
     rows.current.version = version;
-    list.forEach((r, i) => rows.current.at.set(offset + i, r));
+    for (const [i, r] of list.entries()) rows.current.at.set(offset + i, r);
   }, []);
   const row = useCallback((index: number) => rows.current.at.get(index), []);
   return { ...range, onRange, row, fill };

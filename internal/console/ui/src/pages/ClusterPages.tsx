@@ -22,20 +22,42 @@ export function ClusterPages() {
   return (
     <Suspense fallback={null}>
       <Switch>
-        <Route path="/clusters/:id/overview"><OverviewPage /></Route>
-        <Route path="/clusters/:id/topics"><TopicsPage /></Route>
-        <Route path="/clusters/:id/topics/:topic/:tab?">{(p) => <TopicPage key={p.topic} topic={decodeURIComponent(p.topic)} tab={p.tab ?? "messages"} />}</Route>
-        <Route path="/clusters/:id/groups"><GroupsPage /></Route>
+        <Route path="/clusters/:id/overview">
+          <OverviewPage />
+        </Route>
+        <Route path="/clusters/:id/topics">
+          <TopicsPage />
+        </Route>
+        <Route path="/clusters/:id/topics/:topic/:tab?">
+          {(p) => <TopicPage key={p.topic} topic={decodeURIComponent(p.topic)} tab={p.tab ?? "messages"} />}
+        </Route>
+        <Route path="/clusters/:id/groups">
+          <GroupsPage />
+        </Route>
         <Route path="/clusters/:id/groups/:group">{(p) => <GroupPage key={p.group} group={decodeURIComponent(p.group)} />}</Route>
-        <Route path="/clusters/:id/transactions"><TransactionsPage /></Route>
+        <Route path="/clusters/:id/transactions">
+          <TransactionsPage />
+        </Route>
         <Route path="/clusters/:id/transactions/:producer">{(p) => <TransactionPage key={p.producer} producer={p.producer} />}</Route>
-        <Route path="/clusters/:id/brokers"><BrokersPage /></Route>
-        <Route path="/clusters/:id/brokers/:broker/:tab?">{(p) => <BrokerPage key={p.broker} broker={Number(p.broker)} tab={p.tab ?? "configs"} />}</Route>
-        <Route path="/clusters/:id/connect"><ConnectPage /></Route>
+        <Route path="/clusters/:id/brokers">
+          <BrokersPage />
+        </Route>
+        <Route path="/clusters/:id/brokers/:broker/:tab?">
+          {(p) => <BrokerPage key={p.broker} broker={Number(p.broker)} tab={p.tab ?? "configs"} />}
+        </Route>
+        <Route path="/clusters/:id/connect">
+          <ConnectPage />
+        </Route>
         <Route path="/clusters/:id/access/:tab?">{(p) => <AccessPage tab={p.tab ?? "who"} />}</Route>
-        <Route path="/clusters/:id/learn"><LearnPage /></Route>
-        <Route path="/clusters/:id/lab"><LabPage /></Route>
-        <Route><Empty title="There is no such page">Choose one on the left, or press Ctrl-K.</Empty></Route>
+        <Route path="/clusters/:id/learn">
+          <LearnPage />
+        </Route>
+        <Route path="/clusters/:id/lab">
+          <LabPage />
+        </Route>
+        <Route>
+          <Empty title="There is no such page">Choose one on the left, or press Ctrl-K.</Empty>
+        </Route>
       </Switch>
     </Suspense>
   );

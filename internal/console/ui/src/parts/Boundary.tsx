@@ -20,7 +20,11 @@ export class Boundary extends Component<{ at: string; children: ReactNode }, { a
       <div className="stack" style={{ padding: "var(--s4)" }}>
         <h1>This page cannot be shown</h1>
         <Note level="bad">{error.message}</Note>
-        <div><button type="button" className="btn" onClick={() => location.reload()}>Load it again</button></div>
+        <div>
+          <button type="button" className="btn" onClick={() => location.reload()}>
+            Load it again
+          </button>
+        </div>
       </div>
     );
   }

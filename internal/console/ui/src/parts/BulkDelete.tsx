@@ -26,7 +26,11 @@ export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone
       <Dialog title={`Delete ${plural(names.length, thing)}`} onClose={onClose}>
         <Note level="warning">{result.message}</Note>
         <ItemResults label={`What became of each ${thing}`} results={result.results} good="deleted" />
-        <DialogButtons><button type="button" className="btn primary" data-first onClick={onClose}>Close</button></DialogButtons>
+        <DialogButtons>
+          <button type="button" className="btn primary" data-first onClick={onClose}>
+            Close
+          </button>
+        </DialogButtons>
       </Dialog>
     );
   }
@@ -36,13 +40,25 @@ export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone
     else onClose();
   };
   return (
-    <ChangeDialog<BulkResult> title={`Delete ${plural(names.length, thing)}`} action="Delete" danger confirm={names.length === 1 ? names[0] : String(names.length)}
-      change={change} onClose={onClose} onDone={done} stays>
+    <ChangeDialog<BulkResult>
+      title={`Delete ${plural(names.length, thing)}`}
+      action="Delete"
+      danger
+      confirm={names.length === 1 ? names[0] : String(names.length)}
+      change={change}
+      onClose={onClose}
+      onDone={done}
+      stays
+    >
       {(trial) => (
         <>
           <p>{lost}</p>
-          {trial.result && trial.result.results.some((r) => !r.ok) && <Note level="warning">{trial.result.message}</Note>}
-          <ItemResults label={`Each ${thing}`} results={trial.result?.results ?? names.map((name) => ({ name, ok: true }))} good="will be deleted" />
+          {trial.result?.results.some((r) => !r.ok) && <Note level="warning">{trial.result.message}</Note>}
+          <ItemResults
+            label={`Each ${thing}`}
+            results={trial.result?.results ?? names.map((name) => ({ name, ok: true }))}
+            good="will be deleted"
+          />
         </>
       )}
     </ChangeDialog>

@@ -43,7 +43,8 @@ export interface Trial<T> {
 const passing = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
 
 /** Whether the server would refuse the change as things are. */
-const refused = (t: Trial<Done & { blocked?: string }>) => Boolean(t.result?.blocked) || (t.error !== undefined && !passing.includes(t.error.code));
+const refused = (t: Trial<Done & { blocked?: string }>) =>
+  Boolean(t.result?.blocked) || (t.error !== undefined && !passing.includes(t.error.code));
 
 /** What is refused now may be allowed soon, as when a group's members leave. */
 const againMs = 2000;
@@ -66,7 +67,10 @@ export function useTrial<T extends Done>(change: Change | undefined): Trial<T> {
     const { method, path, body } = JSON.parse(key) as Change;
     let timer = 0;
     const ask = async () => {
-      const now: Trial<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then((result) => ({ result }), (e: unknown) => ({ error: ApiError.of(e) }));
+      const now: Trial<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
+        (result) => ({ result }),
+        (e: unknown) => ({ error: ApiError.of(e) }),
+      );
       if (stop.signal.aborted) return;
       setTrial(now);
       if (refused(now)) timer = window.setTimeout(() => void ask(), againMs);
@@ -88,7 +92,12 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const alive = useRef(true);
   const typedNow = p.change ? JSON.stringify(p.change) : "";
   useEffect(() => setFailed(undefined), [typedNow]);
-  useEffect(() => { alive.current = true; return () => { alive.current = false; }; }, []);
+  useEffect(() => {
+    alive.current = true;
+    return () => {
+      alive.current = false;
+    };
+  }, []);
   const tried = useTrial<T>(p.change);
   const problem = failed ?? tried.error;
   const trial = { ...tried, error: problem };
@@ -118,12 +127,30 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
             <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value)} />
           </Field>
         )}
-        {problem && !p.fields?.includes(problem.field) && <Note level="bad">{problem.message} {problem.hint}</Note>}
-        {trial.result?.warnings.map((w) => <Note key={w} level="warning">{w}</Note>)}
+        {problem && !p.fields?.includes(problem.field) && (
+          <Note level="bad">
+            {problem.message} {problem.hint}
+          </Note>
+        )}
+        {trial.result?.warnings.map((w) => (
+          <Note key={w} level="warning">
+            {w}
+          </Note>
+        ))}
         <DialogButtons>
-          {trial.result?.command && <span><Command text={trial.result.command} /></span>}
-          <button type="button" className="btn" onClick={p.onClose}>Cancel</button>
-          <button type="submit" className={`btn ${p.danger ? "danger" : "primary"}`} disabled={!p.change || !sure || busy || refused(tried)}>
+          {trial.result?.command && (
+            <span>
+              <Command text={trial.result.command} />
+            </span>
+          )}
+          <button type="button" className="btn" onClick={p.onClose}>
+            Cancel
+          </button>
+          <button
+            type="submit"
+            className={`btn ${p.danger ? "danger" : "primary"}`}
+            disabled={!p.change || !sure || busy || refused(tried)}
+          >
             {busy ? "Working…" : p.action}
           </button>
         </DialogButtons>

@@ -70,9 +70,13 @@ export function Command({ text }: { text: string }) {
   };
   return (
     <>
-      <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void click()}><Icon name="terminal" size={14} /> Copy as command</button>
+      <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void click()}>
+        <Icon name="terminal" size={14} /> Copy as command
+      </button>
       <div ref={shown} id={id} popover="auto" role="group" aria-label="The command" className={`popover ${css.shown}`}>
-        <p className={css.copied} role="status"><Icon name="good" size={14} /> Copied</p>
+        <p className={css.copied} role="status">
+          <Icon name="good" size={14} /> Copied
+        </p>
         <code className={css.text}>{text}</code>
       </div>
     </>

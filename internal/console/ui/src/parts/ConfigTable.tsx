@@ -12,8 +12,15 @@ import { PlainTable } from "./Plain.tsx";
 import { Term } from "./Term.tsx";
 
 const sources: Record<string, string> = {
-  topic: "this topic", broker: "this broker", cluster: "all brokers", static: "configuration file", default: "default",
-  group: "this group", "client-metrics": "client metrics", logger: "logger", unknown: "unknown",
+  topic: "this topic",
+  broker: "this broker",
+  cluster: "all brokers",
+  static: "configuration file",
+  default: "default",
+  group: "this group",
+  "client-metrics": "client metrics",
+  logger: "logger",
+  unknown: "unknown",
 };
 
 /** The configs of a topic or a broker: value, where it comes from, what it means; some can be changed. */
@@ -23,25 +30,71 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
   const [editing, setEditing] = useState<Config>();
   const words = (query.get("config") ?? "").toLowerCase().split(/\s+/).filter(Boolean);
   const onlySet = query.get("set") === "1";
-  const fits = (c: Config) => words.every((w) => c.name.includes(w) || (c.doc ?? "").toLowerCase().includes(w)) && (!onlySet || own.includes(c.source));
+  const fits = (c: Config) =>
+    words.every((w) => c.name.includes(w) || (c.doc ?? "").toLowerCase().includes(w)) && (!onlySet || own.includes(c.source));
   return (
     <div className="stack">
       <div className="row">
-        <input type="search" className="input" size={28} placeholder="Search names and texts ( / )" aria-label="Search configs" defaultValue={query.get("config") ?? ""} onChange={(e) => set({ config: e.target.value }, true)} />
+        <input
+          type="search"
+          className="input"
+          size={28}
+          placeholder="Search names and texts ( / )"
+          aria-label="Search configs"
+          defaultValue={query.get("config") ?? ""}
+          onChange={(e) => set({ config: e.target.value }, true)}
+        />
         <Check label="Only what is set here" checked={onlySet} onChange={(on) => set({ set: on ? "1" : null }, true)} />
       </div>
       <Show of={loaded}>
         {({ configs }) => (
-          <PlainTable label="Configs" head={<tr><th>Name</th><th>Value</th><th><Term name="source">From</Term></th><th><span className="sr">Actions</span></th></tr>}>
+          <PlainTable
+            label="Configs"
+            head={
+              <tr>
+                <th>Name</th>
+                <th>Value</th>
+                <th>
+                  <Term name="source">From</Term>
+                </th>
+                <th>
+                  <span className="sr">Actions</span>
+                </th>
+              </tr>
+            }
+          >
             {bySubject(configs.filter(fits), own).map(([subject, list]) => (
               <Fragment key={subject}>
-                <tr><th colSpan={4} scope="rowgroup" className={css.subject}>{subject}</th></tr>
+                <tr>
+                  <th colSpan={4} scope="rowgroup" className={css.subject}>
+                    {subject}
+                  </th>
+                </tr>
                 {list.map((c) => (
                   <tr key={c.name}>
-                    <td><span className={css.name}>{c.name}</span>{c.doc && <div className={css.doc}>{c.doc}</div>}</td>
-                    <td className={`${css.value} ${own.includes(c.source) ? css.set : ""}`}><Value config={c} /></td>
+                    <td>
+                      <span className={css.name}>{c.name}</span>
+                      {c.doc && <div className={css.doc}>{c.doc}</div>}
+                    </td>
+                    <td className={`${css.value} ${own.includes(c.source) ? css.set : ""}`}>
+                      <Value config={c} />
+                    </td>
                     <td className={own.includes(c.source) ? "nowrap" : "nowrap muted"}>{sources[c.source]}</td>
-                    <td className="num nowrap">{c.readOnly ? <span className="muted">needs a restart</span> : <button type="button" className="btn small" disabled={readOnly} aria-label={`Change ${c.name}`} onClick={() => setEditing(c)}>Change</button>}</td>
+                    <td className="num nowrap">
+                      {c.readOnly ? (
+                        <span className="muted">needs a restart</span>
+                      ) : (
+                        <button
+                          type="button"
+                          className="btn small"
+                          disabled={readOnly}
+                          aria-label={`Change ${c.name}`}
+                          onClick={() => setEditing(c)}
+                        >
+                          Change
+                        </button>
+                      )}
+                    </td>
                   </tr>
                 ))}
               </Fragment>
@@ -49,7 +102,15 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
           </PlainTable>
         )}
       </Show>
-      {editing && <EditConfig config={editing} path={path} isSet={own.includes(editing.source)} onClose={() => setEditing(undefined)} onDone={loaded.reload} />}
+      {editing && (
+        <EditConfig
+          config={editing}
+          path={path}
+          isSet={own.includes(editing.source)}
+          onClose={() => setEditing(undefined)}
+          onDone={loaded.reload}
+        />
+      )}
     </div>
   );
 }
@@ -59,20 +120,33 @@ function bySubject(configs: Config[], own: string[]): [string, Config[]][] {
   const groups = new Map<string, Config[]>([["Set here", configs.filter((c) => own.includes(c.source))]]);
   const others = configs.filter((c) => !own.includes(c.source));
   for (const subject of [...new Set(others.map((c) => c.subject))].sort((a, b) => subjectRank(a) - subjectRank(b) || a.localeCompare(b))) {
-    groups.set(subject, others.filter((c) => c.subject === subject));
+    groups.set(
+      subject,
+      others.filter((c) => c.subject === subject),
+    );
   }
   return [...groups].filter(([, list]) => list.length > 0);
 }
 
 /** What people change most comes first, what nobody sorted last. */
-const subjectRank = (subject: string) => ["Retention", "Records", "Replication", "Compaction"].indexOf(subject) + 1 || (subject === "Other" ? 99 : 50);
+const subjectRank = (subject: string) =>
+  ["Retention", "Records", "Replication", "Compaction"].indexOf(subject) + 1 || (subject === "Other" ? 99 : 50);
 
 /** A value as people say it, with what Kafka has below. */
 function Value({ config: c }: { config: Config }) {
   if (c.sensitive) return <span className="muted">hidden</span>;
   if (c.value === null || c.value === "") return <span className="muted">{c.value === null ? "–" : "empty"}</span>;
   const words = isEndless(c.value, c.unit) ? "no limit" : inWords(c.value, c.unit);
-  return words ? <>{words}<div className="muted"><code>{c.value}</code></div></> : <code>{c.value}</code>;
+  return words ? (
+    <>
+      {words}
+      <div className="muted">
+        <code>{c.value}</code>
+      </div>
+    </>
+  ) : (
+    <code>{c.value}</code>
+  );
 }
 
 interface EditProps {
@@ -90,21 +164,49 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
   const body: ConfigChange = unset ? { unset: [c.name] } : { set: { [c.name]: value } };
   const next = c.synonyms.find((s) => s.source !== c.source);
   return (
-    <ChangeDialog title={c.name} action={unset ? "Unset" : "Set"} onClose={onClose} onDone={onDone} fields={[`configs.${c.name}`]}
-      change={unset || value !== (c.value ?? "") ? { method: "PATCH", path, body } : undefined}>
-      {(trial) => <>
-      <p>{c.doc}</p>
-      <Field label="Value" error={fault(trial, `configs.${c.name}`)} hint={[value !== text && `${value} ${c.unit}`, c.rule, value === text && c.unit && `in ${c.unit}, or such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`, c.default !== null && `default ${inWords(c.default, c.unit) ?? (c.default || "empty")}`].filter(Boolean).join(", ")}>
-        {c.values.length > 0 && c.type !== "list" ? (
-          <select className="input" data-first disabled={unset} value={text} onChange={(e) => setText(e.target.value)}>
-            {c.values.map((v) => <option key={v}>{v}</option>)}
-          </select>
-        ) : (
-          <input className="input mono" data-first disabled={unset} type={c.sensitive ? "password" : "text"} value={text} onChange={(e) => setText(e.target.value)} />
-        )}
-      </Field>
-      {isSet && <Check label={`Unset: back to ${next?.value ?? c.default ?? "the default"}`} checked={unset} onChange={setUnset} />}
-      </>}
+    <ChangeDialog
+      title={c.name}
+      action={unset ? "Unset" : "Set"}
+      onClose={onClose}
+      onDone={onDone}
+      fields={[`configs.${c.name}`]}
+      change={unset || value !== (c.value ?? "") ? { method: "PATCH", path, body } : undefined}
+    >
+      {(trial) => (
+        <>
+          <p>{c.doc}</p>
+          <Field
+            label="Value"
+            error={fault(trial, `configs.${c.name}`)}
+            hint={[
+              value !== text && `${value} ${c.unit}`,
+              c.rule,
+              value === text && c.unit && `in ${c.unit}, or such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`,
+              c.default !== null && `default ${inWords(c.default, c.unit) ?? (c.default || "empty")}`,
+            ]
+              .filter(Boolean)
+              .join(", ")}
+          >
+            {c.values.length > 0 && c.type !== "list" ? (
+              <select className="input" data-first disabled={unset} value={text} onChange={(e) => setText(e.target.value)}>
+                {c.values.map((v) => (
+                  <option key={v}>{v}</option>
+                ))}
+              </select>
+            ) : (
+              <input
+                className="input mono"
+                data-first
+                disabled={unset}
+                type={c.sensitive ? "password" : "text"}
+                value={text}
+                onChange={(e) => setText(e.target.value)}
+              />
+            )}
+          </Field>
+          {isSet && <Check label={`Unset: back to ${next?.value ?? c.default ?? "the default"}`} checked={unset} onChange={setUnset} />}
+        </>
+      )}
     </ChangeDialog>
   );
 }

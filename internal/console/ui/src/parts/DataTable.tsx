@@ -59,7 +59,9 @@ export function DataTable<T>(p: Props<T>) {
   const { onRange } = p;
   useEffect(() => onRange?.(first, last), [onRange, first, last]);
   const { reveal } = p;
-  useEffect(() => { if (reveal) virtual.scrollToIndex(reveal.index, { align: "auto" }); }, [reveal, virtual]);
+  useEffect(() => {
+    if (reveal) virtual.scrollToIndex(reveal.index, { align: "auto" });
+  }, [reveal, virtual]);
   const click = (e: MouseEvent, row: T) => {
     const inner = (e.target as HTMLElement).closest("a, button, input, label");
     if (!inner && getSelection()?.isCollapsed !== false) p.onRow?.(row);
@@ -67,25 +69,43 @@ export function DataTable<T>(p: Props<T>) {
   const template = { gridTemplateColumns: p.columns.map((c) => c.width).join(" ") };
 
   return (
-    <div ref={scroll} className={css.scroll} tabIndex={0} role="region" aria-label={`${p.label}, scrollable`}
-      style={p.height ? ({ "--table-height": p.height } as React.CSSProperties) : undefined}>
+    <div
+      ref={scroll}
+      className={css.scroll}
+      tabIndex={0}
+      role="region"
+      aria-label={`${p.label}, scrollable`}
+      style={p.height ? ({ "--table-height": p.height } as React.CSSProperties) : undefined}
+    >
       <div className={css.table} role="table" aria-label={p.label} aria-rowcount={p.total + 1} style={{ minWidth: p.minWidth }}>
         <div className={p.headless ? "sr" : css.head} role="rowgroup">
           <div role="row" aria-rowindex={1} style={template}>
-            {p.columns.map((c) => <HeadCell key={c.id} column={c} sort={p.sort} onSort={p.onSort} />)}
+            {p.columns.map((c) => (
+              <HeadCell key={c.id} column={c} sort={p.sort} onSort={p.onSort} />
+            ))}
           </div>
         </div>
         {p.total === 0 ? (
-          <div role="rowgroup"><div role="row"><div role="cell" className={css.empty}>{p.empty ?? "Nothing here."}</div></div></div>
+          <div role="rowgroup">
+            <div role="row">
+              <div role="cell" className={css.empty}>
+                {p.empty ?? "Nothing here."}
+              </div>
+            </div>
+          </div>
         ) : (
           <div className={css.body} role="rowgroup" style={{ height: virtual.getTotalSize() }}>
             {items.map((item) => {
               const row = p.row(item.index);
               return (
-                <div key={row ? p.rowKey(row) : `ghost-${item.index}`} role="row" aria-rowindex={item.index + 2}
+                <div
+                  key={row ? p.rowKey(row) : `ghost-${item.index}`}
+                  role="row"
+                  aria-rowindex={item.index + 2}
                   className={`${css.row} ${row && p.selected?.(row) ? css.selected : ""} ${p.onRow ? css.opens : ""}`}
                   onClick={row && p.onRow ? (e) => click(e, row) : undefined}
-                  style={{ ...template, height: rowHeight, transform: `translateY(${item.start}px)` }}>
+                  style={{ ...template, height: rowHeight, transform: `translateY(${item.start}px)` }}
+                >
                   {p.columns.map((c) => (
                     <div key={c.id} role="cell" className={`${css.cell} ${c.num ? css.num : ""}`}>
                       {row ? c.cell(row, item.index) : <div className={css.ghost} />}
@@ -105,9 +125,17 @@ function HeadCell<T>({ column: c, sort, onSort }: { column: Column<T>; sort?: So
   const sorted = sort?.by === c.id;
   const direction = sorted ? (sort.descending ? "descending" : "ascending") : undefined;
   return (
-    <div role="columnheader" className={`${css.headCell} ${c.num ? css.num : ""}`} aria-sort={c.sortable ? (direction ?? "none") : undefined}>
+    <div
+      role="columnheader"
+      className={`${css.headCell} ${c.num ? css.num : ""}`}
+      aria-sort={c.sortable ? (direction ?? "none") : undefined}
+    >
       {c.sortable && onSort ? (
-        <button type="button" className={css.sort} onClick={() => onSort({ by: c.id, descending: sorted ? !sort.descending : c.num === true })}>
+        <button
+          type="button"
+          className={css.sort}
+          onClick={() => onSort({ by: c.id, descending: sorted ? !sort.descending : c.num === true })}
+        >
           {c.title}
           {sorted && <Icon name={sort.descending ? "down" : "up"} size={12} />}
         </button>

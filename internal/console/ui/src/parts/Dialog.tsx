@@ -26,12 +26,23 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
     };
   }, []);
   return (
-    <dialog ref={ref} className={`${css.dialog} ${wide ? css.wide : ""}`} aria-labelledby={id}
-      onCancel={(e) => { e.preventDefault(); onClose(); }}
-      onMouseDown={(e) => { if (e.target === ref.current) onClose(); }}>
+    <dialog
+      ref={ref}
+      className={`${css.dialog} ${wide ? css.wide : ""}`}
+      aria-labelledby={id}
+      onCancel={(e) => {
+        e.preventDefault();
+        onClose();
+      }}
+      onMouseDown={(e) => {
+        if (e.target === ref.current) onClose();
+      }}
+    >
       <div className={css.head}>
         <h2 id={id}>{title}</h2>
-        <button type="button" className="btn quiet small" aria-label="Close" onClick={onClose}><Icon name="close" /></button>
+        <button type="button" className="btn quiet small" aria-label="Close" onClick={onClose}>
+          <Icon name="close" />
+        </button>
       </div>
       <div className={css.body}>{children}</div>
     </dialog>

@@ -16,9 +16,28 @@ export function Field({ label, hint, error, beside, children }: FieldProps) {
   const about = hint || error ? `${id}-about` : undefined;
   return (
     <div className={css.field}>
-      {beside ? <div className={css.head}><label className={css.label} htmlFor={id}>{label}</label>{beside}</div> : <label className={css.label} htmlFor={id}>{label}</label>}
+      {beside ? (
+        <div className={css.head}>
+          <label className={css.label} htmlFor={id}>
+            {label}
+          </label>
+          {beside}
+        </div>
+      ) : (
+        <label className={css.label} htmlFor={id}>
+          {label}
+        </label>
+      )}
       {cloneElement(children, { id, "aria-describedby": about, "aria-invalid": error ? true : undefined })}
-      {error ? <span id={about} className={css.error}>{error}</span> : hint ? <span id={about} className={css.hint}>{hint}</span> : null}
+      {error ? (
+        <span id={about} className={css.error}>
+          {error}
+        </span>
+      ) : hint ? (
+        <span id={about} className={css.hint}>
+          {hint}
+        </span>
+      ) : null}
     </div>
   );
 }

@@ -6,7 +6,8 @@ const paths = {
   topics: "M2 4h12M2 8h12M2 12h8",
   groups: "M5.5 7a2 2 0 100-4 2 2 0 000 4zM1.5 13c0-2.5 1.8-4 4-4s4 1.5 4 4M11 7.5a1.7 1.7 0 100-3.4M11.5 9.2c1.8.3 3 1.7 3 3.8",
   brokers: "M2 3h12v4H2zM2 9h12v4H2zM4.5 5h.01M4.5 11h.01",
-  clusters: "M8 5a1.8 1.8 0 100-3.6A1.8 1.8 0 008 5zM3.3 14.2a1.8 1.8 0 100-3.6 1.8 1.8 0 000 3.6zM12.7 14.2a1.8 1.8 0 100-3.6 1.8 1.8 0 000 3.6zM7.2 4.8l-3 6M8.8 4.8l3 6M5.1 12.4h5.8",
+  clusters:
+    "M8 5a1.8 1.8 0 100-3.6A1.8 1.8 0 008 5zM3.3 14.2a1.8 1.8 0 100-3.6 1.8 1.8 0 000 3.6zM12.7 14.2a1.8 1.8 0 100-3.6 1.8 1.8 0 000 3.6zM7.2 4.8l-3 6M8.8 4.8l3 6M5.1 12.4h5.8",
   transactions: "M2 5h11M10 2l3 3-3 3M14 11H3M6 8l-3 3 3 3",
   connect: "M6 4V1.5M10 4V1.5M4 4h8v3a4 4 0 01-8 0zM8 11v3.5",
   key: "M5.5 13.5a3 3 0 100-6 3 3 0 000 6zM7.7 8.3L13.5 2.5M11 5l2 2",
@@ -42,8 +43,18 @@ export type IconName = keyof typeof paths;
 
 export function Icon({ name, size = 16 }: { name: IconName; size?: number }) {
   return (
-    <svg width={size} height={size} viewBox="0 0 16 16" fill="none" stroke="currentColor" strokeWidth={1.5}
-      strokeLinecap="round" strokeLinejoin="round" aria-hidden="true" focusable="false">
+    <svg
+      width={size}
+      height={size}
+      viewBox="0 0 16 16"
+      fill="none"
+      stroke="currentColor"
+      strokeWidth={1.5}
+      strokeLinecap="round"
+      strokeLinejoin="round"
+      aria-hidden="true"
+      focusable="false"
+    >
       <path d={paths[name]} />
     </svg>
   );

@@ -9,14 +9,28 @@ const most = 200;
 export function ItemResults({ label, results, good }: { label: string; results: ItemResult[]; good: string }) {
   const sorted = [...results.filter((r) => !r.ok), ...results.filter((r) => r.ok)];
   return (
-    <PlainTable label={label} head={<tr><th>Name</th><th>Result</th></tr>}>
+    <PlainTable
+      label={label}
+      head={
+        <tr>
+          <th>Name</th>
+          <th>Result</th>
+        </tr>
+      }
+    >
       {sorted.slice(0, most).map((r) => (
         <tr key={r.name}>
           <td className="mono">{r.name}</td>
           <td>{r.ok ? <Status level="good">{good}</Status> : <Status level="warning">{r.problem ?? "failed"}</Status>}</td>
         </tr>
       ))}
-      {sorted.length > most && <tr><td colSpan={2} className="muted">and {sorted.length - most} more</td></tr>}
+      {sorted.length > most && (
+        <tr>
+          <td colSpan={2} className="muted">
+            and {sorted.length - most} more
+          </td>
+        </tr>
+      )}
     </PlainTable>
   );
 }

@@ -46,9 +46,18 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
       </button>
       <div ref={menu} id={id} popover="auto" role="menu" aria-label={label} className={css.menu} onKeyDown={onKey}>
         {items.map((item) => (
-          <button key={item.name} type="button" role="menuitem" tabIndex={-1} disabled={item.disabled}
+          <button
+            key={item.name}
+            type="button"
+            role="menuitem"
+            tabIndex={-1}
+            disabled={item.disabled}
             className={`${css.item} ${item.danger ? css.danger : ""}`}
-            onClick={() => { close(); item.run(); }}>
+            onClick={() => {
+              close();
+              item.run();
+            }}
+          >
             {item.name}
           </button>
         ))}

@@ -22,10 +22,16 @@ export function Page({ title, beside, crumbs, actions, children }: PageProps) {
   return (
     <div className={css.page}>
       <div>
-        {crumbs && <nav className={css.crumbs} aria-label="Breadcrumb">{crumbs}</nav>}
+        {crumbs && (
+          <nav className={css.crumbs} aria-label="Breadcrumb">
+            {crumbs}
+          </nav>
+        )}
         <div className={css.head}>
           <div className={css.title}>
-            <h1 ref={heading} tabIndex={-1}>{title}</h1>
+            <h1 ref={heading} tabIndex={-1}>
+              {title}
+            </h1>
             {beside}
           </div>
           {actions && <div className={css.actions}>{actions}</div>}
@@ -38,7 +44,13 @@ export function Page({ title, beside, crumbs, actions, children }: PageProps) {
 
 /** A page of something that is not there any more, or never was. */
 export function Gone({ title, crumbs, what }: { title: string; crumbs: ReactNode; what: string }) {
-  return <Page title={title} crumbs={crumbs}><Empty title={`There is no ${what} of this name`}>It was deleted, or the address is wrong. If it comes back, it appears here by itself.</Empty></Page>;
+  return (
+    <Page title={title} crumbs={crumbs}>
+      <Empty title={`There is no ${what} of this name`}>
+        It was deleted, or the address is wrong. If it comes back, it appears here by itself.
+      </Empty>
+    </Page>
+  );
 }
 
 /** A part of a page under a heading. */
@@ -62,10 +74,20 @@ export function Show<T>({ of, children }: { of: Loaded<T>; children: (data: T) =
       {of.error && (
         <Note level={of.error.code === "SECURITY_DISABLED" ? "info" : "bad"}>
           {of.error.message} {of.error.hint}{" "}
-          {of.error.code !== "SECURITY_DISABLED" && <button type="button" className="btn small" onClick={of.reload}>Try again</button>}
+          {of.error.code !== "SECURITY_DISABLED" && (
+            <button type="button" className="btn small" onClick={of.reload}>
+              Try again
+            </button>
+          )}
         </Note>
       )}
-      {of.data !== undefined ? children(of.data) : !of.error && <div className={css.wait} role="status">Loading…</div>}
+      {of.data !== undefined
+        ? children(of.data)
+        : !of.error && (
+            <div className={css.wait} role="status">
+              Loading…
+            </div>
+          )}
     </>
   );
 }

@@ -23,8 +23,12 @@ export function Popover({ label, name, onOpen, children }: Props) {
   };
   return (
     <>
-      <button ref={button} type="button" className="btn" aria-haspopup="dialog" aria-controls={id} onClick={open}>{label} <Icon name="down" size={14} /></button>
-      <div ref={pop} id={id} popover="auto" role="dialog" aria-label={name} className="popover stack tight">{children}</div>
+      <button ref={button} type="button" className="btn" aria-haspopup="dialog" aria-controls={id} onClick={open}>
+        {label} <Icon name="down" size={14} />
+      </button>
+      <div ref={pop} id={id} popover="auto" role="dialog" aria-label={name} className="popover stack tight">
+        {children}
+      </div>
     </>
   );
 }

@@ -1,5 +1,15 @@
 /** A line without axes: how a number moved. The words beside it say its value. */
-export function Sparkline({ values, width = 96, height = 24, label }: { values: (number | null)[]; width?: number; height?: number; label: string }) {
+export function Sparkline({
+  values,
+  width = 96,
+  height = 24,
+  label,
+}: {
+  values: (number | null)[];
+  width?: number;
+  height?: number;
+  label: string;
+}) {
   const known = values.filter((v): v is number => v !== null);
   const top = Math.max(...known, 1e-9);
   const step = values.length > 1 ? (width - 2) / (values.length - 1) : 0;

@@ -7,8 +7,12 @@ export function Tabs({ label, tabs }: { label: string; tabs: { name: string; to:
   return (
     <nav className={css.tabs} aria-label={label}>
       {tabs.map((t) => (
-        <Link key={t.to} href={t.to} className={`${css.tab} ${path === t.to ? css.current : ""}`}
-          aria-current={path === t.to ? "page" : undefined}>
+        <Link
+          key={t.to}
+          href={t.to}
+          className={`${css.tab} ${path === t.to ? css.current : ""}`}
+          aria-current={path === t.to ? "page" : undefined}
+        >
           {t.name}
         </Link>
       ))}

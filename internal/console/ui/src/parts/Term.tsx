@@ -27,8 +27,16 @@ export function Term({ name, children }: { name: TermName; children?: ReactNode 
       <div ref={pop} id={id} popover="auto" className={css.pop} role="dialog" aria-label={term.title}>
         <p className={css.name}>{term.title}</p>
         <p>{term.text}</p>
-        {term.keys.length > 0 && <p className="muted">Keys: <code>{term.keys.join(", ")}</code></p>}
-        {term.step && <p><Link href={`${to.cluster(cluster.id, "learn")}?step=${term.step}`}>See it in the tour</Link></p>}
+        {term.keys.length > 0 && (
+          <p className="muted">
+            Keys: <code>{term.keys.join(", ")}</code>
+          </p>
+        )}
+        {term.step && (
+          <p>
+            <Link href={`${to.cluster(cluster.id, "learn")}?step=${term.step}`}>See it in the tour</Link>
+          </p>
+        )}
       </div>
     </>
   );

@@ -47,21 +47,58 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
   useEffect(() => {
     const element = host.current!;
     const line = colours.map((v) => resolve(element, v));
-    const axis: uPlot.Axis = { stroke: resolve(element, "--muted"), grid: { stroke: resolve(element, "--line"), width: 1 }, ticks: { show: false }, font: `11px ${getComputedStyle(element).fontFamily}` };
-    const made = new uPlot({
-      width: element.clientWidth || 320, height, legend: { show: false }, padding: [8, 8, 0, 0],
-      series: [{}, ...names.split("\n").map((name, i): uPlot.Series => ({ label: name, stroke: line[i], width: 1.5, points: { show: false }, fill: i === 0 ? line[i]!.replace("rgb(", "rgba(").replace(")", ", 0.08)") : undefined }))],
-      axes: [
-        { ...axis, size: 24, gap: 4, space: 64, incrs: steps, values: (_, ticks, __, ___, step) => ticks.map((s) => tick(time(s * 1000, zone), step)) },
-        { ...axis, size: 64, gap: 6, space: 36, incrs: binary ? powersOfTwo : undefined, values: (_, ticks) => distinct(ticks.map((v) => now.current.format(v))) },
-      ],
-      scales: {
-        x: { range: (_, min, max) => (now.current.spanMs ? [max - now.current.spanMs / 1000, max] : [min, max]) },
-        y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
+    const axis: uPlot.Axis = {
+      stroke: resolve(element, "--muted"),
+      grid: { stroke: resolve(element, "--line"), width: 1 },
+      ticks: { show: false },
+      font: `11px ${getComputedStyle(element).fontFamily}`,
+    };
+    const made = new uPlot(
+      {
+        width: element.clientWidth || 320,
+        height,
+        legend: { show: false },
+        padding: [8, 8, 0, 0],
+        series: [
+          {},
+          ...names.split("\n").map(
+            (name, i): uPlot.Series => ({
+              label: name,
+              stroke: line[i],
+              width: 1.5,
+              points: { show: false },
+              fill: i === 0 ? line[i]!.replace("rgb(", "rgba(").replace(")", ", 0.08)") : undefined,
+            }),
+          ),
+        ],
+        axes: [
+          {
+            ...axis,
+            size: 24,
+            gap: 4,
+            space: 64,
+            incrs: steps,
+            values: (_, ticks, __, ___, step) => ticks.map((s) => tick(time(s * 1000, zone), step)),
+          },
+          {
+            ...axis,
+            size: 64,
+            gap: 6,
+            space: 36,
+            incrs: binary ? powersOfTwo : undefined,
+            values: (_, ticks) => distinct(ticks.map((v) => now.current.format(v))),
+          },
+        ],
+        scales: {
+          x: { range: (_, min, max) => (now.current.spanMs ? [max - now.current.spanMs / 1000, max] : [min, max]) },
+          y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
+        },
+        cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
+        hooks: { setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)] },
       },
-      cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
-      hooks: { setCursor: [(u) => setAt(u.cursor.left !== undefined && u.cursor.left >= 0 ? (u.cursor.idx ?? null) : null)] },
-    }, data, element);
+      data,
+      element,
+    );
     plot.current = made;
     const resize = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
     resize.observe(element);
@@ -71,7 +108,6 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
       plot.current = null;
     };
     // The chart is built again when its looks change; values are only set.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [names, theme, dark, zone, height]);
 
   useEffect(() => plot.current?.setData(data), [times, series, spanMs]);
@@ -86,7 +122,11 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
         {title && <h3>{title}</h3>}
         {at !== null && times[at] !== undefined && <span className="muted">{time(times[at], zone).slice(0, 19)}</span>}
         <ul className={css.legend}>
-          {shown.map((s, i) => <li key={s.name}><span className={css.key} style={{ background: `var(${colours[i]})` }} /> {s.name} <b>{s.text}</b></li>)}
+          {shown.map((s, i) => (
+            <li key={s.name}>
+              <span className={css.key} style={{ background: `var(${colours[i]})` }} /> {s.name} <b>{s.text}</b>
+            </li>
+          ))}
         </ul>
       </div>
       <div className={css.plot}>

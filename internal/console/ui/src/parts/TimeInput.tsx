@@ -16,7 +16,11 @@ interface Props {
 export function TimeInput({ value, onChange, label, ...rest }: Props) {
   const { zone } = useSettings();
   const calendar = useRef<HTMLInputElement>(null);
-  const written = value ? time(value, zone).replace(/\.000|\s*Z$/g, "").trim() : "";
+  const written = value
+    ? time(value, zone)
+        .replace(/\.000|\s*Z$/g, "")
+        .trim()
+    : "";
   const [text, setText] = useState(written);
   const [typed, setTyped] = useState(value);
   useEffect(() => {
@@ -25,9 +29,8 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
       setTyped(value);
     }
     // What is being typed stays as it is; another time or zone is written anew.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [value]);
-  useEffect(() => setText(written), [zone]); // eslint-disable-line react-hooks/exhaustive-deps
+  useEffect(() => setText(written), [zone]);
   const put = (now: string) => {
     setText(now);
     const ms = parseTime(now, zone);
@@ -38,9 +41,35 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
   const wrong = text !== "" && !parseTime(text, zone);
   return (
     <span className={css.time}>
-      <input {...rest} className="input" size={22} aria-label={label} aria-invalid={wrong || undefined} placeholder="2026-12-31 23:59" autoComplete="off" value={text} onChange={(e) => put(e.target.value)} />
-      <button type="button" className="btn quiet small" aria-label={`Choose ${label ?? "the time"} from a calendar`} onClick={() => calendar.current!.showPicker()}><Icon name="clock" size={14} /></button>
-      <input ref={calendar} className={css.calendar} type="datetime-local" step="1" tabIndex={-1} aria-hidden="true" value={text.trim().replace(" ", "T").slice(0, 19)} onChange={(e) => put(e.target.value.replace("T", " "))} />
+      <input
+        {...rest}
+        className="input"
+        size={22}
+        aria-label={label}
+        aria-invalid={wrong || undefined}
+        placeholder="2026-12-31 23:59"
+        autoComplete="off"
+        value={text}
+        onChange={(e) => put(e.target.value)}
+      />
+      <button
+        type="button"
+        className="btn quiet small"
+        aria-label={`Choose ${label ?? "the time"} from a calendar`}
+        onClick={() => calendar.current!.showPicker()}
+      >
+        <Icon name="clock" size={14} />
+      </button>
+      <input
+        ref={calendar}
+        className={css.calendar}
+        type="datetime-local"
+        step="1"
+        tabIndex={-1}
+        aria-hidden="true"
+        value={text.trim().replace(" ", "T").slice(0, 19)}
+        onChange={(e) => put(e.target.value.replace("T", " "))}
+      />
     </span>
   );
 }

@@ -23,8 +23,20 @@ export function TopicInput({ value, onChange, first = [], ...input }: Props) {
   const names = [...new Set([...(value ? [] : first), ...(found?.topics ?? []).map((t) => t.name)])];
   return (
     <>
-      <input {...input} className="input" list={list} autoComplete="off" spellCheck={false} value={value} onChange={(e) => onChange(e.target.value.trim())} />
-      <datalist id={list}>{names.map((n) => <option key={n} value={n} />)}</datalist>
+      <input
+        {...input}
+        className="input"
+        list={list}
+        autoComplete="off"
+        spellCheck={false}
+        value={value}
+        onChange={(e) => onChange(e.target.value.trim())}
+      />
+      <datalist id={list}>
+        {names.map((n) => (
+          <option key={n} value={n} />
+        ))}
+      </datalist>
     </>
   );
 }

@@ -6,9 +6,17 @@ import { Status } from "./Status.tsx";
 export function Trend({ trend }: { trend: Kind }) {
   switch (trend) {
     case "growing":
-      return <Status level="warning">growing <Icon name="up" size={12} /></Status>;
+      return (
+        <Status level="warning">
+          growing <Icon name="up" size={12} />
+        </Status>
+      );
     case "falling":
-      return <Status level="good">falling <Icon name="down" size={12} /></Status>;
+      return (
+        <Status level="good">
+          falling <Icon name="down" size={12} />
+        </Status>
+      );
     case "steady":
       return <span className="muted">steady</span>;
     default:

@@ -43,7 +43,10 @@ function Shell({ meta }: { meta: Meta }) {
   const readOnly = meta.readOnly || (row?.readOnly ?? false);
   const transactions = row?.transactions ?? false;
   const connect = row?.connect ?? false;
-  const cluster = useMemo(() => ({ id, readOnly, lab: meta.lab, transactions, connect, limits: meta.limits }), [id, readOnly, transactions, connect, meta]);
+  const cluster = useMemo(
+    () => ({ id, readOnly, lab: meta.lab, transactions, connect, limits: meta.limits }),
+    [id, readOnly, transactions, connect, meta],
+  );
 
   // A new page begins at its beginning, for the keyboard and for who hears it; a tab is no new page.
   const place = path.split("/").slice(0, 5).join("/");
@@ -63,7 +66,14 @@ function Shell({ meta }: { meta: Meta }) {
 
   return (
     <Cluster.Provider value={cluster}>
-      <a href={`${basePath}${path}#main`} className={`btn ${css.skip}`} onClick={(e) => { e.preventDefault(); document.getElementById("main")?.focus(); }}>
+      <a
+        href={`${basePath}${path}#main`}
+        className={`btn ${css.skip}`}
+        onClick={(e) => {
+          e.preventDefault();
+          document.getElementById("main")?.focus();
+        }}
+      >
         Skip to the content
       </a>
       <div className={css.shell}>
@@ -71,11 +81,15 @@ function Shell({ meta }: { meta: Meta }) {
         <div className={css.main}>
           <TopBar clusters={clusters} onMenu={() => setMenu(true)} onPalette={() => setPalette(true)} />
           <main id="main" tabIndex={-1}>
-            <Boundary at={`${path}?${search}`}><Switch>
-              <Route path="/clusters"><ClustersPage list={list} meta={meta} /></Route>
-              <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
-              <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
-            </Switch></Boundary>
+            <Boundary at={`${path}?${search}`}>
+              <Switch>
+                <Route path="/clusters">
+                  <ClustersPage list={list} meta={meta} />
+                </Route>
+                <Route path="/clusters/:id/*?">{cluster.id && <ClusterPages key={cluster.id} />}</Route>
+                <Route>{id ? <Redirect to={to.cluster(id)} replace /> : list.data && <Redirect to="/clusters" replace />}</Route>
+              </Switch>
+            </Boundary>
           </main>
         </div>
       </div>

@@ -10,7 +10,11 @@ export function useLogin(): boolean {
   const [needed, setNeeded] = useState(false);
   useEffect(() => {
     // The refusal may be of a request from before a login: the server has the last word.
-    const ask = () => void get<Meta>("/meta").then((m) => setNeeded(m.loginRequired && !m.user), () => setNeeded(true));
+    const ask = () =>
+      void get<Meta>("/meta").then(
+        (m) => setNeeded(m.loginRequired && !m.user),
+        () => setNeeded(true),
+      );
     addEventListener("brolga:login", ask);
     return () => removeEventListener("brolga:login", ask);
   }, []);
@@ -35,10 +39,26 @@ export function Login({ cluster }: { cluster: boolean }) {
       <form className="stack" onSubmit={(e) => void submit(e)}>
         <h1>brolga</h1>
         {cluster && <p>Log in with your user of the cluster. You see and do here what it allows you.</p>}
-        {error && <Note level="bad">{error.message} {error.hint}</Note>}
-        <Field label="User"><input className="input" autoFocus autoComplete="username" value={user} onChange={(e) => setUser(e.target.value)} /></Field>
-        <Field label="Password"><input className="input" type="password" autoComplete="current-password" value={password} onChange={(e) => setPassword(e.target.value)} /></Field>
-        <button type="submit" className="btn primary" disabled={!user || !password}>Log in</button>
+        {error && (
+          <Note level="bad">
+            {error.message} {error.hint}
+          </Note>
+        )}
+        <Field label="User">
+          <input className="input" autoFocus autoComplete="username" value={user} onChange={(e) => setUser(e.target.value)} />
+        </Field>
+        <Field label="Password">
+          <input
+            className="input"
+            type="password"
+            autoComplete="current-password"
+            value={password}
+            onChange={(e) => setPassword(e.target.value)}
+          />
+        </Field>
+        <button type="submit" className="btn primary" disabled={!user || !password}>
+          Log in
+        </button>
       </form>
     </main>
   );

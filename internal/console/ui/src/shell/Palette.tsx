@@ -36,13 +36,33 @@ export function Palette({ onClose }: { onClose: () => void }) {
   return (
     <Dialog title="Go to" onClose={onClose}>
       <div className={css.box}>
-        <input className={`input ${css.input}`} data-first value={text} placeholder="A page, topic, group, broker or action"
-          role="combobox" aria-expanded="true" aria-controls={id} aria-activedescendant={entries.length ? `${id}-${current}` : undefined}
-          aria-label="Go to" onChange={(e) => { setText(e.target.value); setAt(0); }} onKeyDown={onKey} />
+        <input
+          className={`input ${css.input}`}
+          data-first
+          value={text}
+          placeholder="A page, topic, group, broker or action"
+          role="combobox"
+          aria-expanded="true"
+          aria-controls={id}
+          aria-activedescendant={entries.length ? `${id}-${current}` : undefined}
+          aria-label="Go to"
+          onChange={(e) => {
+            setText(e.target.value);
+            setAt(0);
+          }}
+          onKeyDown={onKey}
+        />
         <ul className={css.list} id={id} role="listbox" aria-label="Matches">
           {entries.map((e, i) => (
-            <li key={`${e.kind}/${e.name}`} id={`${id}-${i}`} role="option" aria-selected={i === current}
-              className={`${css.item} ${i === current ? css.active : ""}`} onClick={e.run} onMouseMove={() => setAt(i)}>
+            <li
+              key={`${e.kind}/${e.name}`}
+              id={`${id}-${i}`}
+              role="option"
+              aria-selected={i === current}
+              className={`${css.item} ${i === current ? css.active : ""}`}
+              onClick={e.run}
+              onMouseMove={() => setAt(i)}
+            >
               <Icon name={e.icon} /> <span className="clip">{e.name}</span> <span className={css.kind}>{e.kind}</span>
             </li>
           ))}
@@ -74,12 +94,15 @@ function useEntries(text: string, onClose: () => void): Entry[] {
       ]);
       if (stop.signal.aborted) return;
       const list: Entry[] = [];
-      if (topics.status === "fulfilled") for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topicFirst(c, t.name)) });
-      if (groups.status === "fulfilled") for (const g of groups.value.groups) list.push({ name: g.name, kind: "Group", icon: "groups", run: go(to.group(c, g.name)) });
+      if (topics.status === "fulfilled")
+        for (const t of topics.value.topics) list.push({ name: t.name, kind: "Topic", icon: "topics", run: go(to.topicFirst(c, t.name)) });
+      if (groups.status === "fulfilled")
+        for (const g of groups.value.groups) list.push({ name: g.name, kind: "Group", icon: "groups", run: go(to.group(c, g.name)) });
       if (brokers.status === "fulfilled")
         for (const b of brokers.value.brokers) {
           const name = `Broker ${b.id}`;
-          if (name.toLowerCase().includes(text.toLowerCase())) list.push({ name, kind: `${b.host}:${b.port}`, icon: "brokers", run: go(to.broker(c, b.id)) });
+          if (name.toLowerCase().includes(text.toLowerCase()))
+            list.push({ name, kind: `${b.host}:${b.port}`, icon: "brokers", run: go(to.broker(c, b.id)) });
         }
       setFound(list);
     };
@@ -87,10 +110,12 @@ function useEntries(text: string, onClose: () => void): Entry[] {
       clearTimeout(timer);
       stop.abort();
     };
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [text, cluster.id]);
 
-  const act = (run: () => void) => () => { onClose(); run(); };
+  const act = (run: () => void) => () => {
+    onClose();
+    run();
+  };
   const fixed: Entry[] = [
     ...placesOf(cluster).map((p): Entry => ({ name: p.name, kind: "Page", icon: p.icon, run: go(to.cluster(cluster.id, p.page)) })),
     { name: "Clusters", kind: "Page", icon: "clusters", run: go("/clusters") },

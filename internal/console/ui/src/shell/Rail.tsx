@@ -41,8 +41,13 @@ export function Rail({ open, onClose, meta }: { open: boolean; onClose: () => vo
           const address = to.cluster(cluster.id, p.page);
           const here = path === address || path.startsWith(`${address}/`);
           return (
-            <Link key={p.page} href={address} className={`${css.link} ${here ? css.current : ""}`}
-              aria-current={here ? "page" : undefined} onClick={onClose}>
+            <Link
+              key={p.page}
+              href={address}
+              className={`${css.link} ${here ? css.current : ""}`}
+              aria-current={here ? "page" : undefined}
+              onClick={onClose}
+            >
               <Icon name={p.icon} /> {p.name}
             </Link>
           );
@@ -51,7 +56,14 @@ export function Rail({ open, onClose, meta }: { open: boolean; onClose: () => vo
           <Icon name="clusters" /> Clusters
         </Link>
         <div className={css.foot}>
-          {meta.user && <div className="row"><span className="clip">{meta.user}</span> <button type="button" className="btn small" onClick={() => void logOut()}>Log out</button></div>}
+          {meta.user && (
+            <div className="row">
+              <span className="clip">{meta.user}</span>{" "}
+              <button type="button" className="btn small" onClick={() => void logOut()}>
+                Log out
+              </button>
+            </div>
+          )}
           {meta.readOnly && <div>read-only</div>}
           {meta.version && `brolga ${meta.version}`}
         </div>

@@ -17,7 +17,9 @@ export function Toasts() {
             <div className={css.text}>
               <Status level={t.level}>{words[t.level]}</Status> {t.text}
             </div>
-            <button type="button" className="btn quiet small" aria-label="Dismiss" onClick={() => dismiss(t.id)}><Icon name="close" size={14} /></button>
+            <button type="button" className="btn quiet small" aria-label="Dismiss" onClick={() => dismiss(t.id)}>
+              <Icon name="close" size={14} />
+            </button>
           </div>
           {t.command && <Command text={t.command} />}
         </div>

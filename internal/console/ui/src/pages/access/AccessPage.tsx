@@ -11,7 +11,14 @@ export default function AccessPage({ tab }: { tab: string }) {
   const address = (name: string) => to.cluster(id, name ? `access/${name}` : "access");
   return (
     <Page title="Access">
-      <Tabs label="Views of access" tabs={[{ name: "Who may", to: address("") }, { name: "ACLs", to: address("acls") }, { name: "Users", to: address("users") }]} />
+      <Tabs
+        label="Views of access"
+        tabs={[
+          { name: "Who may", to: address("") },
+          { name: "ACLs", to: address("acls") },
+          { name: "Users", to: address("users") },
+        ]}
+      />
       {tab === "who" && <WhoMay />}
       {tab === "acls" && <Acls />}
       {tab === "users" && <Users />}

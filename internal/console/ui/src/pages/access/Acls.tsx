@@ -24,24 +24,61 @@ export function Acls() {
   return (
     <>
       <div className="row">
-        <input type="search" className="input" placeholder="Search by name or user ( / )" aria-label="Search ACLs by name or user" defaultValue={filter.q} onChange={(e) => set({ q: e.target.value }, true)} />
+        <input
+          type="search"
+          className="input"
+          placeholder="Search by name or user ( / )"
+          aria-label="Search ACLs by name or user"
+          defaultValue={filter.q}
+          onChange={(e) => set({ q: e.target.value }, true)}
+        />
         <select className="input" aria-label="Resource" value={filter.resource} onChange={(e) => set({ resource: e.target.value || null })}>
           <option value="">All resources</option>
-          {resourceNames.map((r) => <option key={r} value={r}>{resources[r].name}</option>)}
+          {resourceNames.map((r) => (
+            <option key={r} value={r}>
+              {resources[r].name}
+            </option>
+          ))}
         </select>
-        <button type="button" className="btn primary" disabled={readOnly} onClick={() => setAdding(true)}>Add an ACL</button>
+        <button type="button" className="btn primary" disabled={readOnly} onClick={() => setAdding(true)}>
+          Add an ACL
+        </button>
       </div>
-      <Show of={page}>{(p) => (
-        <>
-          <DataTable label="ACLs" columns={columns(readOnly, setRemoved)} total={p.acls.length} row={(i) => p.acls[i]} rowKey={(a) => JSON.stringify(a)} minWidth={900}
-            empty={p.total > 0 ? "No ACL matches." : "There are no ACLs yet: only super users may do anything, unless allow.everyone.if.no.acl.found is true."} />
-          {p.matched > p.acls.length && <p className="muted">The first {count(p.acls.length)} of {count(p.matched)}. Search to see others.</p>}
-          <Command text={p.command} />
-        </>
-      )}</Show>
+      <Show of={page}>
+        {(p) => (
+          <>
+            <DataTable
+              label="ACLs"
+              columns={columns(readOnly, setRemoved)}
+              total={p.acls.length}
+              row={(i) => p.acls[i]}
+              rowKey={(a) => JSON.stringify(a)}
+              minWidth={900}
+              empty={
+                p.total > 0
+                  ? "No ACL matches."
+                  : "There are no ACLs yet: only super users may do anything, unless allow.everyone.if.no.acl.found is true."
+              }
+            />
+            {p.matched > p.acls.length && (
+              <p className="muted">
+                The first {count(p.acls.length)} of {count(p.matched)}. Search to see others.
+              </p>
+            )}
+            <Command text={p.command} />
+          </>
+        )}
+      </Show>
       {adding && <AddAcl onClose={() => setAdding(false)} onDone={page.reload} />}
       {removed && (
-        <ChangeDialog title="Remove an ACL" action="Remove" danger onClose={() => setRemoved(undefined)} onDone={page.reload} change={{ method: "POST", path: api(id, "/acls/remove"), body: removed }}>
+        <ChangeDialog
+          title="Remove an ACL"
+          action="Remove"
+          danger
+          onClose={() => setRemoved(undefined)}
+          onDone={page.reload}
+          change={{ method: "POST", path: api(id, "/acls/remove"), body: removed }}
+        >
           {(trial) => <p>{trial.result?.message} This rule would hold no more, at once.</p>}
         </ChangeDialog>
       )}
@@ -54,44 +91,122 @@ const columns = (readOnly: boolean, remove: (a: ACL) => void): Column<ACL>[] => 
   { id: "name", title: "Name", width: "minmax(160px, 2fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
   { id: "principal", title: "Who", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
   { id: "host", title: "From", width: "130px", cell: (a) => (a.host === "*" ? <span className="muted">anywhere</span> : a.host) },
-  { id: "permission", title: "Rule", width: "90px", cell: (a) => (a.permission === "ALLOW" ? <Status level="good">allow</Status> : <Status level="bad">deny</Status>) },
+  {
+    id: "permission",
+    title: "Rule",
+    width: "90px",
+    cell: (a) => (a.permission === "ALLOW" ? <Status level="good">allow</Status> : <Status level="bad">deny</Status>),
+  },
   { id: "operation", title: "Operation", width: "150px", cell: (a) => a.operation },
-  { id: "remove", title: "", width: "90px", cell: (a) => <button type="button" className="btn small" disabled={readOnly} aria-label={`Remove ${a.permission} ${a.operation} for ${a.principal} on ${target(a)}`} onClick={() => remove(a)}>Remove…</button> },
+  {
+    id: "remove",
+    title: "",
+    width: "90px",
+    cell: (a) => (
+      <button
+        type="button"
+        className="btn small"
+        disabled={readOnly}
+        aria-label={`Remove ${a.permission} ${a.operation} for ${a.principal} on ${target(a)}`}
+        onClick={() => remove(a)}
+      >
+        Remove…
+      </button>
+    ),
+  },
 ];
 
 function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }) {
   const { id } = useCluster();
-  const [acl, setAcl] = useState<ACL>({ resource: "TOPIC", pattern: "LITERAL", name: "", principal: "", host: "", operation: "READ", permission: "ALLOW" });
+  const [acl, setAcl] = useState<ACL>({
+    resource: "TOPIC",
+    pattern: "LITERAL",
+    name: "",
+    principal: "",
+    host: "",
+    operation: "READ",
+    permission: "ALLOW",
+  });
   const change = (patch: Partial<ACL>) => setAcl({ ...acl, ...patch });
   const ready = acl.principal && (acl.name || acl.resource === "CLUSTER");
   return (
-    <ChangeDialog title="Add an ACL" action="Add" onClose={onClose} onDone={onDone} fields={["principal", "name", "host"]}
-      change={ready ? { method: "POST", path: api(id, "/acls"), body: { ...acl, principal: principal(acl.principal) } } : undefined}>
+    <ChangeDialog
+      title="Add an ACL"
+      action="Add"
+      onClose={onClose}
+      onDone={onDone}
+      fields={["principal", "name", "host"]}
+      change={ready ? { method: "POST", path: api(id, "/acls"), body: { ...acl, principal: principal(acl.principal) } } : undefined}
+    >
       {(trial) => (
         <>
-          <Field label="User" hint="* is everybody" error={fault(trial, "principal")}><input className="input" data-first autoComplete="off" value={acl.principal} onChange={(e) => change({ principal: e.target.value.trim() })} /></Field>
+          <Field label="User" hint="* is everybody" error={fault(trial, "principal")}>
+            <input
+              className="input"
+              data-first
+              autoComplete="off"
+              value={acl.principal}
+              onChange={(e) => change({ principal: e.target.value.trim() })}
+            />
+          </Field>
           <div className="fields">
             <Field label="Rule">
-              <select className="input" value={acl.permission} onChange={(e) => change({ permission: e.target.value as ACL["permission"] })}><option value="ALLOW">may</option><option value="DENY">may not</option></select>
+              <select
+                className="input"
+                value={acl.permission}
+                onChange={(e) => change({ permission: e.target.value as ACL["permission"] })}
+              >
+                <option value="ALLOW">may</option>
+                <option value="DENY">may not</option>
+              </select>
             </Field>
             <Field label="Operation">
-              <select className="input" value={acl.operation} onChange={(e) => change({ operation: e.target.value as ACLOperation })}>{["ALL", ...resources[acl.resource].operations].map((o) => <option key={o}>{o}</option>)}</select>
+              <select className="input" value={acl.operation} onChange={(e) => change({ operation: e.target.value as ACLOperation })}>
+                {["ALL", ...resources[acl.resource].operations].map((o) => (
+                  <option key={o}>{o}</option>
+                ))}
+              </select>
             </Field>
             <Field label="Resource">
-              <select className="input" value={acl.resource} onChange={(e) => change({ resource: e.target.value as ACLResource, operation: resources[e.target.value as ACLResource].operations[0], pattern: "LITERAL" })}>
-                {resourceNames.map((r) => <option key={r} value={r}>{resources[r].name}</option>)}
+              <select
+                className="input"
+                value={acl.resource}
+                onChange={(e) =>
+                  change({
+                    resource: e.target.value as ACLResource,
+                    operation: resources[e.target.value as ACLResource].operations[0],
+                    pattern: "LITERAL",
+                  })
+                }
+              >
+                {resourceNames.map((r) => (
+                  <option key={r} value={r}>
+                    {resources[r].name}
+                  </option>
+                ))}
               </select>
             </Field>
           </div>
           {acl.resource !== "CLUSTER" && (
             <div className="fields">
-              <Field label="Name" hint="* is every name" error={fault(trial, "name")}><input className="input" autoComplete="off" value={acl.name} onChange={(e) => change({ name: e.target.value })} /></Field>
+              <Field label="Name" hint="* is every name" error={fault(trial, "name")}>
+                <input className="input" autoComplete="off" value={acl.name} onChange={(e) => change({ name: e.target.value })} />
+              </Field>
               <Field label="Compared">
-                <select className="input" value={acl.pattern} onChange={(e) => change({ pattern: e.target.value as ACL["pattern"] })}><option value="LITERAL">exactly</option><option value="PREFIXED">as a beginning</option></select>
+                <select className="input" value={acl.pattern} onChange={(e) => change({ pattern: e.target.value as ACL["pattern"] })}>
+                  <option value="LITERAL">exactly</option>
+                  <option value="PREFIXED">as a beginning</option>
+                </select>
               </Field>
             </div>
           )}
-          <Field label="Client's address" hint="An address or a range such as 10.0.0.0/8; empty: from anywhere" error={fault(trial, "host")}><input className="input" autoComplete="off" value={acl.host} onChange={(e) => change({ host: e.target.value.trim() })} /></Field>
+          <Field
+            label="Client's address"
+            hint="An address or a range such as 10.0.0.0/8; empty: from anywhere"
+            error={fault(trial, "host")}
+          >
+            <input className="input" autoComplete="off" value={acl.host} onChange={(e) => change({ host: e.target.value.trim() })} />
+          </Field>
         </>
       )}
     </ChangeDialog>

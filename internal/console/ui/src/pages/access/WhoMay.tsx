@@ -17,7 +17,7 @@ export function WhoMay({ topic }: { topic?: string }) {
   const resource = topic ? "TOPIC" : ((query.get("resource") ?? "TOPIC") as ACLResource);
   const choices = resources[resource]?.operations ?? [];
   const asked = query.get("operation") as ACLOperation | null;
-  const operation = asked && choices.includes(asked) ? asked : choices[0] ?? "READ";
+  const operation = asked && choices.includes(asked) ? asked : (choices[0] ?? "READ");
   const name = topic ?? query.get("name") ?? "";
   const user = query.get("user") ?? "";
   const host = query.get("host") ?? "";
@@ -27,50 +27,105 @@ export function WhoMay({ topic }: { topic?: string }) {
         {!topic && (
           <Field label="Resource">
             <select className="input" value={resource} onChange={(e) => set({ resource: e.target.value, operation: null })}>
-              {resourceNames.map((r) => <option key={r} value={r}>{resources[r].name}</option>)}
+              {resourceNames.map((r) => (
+                <option key={r} value={r}>
+                  {resources[r].name}
+                </option>
+              ))}
             </select>
           </Field>
         )}
         {!topic && resource !== "CLUSTER" && <Typed label="Name" value={name} onChange={(v) => set({ name: v }, true)} />}
         <Field label="Operation">
           <select className="input" value={operation} onChange={(e) => set({ operation: e.target.value })}>
-            {choices.map((o) => <option key={o}>{o}</option>)}
+            {choices.map((o) => (
+              <option key={o}>{o}</option>
+            ))}
           </select>
         </Field>
         <Typed label="User" hint="Empty: everybody" value={user} onChange={(v) => set({ user: v }, true)} />
         <Typed label="Client's address" hint="Empty: from anywhere" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
-      {name || resource === "CLUSTER"
-        ? <Answer resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
-        : <p className="muted">Type the name of the resource to see who may do this with it.</p>}
+      {name || resource === "CLUSTER" ? (
+        <Answer resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
+      ) : (
+        <p className="muted">Type the name of the resource to see who may do this with it.</p>
+      )}
     </>
   );
 }
 
 function Typed({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
   const [text, setText] = useState(value);
-  return <Field label={label} hint={hint}><input className="input" autoComplete="off" value={text} onChange={(e) => { setText(e.target.value); onChange(e.target.value.trim()); }} /></Field>;
+  return (
+    <Field label={label} hint={hint}>
+      <input
+        className="input"
+        autoComplete="off"
+        value={text}
+        onChange={(e) => {
+          setText(e.target.value);
+          onChange(e.target.value.trim());
+        }}
+      />
+    </Field>
+  );
 }
 
-function Answer({ resource, name, operation, user, host }: { resource: ACLResource; name: string; operation: ACLOperation; user: string; host: string }) {
+function Answer({
+  resource,
+  name,
+  operation,
+  user,
+  host,
+}: {
+  resource: ACLResource;
+  name: string;
+  operation: ACLOperation;
+  user: string;
+  host: string;
+}) {
   const { id } = useCluster();
   const query = { resource, name, operation, principal: user, host };
   const access = useLoad(JSON.stringify([id, query]), (signal) => get<Access>(api(id, "/access"), query, signal));
   return (
-    <Show of={access}>{(a) => (
-      <>
-        {!a.complete && <Note level="warning">This cluster does not tell what super.users and allow.everyone.if.no.acl.found are: they may allow more than you see here.</Note>}
-        <DataTable label="Verdicts" columns={columns} total={a.verdicts.length} row={(i) => a.verdicts[i]} rowKey={(v) => `${v.principal} ${v.host}`} minWidth={820} />
-        {resource === "TOPIC" && operation === "READ" && <p className="muted">A consumer also needs READ on its group.</p>}
-        <Command text={a.command} />
-      </>
-    )}</Show>
+    <Show of={access}>
+      {(a) => (
+        <>
+          {!a.complete && (
+            <Note level="warning">
+              This cluster does not tell what super.users and allow.everyone.if.no.acl.found are: they may allow more than you see here.
+            </Note>
+          )}
+          <DataTable
+            label="Verdicts"
+            columns={columns}
+            total={a.verdicts.length}
+            row={(i) => a.verdicts[i]}
+            rowKey={(v) => `${v.principal} ${v.host}`}
+            minWidth={820}
+          />
+          {resource === "TOPIC" && operation === "READ" && <p className="muted">A consumer also needs READ on its group.</p>}
+          <Command text={a.command} />
+        </>
+      )}
+    </Show>
   );
 }
 
 const columns: Column<AccessVerdict>[] = [
-  { id: "principal", title: "Who", width: "minmax(140px, 1fr)", cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "Everybody else" : v.principal}</span> },
+  {
+    id: "principal",
+    title: "Who",
+    width: "minmax(140px, 1fr)",
+    cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "Everybody else" : v.principal}</span>,
+  },
   { id: "host", title: "From", width: "140px", cell: (v) => (v.host === "*" ? <span className="muted">anywhere</span> : v.host) },
-  { id: "verdict", title: "Verdict", width: "100px", cell: (v) => (v.allowed ? <Status level="good">allowed</Status> : <Status level="bad">refused</Status>) },
+  {
+    id: "verdict",
+    title: "Verdict",
+    width: "100px",
+    cell: (v) => (v.allowed ? <Status level="good">allowed</Status> : <Status level="bad">refused</Status>),
+  },
   { id: "why", title: "Why", width: "minmax(340px, 3fr)", cell: (v) => <span title={v.sentence}>{v.sentence}</span> },
 ];

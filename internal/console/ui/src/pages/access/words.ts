@@ -4,7 +4,10 @@ import type { ACL, ACLOperation, ACLResource } from "../../api/types.ts";
 export const resources: Record<ACLResource, { name: string; operations: ACLOperation[] }> = {
   TOPIC: { name: "Topic", operations: ["READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS"] },
   GROUP: { name: "Group", operations: ["READ", "DESCRIBE", "DELETE", "DESCRIBE_CONFIGS", "ALTER_CONFIGS"] },
-  CLUSTER: { name: "Cluster", operations: ["DESCRIBE", "CREATE", "ALTER", "CLUSTER_ACTION", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "IDEMPOTENT_WRITE"] },
+  CLUSTER: {
+    name: "Cluster",
+    operations: ["DESCRIBE", "CREATE", "ALTER", "CLUSTER_ACTION", "DESCRIBE_CONFIGS", "ALTER_CONFIGS", "IDEMPOTENT_WRITE"],
+  },
   TRANSACTIONAL_ID: { name: "Transactional id", operations: ["WRITE", "DESCRIBE", "TWO_PHASE_COMMIT"] },
   DELEGATION_TOKEN: { name: "Delegation token", operations: ["DESCRIBE"] },
   USER: { name: "User", operations: ["CREATE_TOKENS", "DESCRIBE_TOKENS"] },

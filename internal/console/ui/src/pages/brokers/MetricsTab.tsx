@@ -17,22 +17,39 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
   const perSecond = useRates(loaded.data);
   return (
     <Show of={loaded}>
-      {(m) => m.known ? <Known metrics={m} perSecond={perSecond} /> : (
-        <>
-          <Note level="info">This broker has no metrics for the console: it is not brolga, or its metrics.listener cannot be reached from here. What every Kafka tells:</Note>
-          <Facts facts={[
-            ["Written", rate(b.in, " records")], ["Leaders", count(b.leaders)], ["Replicas", count(b.replicas)], ["Out of sync", count(b.outOfSync)],
-            ["On disk", bytes(b.bytes)], ["Free", bytes(b.freeBytes)],
-          ]} />
-        </>
-      )}
+      {(m) =>
+        m.known ? (
+          <Known metrics={m} perSecond={perSecond} />
+        ) : (
+          <>
+            <Note level="info">
+              This broker has no metrics for the console: it is not brolga, or its metrics.listener cannot be reached from here. What every
+              Kafka tells:
+            </Note>
+            <Facts
+              facts={[
+                ["Written", rate(b.in, " records")],
+                ["Leaders", count(b.leaders)],
+                ["Replicas", count(b.replicas)],
+                ["Out of sync", count(b.outOfSync)],
+                ["On disk", bytes(b.bytes)],
+                ["Free", bytes(b.freeBytes)],
+              ]}
+            />
+          </>
+        )
+      }
     </Show>
   );
 }
 
 /** By how much each counter grew per second between the last two answers. */
 function useRates(now: BrokerMetrics | undefined): (name: string) => number | undefined {
-  const seen = useRef<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({ asOf: 0, values: new Map(), rates: new Map() });
+  const seen = useRef<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
+    asOf: 0,
+    values: new Map(),
+    rates: new Map(),
+  });
   if (now?.known && now.asOf !== seen.current.asOf) {
     const { asOf, values } = seen.current;
     const rates = new Map<string, number>();
@@ -46,40 +63,108 @@ function useRates(now: BrokerMetrics | undefined): (name: string) => number | un
   return (name) => seen.current.rates.get(name);
 }
 
-const ms = (n: number | undefined) => (n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`);
+const ms = (n: number | undefined) =>
+  n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${n < 10 ? n.toFixed(1) : Math.round(n)} ms`;
 
 function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (name: string) => number | undefined }) {
   const [q, setQ] = useState("");
   const value = (name: string) => m.values.find((v) => v.name === name)?.value;
-  const flow = (name: string) => { const n = perSecond(name); return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${bytes(n)}/s`; };
+  const flow = (name: string) => {
+    const n = perSecond(name);
+    return n === undefined ? "–" : n > 0 && n < 0.1 ? "< 0.1 ms" : `${bytes(n)}/s`;
+  };
   const cpu = perSecond("process_cpu_seconds_total");
   const words = q.toLowerCase().split(/\s+/).filter(Boolean);
   const shown = m.values.filter((v) => words.every((w) => v.name.toLowerCase().includes(w)));
   const columns: Column<Metric>[] = [
-    { id: "name", title: "Metric", width: "minmax(320px, 4fr)", cell: (v) => <span className="mono" title={v.name}>{v.name}</span> },
-    { id: "value", title: "Value", width: "160px", num: true, cell: (v) => (Number.isInteger(v.value) ? count(v.value) : v.value.toPrecision(4)) },
+    {
+      id: "name",
+      title: "Metric",
+      width: "minmax(320px, 4fr)",
+      cell: (v) => (
+        <span className="mono" title={v.name}>
+          {v.name}
+        </span>
+      ),
+    },
+    {
+      id: "value",
+      title: "Value",
+      width: "160px",
+      num: true,
+      cell: (v) => (Number.isInteger(v.value) ? count(v.value) : v.value.toPrecision(4)),
+    },
     { id: "rate", title: "Per second", width: "112px", num: true, cell: (v) => rate(perSecond(v.name)) },
   ];
   return (
     <>
-      <Facts facts={[
-        ["In", flow("kafka_server_brokertopicmetrics_bytesin_total")], ["Out", flow("kafka_server_brokertopicmetrics_bytesout_total")],
-        ["Copied here", flow("kafka_server_brokertopicmetrics_replicationbytesin_total")], ["Copied away", flow("kafka_server_brokertopicmetrics_replicationbytesout_total")],
-        ["CPU", cpu === undefined ? "–" : `${(cpu * 100).toFixed(1)} %`], ["Memory", bytes(value("process_resident_memory_bytes"))], ["Open files", count(value("process_open_fds"))],
-      ]} />
+      <Facts
+        facts={[
+          ["In", flow("kafka_server_brokertopicmetrics_bytesin_total")],
+          ["Out", flow("kafka_server_brokertopicmetrics_bytesout_total")],
+          ["Copied here", flow("kafka_server_brokertopicmetrics_replicationbytesin_total")],
+          ["Copied away", flow("kafka_server_brokertopicmetrics_replicationbytesout_total")],
+          ["CPU", cpu === undefined ? "–" : `${(cpu * 100).toFixed(1)} %`],
+          ["Memory", bytes(value("process_resident_memory_bytes"))],
+          ["Open files", count(value("process_open_fds"))],
+        ]}
+      />
       <Section title="Requests" beside={<span className="muted">since it started; times of the last minutes</span>}>
-        <PlainTable label="Requests" head={<tr><th>API</th><th className="num">Requests</th><th className="num">Errors</th><th className="num">Half within</th><th className="num">99 % within</th><th className="num">Time of all</th></tr>}>
-          {m.requests.filter((r) => r.count > 0).map((r) => (
-            <tr key={r.api}>
-              <td>{r.api}</td><td className="num">{count(r.count)}</td><td className="num">{r.errors > 0 ? <Status level="warning">{count(r.errors)}</Status> : "0"}</td>
-              <td className="num">{ms(r.medianMs)}</td><td className="num">{ms(r.p99Ms)}</td><td className="num">{ms(r.sumMs)}</td>
+        <PlainTable
+          label="Requests"
+          head={
+            <tr>
+              <th>API</th>
+              <th className="num">Requests</th>
+              <th className="num">Errors</th>
+              <th className="num">Half within</th>
+              <th className="num">99 % within</th>
+              <th className="num">Time of all</th>
             </tr>
-          ))}
+          }
+        >
+          {m.requests
+            .filter((r) => r.count > 0)
+            .map((r) => (
+              <tr key={r.api}>
+                <td>{r.api}</td>
+                <td className="num">{count(r.count)}</td>
+                <td className="num">{r.errors > 0 ? <Status level="warning">{count(r.errors)}</Status> : "0"}</td>
+                <td className="num">{ms(r.medianMs)}</td>
+                <td className="num">{ms(r.p99Ms)}</td>
+                <td className="num">{ms(r.sumMs)}</td>
+              </tr>
+            ))}
         </PlainTable>
       </Section>
-      <Section title="All metrics" beside={<span className="muted">{shown.length === m.values.length ? count(shown.length) : `${count(shown.length)} of ${count(m.values.length)}`}</span>}>
-        <div className="row"><input type="search" className="input" aria-label="Search metrics" placeholder="isr, request produce …" value={q} onChange={(e) => setQ(e.target.value)} /></div>
-        <DataTable label="All metrics" columns={columns} total={shown.length} row={(i) => shown[i]} rowKey={(v) => v.name} minWidth={640} height="480px" empty="No metric matches." />
+      <Section
+        title="All metrics"
+        beside={
+          <span className="muted">
+            {shown.length === m.values.length ? count(shown.length) : `${count(shown.length)} of ${count(m.values.length)}`}
+          </span>
+        }
+      >
+        <div className="row">
+          <input
+            type="search"
+            className="input"
+            aria-label="Search metrics"
+            placeholder="isr, request produce …"
+            value={q}
+            onChange={(e) => setQ(e.target.value)}
+          />
+        </div>
+        <DataTable
+          label="All metrics"
+          columns={columns}
+          total={shown.length}
+          row={(i) => shown[i]}
+          rowKey={(v) => v.name}
+          minWidth={640}
+          height="480px"
+          empty="No metric matches."
+        />
       </Section>
     </>
   );

@@ -17,7 +17,11 @@ export function limitOf(mebibytes: string): string | undefined {
 }
 
 export function LimitField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
-  return <Field label="At most, in MiB/s" hint="For each broker; empty: no limit"><input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} /></Field>;
+  return (
+    <Field label="At most, in MiB/s" hint="For each broker; empty: no limit">
+      <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
+    </Field>
+  );
 }
 
 /** The limit for moves, which stays when they are done until somebody removes it. */
@@ -33,15 +37,30 @@ export function ThrottleNote({ moving }: { moving: boolean }) {
     <>
       <Note level={moving ? "info" : "warning"}>
         <span className="row">
-          {moving ? `Each broker copies at most ${bytes(t.bytesPerSecond)} a second for moves.` : `The moves are done, but their limit of ${bytes(t.bytesPerSecond)} a second is still set: it slows replicas that catch up.`}
-          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("change")}>Change the limit…</button>
-          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("remove")}>Remove the limit…</button>
+          {moving
+            ? `Each broker copies at most ${bytes(t.bytesPerSecond)} a second for moves.`
+            : `The moves are done, but their limit of ${bytes(t.bytesPerSecond)} a second is still set: it slows replicas that catch up.`}
+          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("change")}>
+            Change the limit…
+          </button>
+          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("remove")}>
+            Remove the limit…
+          </button>
         </span>
       </Note>
       {open && (
-        <ChangeDialog title={open === "remove" ? "Remove the limit for moves" : "Change the limit for moves"} action={open === "remove" ? "Remove" : "Change"}
-          change={change ? { method: "POST", path: api(id, "/throttle"), body: { bytesPerSecond: change } } : undefined} onClose={() => setOpen(undefined)} onDone={loaded.reload}>
-          {open === "change" ? <LimitField value={limit} onChange={setLimit} /> : <p>{moving ? "The moves under way go on at full speed." : "Nothing is being moved."}</p>}
+        <ChangeDialog
+          title={open === "remove" ? "Remove the limit for moves" : "Change the limit for moves"}
+          action={open === "remove" ? "Remove" : "Change"}
+          change={change ? { method: "POST", path: api(id, "/throttle"), body: { bytesPerSecond: change } } : undefined}
+          onClose={() => setOpen(undefined)}
+          onDone={loaded.reload}
+        >
+          {open === "change" ? (
+            <LimitField value={limit} onChange={setLimit} />
+          ) : (
+            <p>{moving ? "The moves under way go on at full speed." : "Nothing is being moved."}</p>
+          )}
         </ChangeDialog>
       )}
     </>

@@ -20,7 +20,14 @@ interface Asked {
   body: ConnectorChange;
 }
 
-const levels: Record<string, Level> = { RUNNING: "good", FAILED: "bad", PAUSED: "warning", STOPPED: "none", UNASSIGNED: "info", RESTARTING: "info" };
+const levels: Record<string, Level> = {
+  RUNNING: "good",
+  FAILED: "bad",
+  PAUSED: "warning",
+  STOPPED: "none",
+  UNASSIGNED: "info",
+  RESTARTING: "info",
+};
 const State = ({ state }: { state: string }) => <Status level={levels[state] ?? "none"}>{state.toLowerCase()}</Status>;
 
 /** The Kafka Connect clusters beside a cluster: connectors, their tasks, and why one failed. */
@@ -36,14 +43,28 @@ export default function ConnectPage() {
   return (
     <Page title="Connect">
       <Show of={loaded}>
-        {(all) => all.clusters.length === 0 ? (
-          <Empty title="No Kafka Connect is configured">Name one with <code>console.connect.urls=http://connect:8083</code>, or <code>--connect</code> for <code>brolga console</code>.</Empty>
-        ) : all.clusters.map((c) => <Connectors key={c.name} cluster={c} onOpen={(name) => set({ connect: c.name, connector: name })} onAsk={setAsked} />)}
+        {(all) =>
+          all.clusters.length === 0 ? (
+            <Empty title="No Kafka Connect is configured">
+              Name one with <code>console.connect.urls=http://connect:8083</code>, or <code>--connect</code> for <code>brolga console</code>
+              .
+            </Empty>
+          ) : (
+            all.clusters.map((c) => (
+              <Connectors key={c.name} cluster={c} onOpen={(name) => set({ connect: c.name, connector: name })} onAsk={setAsked} />
+            ))
+          )
+        }
       </Show>
       {cluster && open && !asked && <Details cluster={cluster} connector={open} onClose={close} onAsk={setAsked} />}
       {asked && (
-        <ChangeDialog title={asked.title} action={asked.title.split(" ")[0]!} onClose={() => setAsked(undefined)} onDone={loaded.reload}
-          change={{ method: "POST", path: api(id, `/connectors/${seg(asked.connect)}/${seg(asked.connector)}`), body: asked.body }}>
+        <ChangeDialog
+          title={asked.title}
+          action={asked.title.split(" ")[0]!}
+          onClose={() => setAsked(undefined)}
+          onDone={loaded.reload}
+          change={{ method: "POST", path: api(id, `/connectors/${seg(asked.connect)}/${seg(asked.connector)}`), body: asked.body }}
+        >
           <p>{says[asked.body.action]}</p>
         </ChangeDialog>
       )}
@@ -59,28 +80,84 @@ const says: Record<ConnectorChange["action"], string> = {
   stop: "Its tasks end and free their memory. Its config and offsets stay.",
 };
 
-function Connectors({ cluster: c, onOpen, onAsk }: { cluster: ConnectCluster; onOpen: (name: string) => void; onAsk: (asked: Asked) => void }) {
+function Connectors({
+  cluster: c,
+  onOpen,
+  onAsk,
+}: {
+  cluster: ConnectCluster;
+  onOpen: (name: string) => void;
+  onAsk: (asked: Asked) => void;
+}) {
   const { readOnly } = useCluster();
-  const ask = (connector: string, title: string, body: ConnectorChange) => ({ name: `${title}…`, disabled: readOnly, run: () => onAsk({ connect: c.name, connector, title: `${title} ${connector}`, body }) });
+  const ask = (connector: string, title: string, body: ConnectorChange) => ({
+    name: `${title}…`,
+    disabled: readOnly,
+    run: () => onAsk({ connect: c.name, connector, title: `${title} ${connector}`, body }),
+  });
   return (
-    <Section title={c.name} beside={<span className="muted">{c.url}{c.version && `, version ${c.version}`}</span>}>
-      {c.problem ? <Note level="bad">{c.problem}</Note> : c.connectors.length === 0 ? <p className="muted">It has no connectors.</p> : (
-        <PlainTable label={`Connectors of ${c.name}`} head={<tr><th>Connector</th><th>State</th><th>Tasks</th><th>Type</th><th>Class</th><th>Topics</th><th><span className="sr">Actions</span></th></tr>}>
+    <Section
+      title={c.name}
+      beside={
+        <span className="muted">
+          {c.url}
+          {c.version && `, version ${c.version}`}
+        </span>
+      }
+    >
+      {c.problem ? (
+        <Note level="bad">{c.problem}</Note>
+      ) : c.connectors.length === 0 ? (
+        <p className="muted">It has no connectors.</p>
+      ) : (
+        <PlainTable
+          label={`Connectors of ${c.name}`}
+          head={
+            <tr>
+              <th>Connector</th>
+              <th>State</th>
+              <th>Tasks</th>
+              <th>Type</th>
+              <th>Class</th>
+              <th>Topics</th>
+              <th>
+                <span className="sr">Actions</span>
+              </th>
+            </tr>
+          }
+        >
           {c.connectors.map((k) => (
             <tr key={k.name}>
-              <td><button type="button" className={`btn quiet small ${css.name}`} onClick={() => onOpen(k.name)}>{k.name}</button></td>
-              <td><State state={k.state} /></td>
-              <td>{k.failed > 0 ? <Status level="bad">{k.failed} failed</Status> : `${k.running} of ${plural(k.tasks.length, "task")} running`}</td>
+              <td>
+                <button type="button" className={`btn quiet small ${css.name}`} onClick={() => onOpen(k.name)}>
+                  {k.name}
+                </button>
+              </td>
+              <td>
+                <State state={k.state} />
+              </td>
+              <td>
+                {k.failed > 0 ? (
+                  <Status level="bad">{k.failed} failed</Status>
+                ) : (
+                  `${k.running} of ${plural(k.tasks.length, "task")} running`
+                )}
+              </td>
               <td>{k.type}</td>
               <td title={k.class}>{k.class.split(".").at(-1)}</td>
               <td>{k.topics || "–"}</td>
               <td className="num">
-                <Menu label="Actions" items={[
-                  ...(k.failed > 0 ? [ask(k.name, "Restart what failed in", { action: "restartFailed" })] : []),
-                  ask(k.name, "Restart", { action: "restart" }),
-                  k.state === "RUNNING" || k.state === "FAILED" ? ask(k.name, "Pause", { action: "pause" }) : ask(k.name, "Resume", { action: "resume" }),
-                  ...(k.state === "STOPPED" ? [] : [ask(k.name, "Stop", { action: "stop" })]),
-                ]} />
+                <Menu
+                  label="Actions"
+                  items={[
+                    ...(k.failed > 0 ? [ask(k.name, "Restart what failed in", { action: "restartFailed" })] : []),
+                    ask(k.name, "Restart", { action: "restart" }),
+                    k.state === "RUNNING" || k.state === "FAILED"
+                      ? ask(k.name, "Pause", { action: "pause" })
+                      : ask(k.name, "Resume", { action: "resume" }),
+                    ...(k.state === "STOPPED" ? [] : [ask(k.name, "Stop", { action: "stop" })]),
+                  ]}
+                />
               </td>
             </tr>
           ))}
@@ -90,36 +167,105 @@ function Connectors({ cluster: c, onOpen, onAsk }: { cluster: ConnectCluster; on
   );
 }
 
-function Details({ cluster: c, connector: k, onClose, onAsk }: { cluster: ConnectCluster; connector: Connector; onClose: () => void; onAsk: (asked: Asked) => void }) {
+function Details({
+  cluster: c,
+  connector: k,
+  onClose,
+  onAsk,
+}: {
+  cluster: ConnectCluster;
+  connector: Connector;
+  onClose: () => void;
+  onAsk: (asked: Asked) => void;
+}) {
   const { id, readOnly } = useCluster();
-  const config = useLoad(`connector/${id}/${c.name}/${k.name}`, (signal) => get<ConnectorConfig>(api(id, `/connectors/${seg(c.name)}/${seg(k.name)}`), {}, signal));
+  const config = useLoad(`connector/${id}/${c.name}/${k.name}`, (signal) =>
+    get<ConnectorConfig>(api(id, `/connectors/${seg(c.name)}/${seg(k.name)}`), {}, signal),
+  );
   return (
     <Dialog title={k.name} onClose={onClose} wide>
-      {k.trace && <pre className={css.trace} tabIndex={0} aria-label={`Why ${k.name} failed`}>{k.trace}</pre>}
-      <PlainTable label="Tasks" head={<tr><th>Task</th><th>State</th><th>Worker</th><th><span className="sr">Actions</span></th></tr>}>
+      {k.trace && (
+        <pre className={css.trace} tabIndex={0} aria-label={`Why ${k.name} failed`}>
+          {k.trace}
+        </pre>
+      )}
+      <PlainTable
+        label="Tasks"
+        head={
+          <tr>
+            <th>Task</th>
+            <th>State</th>
+            <th>Worker</th>
+            <th>
+              <span className="sr">Actions</span>
+            </th>
+          </tr>
+        }
+      >
         {k.tasks.map((t) => (
           <tr key={t.id}>
             <td>{t.id}</td>
-            <td><State state={t.state} /></td>
+            <td>
+              <State state={t.state} />
+            </td>
             <td className="mono">{t.worker}</td>
-            <td className="num"><button type="button" className="btn small" disabled={readOnly} onClick={() => onAsk({ connect: c.name, connector: k.name, title: `Restart task ${t.id} of ${k.name}`, body: { action: "restart", task: t.id } })}>Restart…</button></td>
+            <td className="num">
+              <button
+                type="button"
+                className="btn small"
+                disabled={readOnly}
+                onClick={() =>
+                  onAsk({
+                    connect: c.name,
+                    connector: k.name,
+                    title: `Restart task ${t.id} of ${k.name}`,
+                    body: { action: "restart", task: t.id },
+                  })
+                }
+              >
+                Restart…
+              </button>
+            </td>
           </tr>
         ))}
       </PlainTable>
-      {k.tasks.filter((t) => t.trace).map((t) => (
-        <section key={t.id} className="stack tight">
-          <h3>Why task {t.id} failed</h3>
-          <pre className={css.trace} tabIndex={0} aria-label={`Why task ${t.id} failed`}>{t.trace}</pre>
-        </section>
-      ))}
+      {k.tasks
+        .filter((t) => t.trace)
+        .map((t) => (
+          <section key={t.id} className="stack tight">
+            <h3>Why task {t.id} failed</h3>
+            <pre className={css.trace} tabIndex={0} aria-label={`Why task ${t.id} failed`}>
+              {t.trace}
+            </pre>
+          </section>
+        ))}
       <Show of={config}>
         {(v) => (
-          <PlainTable label="Config" head={<tr><th>Config</th><th>Value</th></tr>}>
-            {Object.entries(v.config).sort().map(([name, value]) => <tr key={name}><td className="mono">{name}</td><td className="mono">{value}</td></tr>)}
+          <PlainTable
+            label="Config"
+            head={
+              <tr>
+                <th>Config</th>
+                <th>Value</th>
+              </tr>
+            }
+          >
+            {Object.entries(v.config)
+              .sort()
+              .map(([name, value]) => (
+                <tr key={name}>
+                  <td className="mono">{name}</td>
+                  <td className="mono">{value}</td>
+                </tr>
+              ))}
           </PlainTable>
         )}
       </Show>
-      <DialogButtons><button type="button" className="btn" onClick={onClose}>Close</button></DialogButtons>
+      <DialogButtons>
+        <button type="button" className="btn" onClick={onClose}>
+          Close
+        </button>
+      </DialogButtons>
     </Dialog>
   );
 }

@@ -30,38 +30,92 @@ export default function GroupPage({ group }: { group: string }) {
   const [moved, setMoved] = useState<ResetResult>();
   const live = useLive<Group>({ kind: "group", cluster: id, group });
   const close = () => setOpen(undefined);
-  if (live.error?.code === "GROUP_ID_NOT_FOUND") return <Gone title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
+  if (live.error?.code === "GROUP_ID_NOT_FOUND")
+    return <Gone title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} what="group" />;
   return (
-    <Page title={group} crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>} beside={live.data && <span className="row muted"><GroupState state={live.data.state} /> {about(live.data)}</span>}
-      actions={<>
-        <button type="button" className="btn" disabled={readOnly} onClick={() => setOpen("reset")}>Reset offsets…</button>
-        <Menu label="More" items={[
-          { name: "Delete offsets of a topic…", run: () => setOpen("offsets"), disabled: readOnly, danger: true },
-          { name: "Delete group…", run: () => setOpen("delete"), disabled: readOnly, danger: true },
-        ]} />
-      </>}>
+    <Page
+      title={group}
+      crumbs={<Link href={to.cluster(id, "groups")}>Consumer groups</Link>}
+      beside={
+        live.data && (
+          <span className="row muted">
+            <GroupState state={live.data.state} /> {about(live.data)}
+          </span>
+        )
+      }
+      actions={
+        <>
+          <button type="button" className="btn" disabled={readOnly} onClick={() => setOpen("reset")}>
+            Reset offsets…
+          </button>
+          <Menu
+            label="More"
+            items={[
+              { name: "Delete offsets of a topic…", run: () => setOpen("offsets"), disabled: readOnly, danger: true },
+              { name: "Delete group…", run: () => setOpen("delete"), disabled: readOnly, danger: true },
+            ]}
+          />
+        </>
+      }
+    >
       {moved && <UndoReset group={group} result={moved} onGone={() => setMoved(undefined)} />}
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
         {(g) => (
           <>
             <Summary group={g} />
             <Section title="Why is it behind?">
-              {g.why.map((f) => <Note key={f.code + f.sentence} level={f.status}>{f.sentence} {f.fix}{f.producer && <> <Link href={to.transaction(id, f.producer)}>Look at the transaction</Link></>}{f.command && <Command text={f.command} />}</Note>)}
+              {g.why.map((f) => (
+                <Note key={f.code + f.sentence} level={f.status}>
+                  {f.sentence} {f.fix}
+                  {f.producer && (
+                    <>
+                      {" "}
+                      <Link href={to.transaction(id, f.producer)}>Look at the transaction</Link>
+                    </>
+                  )}
+                  {f.command && <Command text={f.command} />}
+                </Note>
+              ))}
             </Section>
             <Section title="Lag over time">
-              <TimeChart label={`Lag of ${group}`} times={g.history.times} series={[{ name: "Lag", values: g.history.values }]} format={compact} />
+              <TimeChart
+                label={`Lag of ${group}`}
+                times={g.history.times}
+                series={[{ name: "Lag", values: g.history.values }]}
+                format={compact}
+              />
             </Section>
-            <Section title="Members" beside={<span className="muted">{g.memberList.length === 0 ? "nobody is connected" : count(g.memberList.length)}</span>}><Members group={g} /></Section>
-            {g.type === "share" ? <ShareQueue group={g} /> : <Section title="Partitions"><GroupOffsets offsets={g.offsets} /></Section>}
+            <Section
+              title="Members"
+              beside={<span className="muted">{g.memberList.length === 0 ? "nobody is connected" : count(g.memberList.length)}</span>}
+            >
+              <Members group={g} />
+            </Section>
+            {g.type === "share" ? (
+              <ShareQueue group={g} />
+            ) : (
+              <Section title="Partitions">
+                <GroupOffsets offsets={g.offsets} />
+              </Section>
+            )}
           </>
         )}
       </Show>
       {open === "reset" && live.data && <ResetDialog group={live.data} onClose={close} onDone={setMoved} />}
       {open === "offsets" && live.data && <DeleteOffsetsDialog group={live.data} onClose={close} />}
       {open === "delete" && (
-        <ChangeDialog title={`Delete ${group}`} action="Delete" danger confirm={group} onClose={close} change={{ method: "DELETE", path: api(id, `/groups/${seg(group)}`) }}
-          onDone={() => setTimeout(() => navigate(to.cluster(id, "groups")))}>
-          <p>Its committed offsets are gone for good. Whoever comes back under this id begins where <code>auto.offset.reset</code> says.</p>
+        <ChangeDialog
+          title={`Delete ${group}`}
+          action="Delete"
+          danger
+          confirm={group}
+          onClose={close}
+          change={{ method: "DELETE", path: api(id, `/groups/${seg(group)}`) }}
+          onDone={() => setTimeout(() => navigate(to.cluster(id, "groups")))}
+        >
+          <p>
+            Its committed offsets are gone for good. Whoever comes back under this id begins where <code>auto.offset.reset</code> says.
+          </p>
         </ChangeDialog>
       )}
     </Page>
@@ -69,22 +123,36 @@ export default function GroupPage({ group }: { group: string }) {
 }
 
 /** What each type of group is, in words. */
-const kinds: Record<string, string> = { classic: "classic consumers", consumer: "consumers (KIP-848)", share: "a queue (share group)", streams: "Kafka Streams" };
+const kinds: Record<string, string> = {
+  classic: "classic consumers",
+  consumer: "consumers (KIP-848)",
+  share: "a queue (share group)",
+  streams: "Kafka Streams",
+};
 
 function Summary({ group: g }: { group: Group }) {
   return (
-    <Facts facts={[
-      [<Term name="lag">Lag</Term>, g.lag === "-1" ? "no committed offsets" : count(g.lag), "lag"],
-      [<Term name="timeBehind">Time behind</Term>, duration(g.timeBehind), "behind"],
-      ["Trend", <Trend trend={g.trend} />],
-      ...(g.drainMs === undefined ? [] : [["Caught up in", duration(g.drainMs)] as [string, string]]),
-      ["Written", rate(g.in)],
-      [g.type === "share" ? "Done" : "Committed", rate(g.out)],
-    ]} />
+    <Facts
+      facts={[
+        [<Term name="lag">Lag</Term>, g.lag === "-1" ? "no committed offsets" : count(g.lag), "lag"],
+        [<Term name="timeBehind">Time behind</Term>, duration(g.timeBehind), "behind"],
+        ["Trend", <Trend trend={g.trend} />],
+        ...(g.drainMs === undefined ? [] : [["Caught up in", duration(g.drainMs)] as [string, string]]),
+        ["Written", rate(g.in)],
+        [g.type === "share" ? "Done" : "Committed", rate(g.out)],
+      ]}
+    />
   );
 }
 
 /** What does not change from day to day, in a line. */
 function about(g: Group): string {
-  return [kinds[g.type] ?? g.type, g.assignor && `assignor ${g.assignor}`, g.epoch !== undefined && `epoch ${g.epoch}`, g.coordinator >= 0 && `coordinator ${g.coordinator}`].filter(Boolean).join(" · ");
+  return [
+    kinds[g.type] ?? g.type,
+    g.assignor && `assignor ${g.assignor}`,
+    g.epoch !== undefined && `epoch ${g.epoch}`,
+    g.coordinator >= 0 && `coordinator ${g.coordinator}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
 }

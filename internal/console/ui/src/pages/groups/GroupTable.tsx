@@ -24,30 +24,72 @@ export function GroupTable({ chosen, onChoose, ...table }: Props) {
   const { id } = useCluster();
   const all = columns(id);
   if (chosen && onChoose) {
-    all.unshift({ id: "select", title: "", head: <span className="sr">Select</span>, width: "20px",
-      cell: (g) => <input type="checkbox" aria-label={`Select ${g.name}`} checked={chosen.has(g.name)} onChange={() => onChoose(g.name)} /> });
+    all.unshift({
+      id: "select",
+      title: "",
+      head: <span className="sr">Select</span>,
+      width: "20px",
+      cell: (g) => <input type="checkbox" aria-label={`Select ${g.name}`} checked={chosen.has(g.name)} onChange={() => onChoose(g.name)} />,
+    });
   }
-  return <DataTable label="Consumer groups" columns={all} rowKey={(g) => g.name} minWidth={960} selected={(g) => chosen?.has(g.name) === true} {...table} />;
+  return (
+    <DataTable
+      label="Consumer groups"
+      columns={all}
+      rowKey={(g) => g.name}
+      minWidth={960}
+      selected={(g) => chosen?.has(g.name) === true}
+      {...table}
+    />
+  );
 }
 
-const levels: Record<string, Level> = { stable: "good", empty: "none", dead: "bad", preparingrebalance: "info", completingrebalance: "info", assigning: "info", reconciling: "info" };
+const levels: Record<string, Level> = {
+  stable: "good",
+  empty: "none",
+  dead: "bad",
+  preparingrebalance: "info",
+  completingrebalance: "info",
+  assigning: "info",
+  reconciling: "info",
+};
 const words: Record<string, string> = { PreparingRebalance: "rebalancing", CompletingRebalance: "rebalancing", Empty: "no members" };
 
 /** A group's state as Kafka calls it, and in plain words where that helps. */
 export function GroupState({ state }: { state: string }) {
-  return <Status level={levels[state.toLowerCase()] ?? "none"}>{state}{words[state] && <span className="muted"> {words[state]}</span>}</Status>;
+  return (
+    <Status level={levels[state.toLowerCase()] ?? "none"}>
+      {state}
+      {words[state] && <span className="muted"> {words[state]}</span>}
+    </Status>
+  );
 }
 
 function columns(cluster: string): Column<GroupRow>[] {
   return [
-    { id: "name", title: "Group", width: "minmax(136px, 3fr)", sortable: true, cell: (g) => <Link href={to.group(cluster, g.name)} title={g.name}>{g.name}</Link> },
+    {
+      id: "name",
+      title: "Group",
+      width: "minmax(136px, 3fr)",
+      sortable: true,
+      cell: (g) => (
+        <Link href={to.group(cluster, g.name)} title={g.name}>
+          {g.name}
+        </Link>
+      ),
+    },
     { id: "state", title: "State", width: "minmax(160px, 1fr)", sortable: true, cell: (g) => <GroupState state={g.state} /> },
     { id: "type", title: "Type", width: "72px", cell: (g) => g.type || g.protocol || "–" },
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
     { id: "lag", title: "Lag", width: "80px", num: true, sortable: true, cell: (g) => (g.lag === "-1" ? "–" : count(g.lag)) },
     { id: "timeBehind", title: "Behind", width: "88px", num: true, sortable: true, cell: (g) => duration(g.timeBehind) },
-    { id: "history", title: "Last hour", width: "96px", cell: (g) => g.lagHistory.length > 1 && <Sparkline values={g.lagHistory} width={96} label={`Lag of ${g.name} in the last hour`} /> },
+    {
+      id: "history",
+      title: "Last hour",
+      width: "96px",
+      cell: (g) => g.lagHistory.length > 1 && <Sparkline values={g.lagHistory} width={96} label={`Lag of ${g.name} in the last hour`} />,
+    },
     { id: "trend", title: "Trend", width: "72px", cell: (g) => <Trend trend={g.trend} /> },
   ];
 }

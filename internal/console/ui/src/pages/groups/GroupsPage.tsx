@@ -34,7 +34,12 @@ export default function GroupsPage() {
     }
     setChosen(new Set(names.slice(0, mostAtOnce)));
   };
-  const filter = { q: query.get("q") ?? "", state: query.get("state") ?? "", sort: (query.get("sort") ?? "name") as GroupSort, desc: query.get("desc") === "1" };
+  const filter = {
+    q: query.get("q") ?? "",
+    state: query.get("state") ?? "",
+    sort: (query.get("sort") ?? "name") as GroupSort,
+    desc: query.get("desc") === "1",
+  };
   const key = JSON.stringify([id, filter]);
   const view = useWindow<GroupRow>(key);
   const live = useLive<GroupPage>({ kind: "groups", cluster: id, groups: { ...filter, offset: view.offset, limit: view.limit } });
@@ -43,31 +48,73 @@ export default function GroupsPage() {
   if (live.data) total.current = live.data.matched;
   const states = [...new Set([...(live.data?.states ?? []), ...(filter.state ? [filter.state] : [])])];
   return (
-    <Page title="Consumer groups" beside={live.data && <span className="muted">{count(live.data.total)}</span>}
-      actions={<a className="btn" href={address(api(id, "/groups.csv"), filter)} download>CSV</a>}>
+    <Page
+      title="Consumer groups"
+      beside={live.data && <span className="muted">{count(live.data.total)}</span>}
+      actions={
+        <a className="btn" href={address(api(id, "/groups.csv"), filter)} download>
+          CSV
+        </a>
+      }
+    >
       <div className="row">
-        <input type="search" className="input" placeholder="Search by name ( / )" aria-label="Search groups by name" defaultValue={filter.q} onChange={(e) => set({ q: e.target.value }, true)} />
+        <input
+          type="search"
+          className="input"
+          placeholder="Search by name ( / )"
+          aria-label="Search groups by name"
+          defaultValue={filter.q}
+          onChange={(e) => set({ q: e.target.value }, true)}
+        />
         <select className="input" aria-label="State" value={filter.state} onChange={(e) => set({ state: e.target.value || null })}>
           <option value="">All states</option>
-          {states.map((s) => <option key={s}>{s}</option>)}
+          {states.map((s) => (
+            <option key={s}>{s}</option>
+          ))}
         </select>
         {chosen.size > 0 && (
           <span className="row" role="group" aria-label="Selected groups">
             <span>{plural(chosen.size, "group")} selected</span>
-            {chosen.size < total.current && <button type="button" className="btn small" onClick={() => void chooseAll()}>Select all {count(total.current)}</button>}
-            <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...chosen].sort())}>Delete…</button>
-            <button type="button" className="btn small quiet" onClick={() => setChosen(new Set())}>Clear</button>
+            {chosen.size < total.current && (
+              <button type="button" className="btn small" onClick={() => void chooseAll()}>
+                Select all {count(total.current)}
+              </button>
+            )}
+            <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...chosen].sort())}>
+              Delete…
+            </button>
+            <button type="button" className="btn small quiet" onClick={() => setChosen(new Set())}>
+              Clear
+            </button>
           </span>
         )}
       </div>
-      {live.error && <Note level="bad">{live.error.message} {live.error.hint}</Note>}
-      <GroupTable total={total.current} row={view.row} onRange={view.onRange} chosen={chosen} onChoose={choose} sort={{ by: filter.sort, descending: filter.desc }}
+      {live.error && (
+        <Note level="bad">
+          {live.error.message} {live.error.hint}
+        </Note>
+      )}
+      <GroupTable
+        total={total.current}
+        row={view.row}
+        onRange={view.onRange}
+        chosen={chosen}
+        onChoose={choose}
+        sort={{ by: filter.sort, descending: filter.desc }}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
-        empty={!live.data ? "Loading…" : filter.q || filter.state ? "No group matches." : "No groups yet: a consumer with a group id makes one."} />
+        empty={
+          !live.data ? "Loading…" : filter.q || filter.state ? "No group matches." : "No groups yet: a consumer with a group id makes one."
+        }
+      />
       {deleting && (
-        <BulkDelete thing="group" names={deleting} change={{ method: "POST", path: api(id, "/groups/delete"), body: { groups: deleting } }}
+        <BulkDelete
+          thing="group"
+          names={deleting}
+          change={{ method: "POST", path: api(id, "/groups/delete"), body: { groups: deleting } }}
           lost="Their committed offsets are gone for good. Whoever comes back under such an id begins where auto.offset.reset says."
-          onClose={() => setDeleting(undefined)} onDone={() => setChosen(new Set())} />
+          onClose={() => setDeleting(undefined)}
+          onDone={() => setChosen(new Set())}
+        />
       )}
     </Page>
   );

@@ -11,12 +11,22 @@ import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 
 const ways: [ResetTo, string][] = [
-  ["earliest", "to the beginning"], ["latest", "to the end: skip everything"], ["offset", "to an offset"], ["shift", "by a number of records"],
-  ["time", "to a time"], ["duration", "back by a time span"], ["current", "to where it is now"], ["group", "to where another group is"], ["plan", "by a list, as from a file"],
+  ["earliest", "to the beginning"],
+  ["latest", "to the end: skip everything"],
+  ["offset", "to an offset"],
+  ["shift", "by a number of records"],
+  ["time", "to a time"],
+  ["duration", "back by a time span"],
+  ["current", "to where it is now"],
+  ["group", "to where another group is"],
+  ["plan", "by a list, as from a file"],
 ];
 const hints: Partial<Record<ResetTo, string>> = {
-  offset: "The next offset to read, in every partition chosen", shift: "Negative: back, read again; positive: on, skip",
-  duration: "How long ago, as 30s, 15m, 2h or 7d", group: "Group id", plan: "A line each: topic,partition,offset",
+  offset: "The next offset to read, in every partition chosen",
+  shift: "Negative: back, read again; positive: on, skip",
+  duration: "How long ago, as 30s, 15m, 2h or 7d",
+  group: "Group id",
+  plan: "A line each: topic,partition,offset",
 };
 
 interface Props {
@@ -38,19 +48,53 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
   const [partitions, setPartitions] = useState("");
   const [value, setValue] = useState("");
   const reset = resetOf(to, value);
-  const list = partitions.split(/[\s,]+/).filter(Boolean).map(Number);
+  const list = partitions
+    .split(/[\s,]+/)
+    .filter(Boolean)
+    .map(Number);
   const body: Reset | undefined = group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: list }] : [] };
   return (
-    <ChangeDialog<ResetResult> title={g ? `Reset offsets of ${g.name}` : "Set the offsets of a group"} action={g ? "Reset" : "Set"} danger wide onClose={onClose} onDone={onDone} fields={valueFields}
-      change={body && { method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}>
+    <ChangeDialog<ResetResult>
+      title={g ? `Reset offsets of ${g.name}` : "Set the offsets of a group"}
+      action={g ? "Reset" : "Set"}
+      danger
+      wide
+      onClose={onClose}
+      onDone={onDone}
+      fields={valueFields}
+      change={body && { method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
+    >
       {(trial) => (
         <>
           <div className="fields">
-            {!g && <Field label="Group" hint="One that does not exist is created"><input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value.trim())} /></Field>}
-            <Field label="Topic" hint="Also one that the group has not read yet"><TopicInput value={topic} onChange={setTopic} first={topics} placeholder={topics.length > 0 ? "all it has read" : "orders"} /></Field>
-            {topic && <Field label="Partitions" hint="Empty: all"><input className="input" placeholder="0, 1, 2" value={partitions} onChange={(e) => setPartitions(e.target.value)} /></Field>}
+            {!g && (
+              <Field label="Group" hint="One that does not exist is created">
+                <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value.trim())} />
+              </Field>
+            )}
+            <Field label="Topic" hint="Also one that the group has not read yet">
+              <TopicInput value={topic} onChange={setTopic} first={topics} placeholder={topics.length > 0 ? "all it has read" : "orders"} />
+            </Field>
+            {topic && (
+              <Field label="Partitions" hint="Empty: all">
+                <input className="input" placeholder="0, 1, 2" value={partitions} onChange={(e) => setPartitions(e.target.value)} />
+              </Field>
+            )}
             <Field label="Move it">
-              <select className="input" value={to} onChange={(e) => { setTo(e.target.value as ResetTo); setValue(""); }}>{ways.map(([w, text]) => <option key={w} value={w}>{text}</option>)}</select>
+              <select
+                className="input"
+                value={to}
+                onChange={(e) => {
+                  setTo(e.target.value as ResetTo);
+                  setValue("");
+                }}
+              >
+                {ways.map(([w, text]) => (
+                  <option key={w} value={w}>
+                    {text}
+                  </option>
+                ))}
+              </select>
             </Field>
             <Value to={to} value={value} error={valueFields.map((f) => fault(trial, f)).find(Boolean)} onChange={setValue} />
           </div>
@@ -66,9 +110,23 @@ const valueFields = ["offset", "shift", "durationMs", "fromGroup", "offsets"];
 
 function Value({ to, value, error, onChange }: { to: ResetTo; value: string; error?: string; onChange: (value: string) => void }) {
   if (to === "earliest" || to === "latest" || to === "current") return null;
-  if (to === "time") return <Field label="Time"><TimeInput value={value} onChange={onChange} /></Field>;
-  if (to === "plan") return <Field label="List" error={error} hint={hints.plan}><textarea className="input" rows={4} value={value} onChange={(e) => onChange(e.target.value)} /></Field>;
-  return <Field label="Value" error={error} hint={hints[to]}><input className="input" data-first value={value} onChange={(e) => onChange(e.target.value)} /></Field>;
+  if (to === "time")
+    return (
+      <Field label="Time">
+        <TimeInput value={value} onChange={onChange} />
+      </Field>
+    );
+  if (to === "plan")
+    return (
+      <Field label="List" error={error} hint={hints.plan}>
+        <textarea className="input" rows={4} value={value} onChange={(e) => onChange(e.target.value)} />
+      </Field>
+    );
+  return (
+    <Field label="Value" error={error} hint={hints[to]}>
+      <input className="input" data-first value={value} onChange={(e) => onChange(e.target.value)} />
+    </Field>
+  );
 }
 
 const unitMs: Record<string, number> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -90,8 +148,13 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
     case "group":
       return text ? { to, fromGroup: text } : undefined;
     case "plan": {
-      const offsets = text.split("\n").map((l) => l.split(",").map((f) => f.trim())).filter((f) => f.length === 3 && /^\d+$/.test(f[1]!) && /^-?\d+$/.test(f[2]!));
-      return offsets.length > 0 ? { to, offsets: offsets.map(([topic, partition, offset]) => ({ topic: topic!, partition: Number(partition), offset: offset! })) } : undefined;
+      const offsets = text
+        .split("\n")
+        .map((l) => l.split(",").map((f) => f.trim()))
+        .filter((f) => f.length === 3 && /^\d+$/.test(f[1]!) && /^-?\d+$/.test(f[2]!));
+      return offsets.length > 0
+        ? { to, offsets: offsets.map(([topic, partition, offset]) => ({ topic: topic!, partition: Number(partition), offset: offset! })) }
+        : undefined;
     }
     default:
       return { to };
@@ -104,8 +167,23 @@ function Preview({ trial }: { trial: Trial<ResetResult> }) {
   return (
     <>
       {r.blocked && <Note level="warning">{r.blocked}</Note>}
-      <p>{plural(r.reread, "record")} will be read again, {count(r.skip)} skipped.</p>
-      <PlainTable label="Before and after" head={<tr><th>Topic</th><th className="num">Partition</th><th className="num">Before</th><th className="num">After</th><th className="num">Change</th><th className="num">Lag afterwards</th><th>Note</th></tr>}>
+      <p>
+        {plural(r.reread, "record")} will be read again, {count(r.skip)} skipped.
+      </p>
+      <PlainTable
+        label="Before and after"
+        head={
+          <tr>
+            <th>Topic</th>
+            <th className="num">Partition</th>
+            <th className="num">Before</th>
+            <th className="num">After</th>
+            <th className="num">Change</th>
+            <th className="num">Lag afterwards</th>
+            <th>Note</th>
+          </tr>
+        }
+      >
         {r.partitions.slice(0, 200).map((p) => (
           <tr key={`${p.topic}/${p.partition}`}>
             <td>{p.topic}</td>

@@ -17,13 +17,22 @@ export function UndoReset({ group, result, onGone }: { group: string; result: Re
       <Note level="info">
         <span className="row">
           {result.message}
-          <button type="button" className="btn small" onClick={() => setAsking(true)}>Undo the reset…</button>
-          <button type="button" className="btn small quiet" onClick={onGone}>Keep it</button>
+          <button type="button" className="btn small" onClick={() => setAsking(true)}>
+            Undo the reset…
+          </button>
+          <button type="button" className="btn small quiet" onClick={onGone}>
+            Keep it
+          </button>
         </span>
       </Note>
       {asking && (
-        <ChangeDialog title={`Undo the reset of ${group}`} action="Undo" onClose={() => setAsking(false)} onDone={onGone}
-          change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}>
+        <ChangeDialog
+          title={`Undo the reset of ${group}`}
+          action="Undo"
+          onClose={() => setAsking(false)}
+          onDone={onGone}
+          change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
+        >
           <p>The committed offsets of {plural(result.undo.length, "partition")} go back to where they were before.</p>
         </ChangeDialog>
       )}

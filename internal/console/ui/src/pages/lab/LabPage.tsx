@@ -18,8 +18,15 @@ const levels: Record<LabState, Level> = { running: "good", paused: "warning", st
 
 /** What can be done to a broker in each state. */
 const verbs: Record<LabState, [LabVerb, string][]> = {
-  running: [["stop", "Stop"], ["kill", "Kill"], ["pause", "Freeze"]],
-  paused: [["resume", "Thaw"], ["kill", "Kill"]],
+  running: [
+    ["stop", "Stop"],
+    ["kill", "Kill"],
+    ["pause", "Freeze"],
+  ],
+  paused: [
+    ["resume", "Thaw"],
+    ["kill", "Kill"],
+  ],
   stopped: [["start", "Start"]],
   starting: [["kill", "Kill"]],
   stopping: [["kill", "Kill"]],
@@ -34,26 +41,49 @@ export default function LabPage() {
   const overview = useLive<Overview>({ kind: "overview", cluster: id }).data;
   return (
     <Page title="Lab">
-      <Note level="info">These brokers are here to be broken. Stop, kill or freeze one and look at the <Term name="isr">in-sync set</Term> and the <Term name="leader">leaders</Term>.</Note>
+      <Note level="info">
+        These brokers are here to be broken. Stop, kill or freeze one and look at the <Term name="isr">in-sync set</Term> and the{" "}
+        <Term name="leader">leaders</Term>.
+      </Note>
       <Show of={{ ...lab, loading: false, reload: () => undefined }}>
         {({ brokers }) => (
           <>
-          <PlainTable label="Brokers of the lab" head={<tr><th>Broker</th><th>State</th><th>Do</th><th>Address</th><th className="num">Process</th><th>Since</th><th className="num">Leaders</th><th className="num">Out of sync</th></tr>}>
-            {brokers.map((b) => <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />)}
-          </PlainTable>
-          {brokers[0] && <Equivalent broker={brokers[0].id} done={command} />}
+            <PlainTable
+              label="Brokers of the lab"
+              head={
+                <tr>
+                  <th>Broker</th>
+                  <th>State</th>
+                  <th>Do</th>
+                  <th>Address</th>
+                  <th className="num">Process</th>
+                  <th>Since</th>
+                  <th className="num">Leaders</th>
+                  <th className="num">Out of sync</th>
+                </tr>
+              }
+            >
+              {brokers.map((b) => (
+                <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />
+              ))}
+            </PlainTable>
+            {brokers[0] && <Equivalent broker={brokers[0].id} done={command} />}
           </>
         )}
       </Show>
       <LabTopic />
-      <Section title="What happens"><EventList events={overview?.events ?? []} /></Section>
+      <Section title="What happens">
+        <EventList events={overview?.events ?? []} />
+      </Section>
     </Page>
   );
 }
 
 /** The command line of what was done last, or of what can be done. */
 function Equivalent({ broker, done }: { broker: number; done: string }) {
-  const trial = useLoad(`lab/${broker}`, (signal) => post<Done>(`/lab/brokers/${broker}`, { action: "stop" }, { dryRun: true }, signal)).data;
+  const trial = useLoad(`lab/${broker}`, (signal) =>
+    post<Done>(`/lab/brokers/${broker}`, { action: "stop" }, { dryRun: true }, signal),
+  ).data;
   return <Command text={done || (trial?.command ?? "")} />;
 }
 
@@ -82,8 +112,25 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
   return (
     <tr>
       <td>Broker {b.id}</td>
-      <td><Status level={levels[b.state]}>{b.state}</Status></td>
-      <td><span className="row" style={{ flexWrap: "nowrap" }}>{verbs[b.state].map(([verb, name]) => <button key={verb} type="button" className="btn small" disabled={busy || readOnly} aria-label={`${name} broker ${b.id}`} onClick={() => void act(verb)}>{name}</button>)}</span></td>
+      <td>
+        <Status level={levels[b.state]}>{b.state}</Status>
+      </td>
+      <td>
+        <span className="row" style={{ flexWrap: "nowrap" }}>
+          {verbs[b.state].map(([verb, name]) => (
+            <button
+              key={verb}
+              type="button"
+              className="btn small"
+              disabled={busy || readOnly}
+              aria-label={`${name} broker ${b.id}`}
+              onClick={() => void act(verb)}
+            >
+              {name}
+            </button>
+          ))}
+        </span>
+      </td>
       <td className="mono">{b.address}</td>
       <td className="num">{b.pid || "–"}</td>
       <td>{b.since ? ago(b.since, Date.now()) : "–"}</td>

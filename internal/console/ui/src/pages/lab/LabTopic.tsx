@@ -15,7 +15,11 @@ const most = 100;
 export function LabTopic() {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const all = useLive<TopicPage>({ kind: "topics", cluster: id, topics: { q: "", internal: true, sort: "name", desc: false, health: "", offset: 0, limit: most } }).data;
+  const all = useLive<TopicPage>({
+    kind: "topics",
+    cluster: id,
+    topics: { q: "", internal: true, sort: "name", desc: false, health: "", offset: 0, limit: most },
+  }).data;
   const fit = (all?.topics ?? []).filter((t) => t.replicationFactor > 1);
   const asked = query.get("topic");
   const shown = fit.find((t) => t.name === asked) ?? fit.find((t) => !t.internal) ?? fit[0];
@@ -24,19 +28,28 @@ export function LabTopic() {
     return (
       <Empty title="No topic has more than one replica">
         <p>With one copy of everything there is nobody to take over.</p>
-        <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>Create one with replication factor 3</Link>
+        <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
+          Create one with replication factor 3
+        </Link>
       </Empty>
     );
   }
   return (
-    <Section title="Who leads, who follows" beside={
-      <select className="input" aria-label="Topic to watch" value={shown.name} onChange={(e) => set({ topic: e.target.value }, true)}>
-        {fit.map((t) => <option key={t.name}>{t.name}</option>)}
-      </select>
-    }>
+    <Section
+      title="Who leads, who follows"
+      beside={
+        <select className="input" aria-label="Topic to watch" value={shown.name} onChange={(e) => set({ topic: e.target.value }, true)}>
+          {fit.map((t) => (
+            <option key={t.name}>{t.name}</option>
+          ))}
+        </select>
+      }
+    >
       <Live key={shown.name} name={shown.name} />
       <p className="muted">
-        A column is a partition: its <Term name="leader">leader</Term>, the <Term name="replica">replicas</Term> in the <Term name="isr">in-sync set</Term>, and who is behind or away. <Link href={to.topic(id, shown.name, "partitions")}>All about its partitions</Link>
+        A column is a partition: its <Term name="leader">leader</Term>, the <Term name="replica">replicas</Term> in the{" "}
+        <Term name="isr">in-sync set</Term>, and who is behind or away.{" "}
+        <Link href={to.topic(id, shown.name, "partitions")}>All about its partitions</Link>
       </p>
     </Section>
   );

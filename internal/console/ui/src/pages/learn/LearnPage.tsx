@@ -30,17 +30,35 @@ export default function LearnPage() {
   const current = steps.find((s) => s.id === query.get("step")) ?? begun.current ?? firstOpen;
   const next = steps[steps.indexOf(current) + 1];
   return (
-    <Page title="Learn" beside={facts && <span className="muted">{steps.filter(done).length} of {steps.length} done</span>}>
-      <p className={css.text}>A hands-on lab with this very cluster. Do each step here or on the command line; the page notices and explains what happened with your own data.</p>
+    <Page
+      title="Learn"
+      beside={
+        facts && (
+          <span className="muted">
+            {steps.filter(done).length} of {steps.length} done
+          </span>
+        )
+      }
+    >
+      <p className={css.text}>
+        A hands-on lab with this very cluster. Do each step here or on the command line; the page notices and explains what happened with
+        your own data.
+      </p>
       <div className={css.layout}>
         <ol className={css.steps} aria-label="Steps">
           {steps.map((s, i) => (
-              <li key={s.id}>
-                <button type="button" className={`${css.step} ${s === current ? css.current : ""}`} aria-current={s === current ? "step" : undefined} onClick={() => set({ step: s.id })}>
-                  <span className={`${css.mark} ${done(s) ? css.done : ""}`}>{done(s) ? <Icon name="good" size={12} /> : i + 1}</span>
-                  {s.title}<span className="sr">{done(s) ? ", done" : ""}</span>
-                </button>
-              </li>
+            <li key={s.id}>
+              <button
+                type="button"
+                className={`${css.step} ${s === current ? css.current : ""}`}
+                aria-current={s === current ? "step" : undefined}
+                onClick={() => set({ step: s.id })}
+              >
+                <span className={`${css.mark} ${done(s) ? css.done : ""}`}>{done(s) ? <Icon name="good" size={12} /> : i + 1}</span>
+                {s.title}
+                <span className="sr">{done(s) ? ", done" : ""}</span>
+              </button>
+            </li>
           ))}
         </ol>
         <Show of={{ ...live, loading: false, reload: () => undefined }}>
@@ -50,8 +68,16 @@ export default function LearnPage() {
                 <p className={css.text}>{current.todo(names)}</p>
                 <CommandLine text={current.command(names)} />
               </Section>
-              <Section title="What happened"><div className={`stack tight ${css.text}`}>{current.told(f, names)}</div></Section>
-              {next && <div><button type="button" className={`btn ${done(current) ? "primary" : ""}`} onClick={() => set({ step: next.id })}>Next: {next.title}</button></div>}
+              <Section title="What happened">
+                <div className={`stack tight ${css.text}`}>{current.told(f, names)}</div>
+              </Section>
+              {next && (
+                <div>
+                  <button type="button" className={`btn ${done(current) ? "primary" : ""}`} onClick={() => set({ step: next.id })}>
+                    Next: {next.title}
+                  </button>
+                </div>
+              )}
               <OwnNames names={names} set={set} />
             </div>
           )}
@@ -67,11 +93,21 @@ function OwnNames({ names, set }: { names: Names; set: (patch: Record<string, st
   return (
     <details>
       <summary>Use other names</summary>
-      <form className="row" onSubmit={(e) => { e.preventDefault(); set(draft); }}>
+      <form
+        className="row"
+        onSubmit={(e) => {
+          e.preventDefault();
+          set(draft);
+        }}
+      >
         {(["topic", "group", "key"] as const).map((n) => (
-          <Field key={n} label={n}><input className="input" value={draft[n]} onChange={(e) => setDraft({ ...draft, [n]: e.target.value })} /></Field>
+          <Field key={n} label={n}>
+            <input className="input" value={draft[n]} onChange={(e) => setDraft({ ...draft, [n]: e.target.value })} />
+          </Field>
         ))}
-        <button type="submit" className="btn">Use</button>
+        <button type="submit" className="btn">
+          Use
+        </button>
       </form>
     </details>
   );

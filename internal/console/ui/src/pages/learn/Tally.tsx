@@ -11,7 +11,9 @@ export function Tally({ facts, of }: { facts: LearnFacts; of: "keyless" | "withK
       {facts.perPartition.slice(0, 32).map((p) => (
         <div key={p.partition} style={{ display: "contents" }}>
           <span>Partition {p.partition}</span>
-          <span><span className={css.bar} style={{ display: "block", width: `${(Number(p[of]) / most) * 100}%` }} /></span>
+          <span>
+            <span className={css.bar} style={{ display: "block", width: `${(Number(p[of]) / most) * 100}%` }} />
+          </span>
           <span>{count(p[of])}</span>
         </div>
       ))}

@@ -6,7 +6,11 @@ import type { Names } from "./steps.tsx";
  * The steps that were done once, for this browser: lag that has drained grows again,
  * a broker that was away comes back. A topic that is gone begins the tour anew.
  */
-export function remember(n: Names, facts: LearnFacts | undefined, steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[]): ReadonlySet<string> {
+export function remember(
+  n: Names,
+  facts: LearnFacts | undefined,
+  steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[],
+): ReadonlySet<string> {
   const key = `brolga.tour.${n.cluster}/${n.topic}/${n.group}/${n.key}`;
   const before = read(key);
   if (!facts) return before;

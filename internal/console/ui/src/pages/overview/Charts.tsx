@@ -14,7 +14,11 @@ export default function Charts({ minutes }: { minutes: number }) {
   const { id } = useCluster();
   const paused = usePaused();
   const everyMs = minutes <= 60 ? 5000 : 60_000;
-  const loaded = useLoad(`history/${id}/${minutes}`, (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal), paused ? undefined : everyMs);
+  const loaded = useLoad(
+    `history/${id}/${minutes}`,
+    (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
+    paused ? undefined : everyMs,
+  );
   return <Show of={loaded}>{(h) => <Four history={h} spanMs={minutes * 60_000} />}</Show>;
 }
 
@@ -35,8 +39,14 @@ function Four({ history: h, spanMs }: { history: ClusterHistory; spanMs: number 
       <TimeChart title="Records" label="Records per second" series={series.records} format={(v) => `${compact(v)}/s`} {...common} />
       <TimeChart title="Bytes" label="Bytes per second" series={series.bytes} format={(v) => `${bytes(v)}/s`} binary {...common} />
       <TimeChart title="Lag" label="Records that groups are behind" series={series.lag} format={compact} {...common} />
-      <TimeChart title="Request time, 99 %" label="Time that 99 of 100 requests stay below" series={series.latency} format={duration} {...common}
-        empty="Brokers with metrics.listener tell it, which Apache Kafka's do not have." />
+      <TimeChart
+        title="Request time, 99 %"
+        label="Time that 99 of 100 requests stay below"
+        series={series.latency}
+        format={duration}
+        {...common}
+        empty="Brokers with metrics.listener tell it, which Apache Kafka's do not have."
+      />
     </div>
   );
 }

@@ -14,8 +14,16 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
   const loaded = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal));
   const [chosen, setChosen] = useState("host");
   return (
-    <Section title={firstRun ? "Welcome. Connect your first client" : "Connect a client"}
-      beside={firstRun && <span className="muted">or <Link href={to.cluster(id, "learn")}>take the guided tour</Link></span>}>
+    <Section
+      title={firstRun ? "Welcome. Connect your first client" : "Connect a client"}
+      beside={
+        firstRun && (
+          <span className="muted">
+            or <Link href={to.cluster(id, "learn")}>take the guided tour</Link>
+          </span>
+        )
+      }
+    >
       <Show of={loaded}>
         {(c) => {
           const snippet = c.snippets.find((s) => s.id === chosen) ?? c.snippets[0];
@@ -23,17 +31,35 @@ export function ConnectCard({ firstRun }: { firstRun: boolean }) {
             <>
               <CommandLine text={c.bootstrap} />
               {c.advertised.map((a) => (
-                <p key={`${a.host}:${a.port}`} className="muted">Broker {a.broker} tells clients to connect to <code>{a.host}:{a.port}</code>. {a.note}</p>
+                <p key={`${a.host}:${a.port}`} className="muted">
+                  Broker {a.broker} tells clients to connect to{" "}
+                  <code>
+                    {a.host}:{a.port}
+                  </code>
+                  . {a.note}
+                </p>
               ))}
               <div className="choices" role="group" aria-label="Client">
                 {c.snippets.map((s) => (
-                  <button key={s.id} type="button" className="btn small" aria-pressed={s.id === snippet?.id} onClick={() => setChosen(s.id)}>{s.title}</button>
+                  <button
+                    key={s.id}
+                    type="button"
+                    className="btn small"
+                    aria-pressed={s.id === snippet?.id}
+                    onClick={() => setChosen(s.id)}
+                  >
+                    {s.title}
+                  </button>
                 ))}
               </div>
               {snippet && (
                 <div className={css.snippetBox}>
-                  <pre className={css.snippet} tabIndex={0} aria-label={`${snippet.title} snippet`}>{snippet.text}</pre>
-                  <span className={css.snippetCopy}><CopyButton text={snippet.text} label="Copy the snippet" /></span>
+                  <pre className={css.snippet} tabIndex={0} aria-label={`${snippet.title} snippet`}>
+                    {snippet.text}
+                  </pre>
+                  <span className={css.snippetCopy}>
+                    <CopyButton text={snippet.text} label="Copy the snippet" />
+                  </span>
                 </div>
               )}
             </>

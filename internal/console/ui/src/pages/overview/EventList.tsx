@@ -12,13 +12,21 @@ export function EventList({ events }: { events: Event[] }) {
     <ol className={css.events}>
       {events.map((e) => (
         <li key={e.id}>
-          <time dateTime={new Date(e.at).toISOString()} title={time(e.at, zone)}>{recent(e.at, zone)}</time>
-          <Status level={e.status === "info" ? "none" : e.status}><span className="sr">{e.status}</span></Status>
-          {e.details.length === 0 ? <span>{e.sentence}</span> : (
+          <time dateTime={new Date(e.at).toISOString()} title={time(e.at, zone)}>
+            {recent(e.at, zone)}
+          </time>
+          <Status level={e.status === "info" ? "none" : e.status}>
+            <span className="sr">{e.status}</span>
+          </Status>
+          {e.details.length === 0 ? (
+            <span>{e.sentence}</span>
+          ) : (
             <details>
               <summary>{e.sentence}</summary>
               <ul>
-                {e.details.map((d) => <li key={d.sentence}>{d.sentence}</li>)}
+                {e.details.map((d) => (
+                  <li key={d.sentence}>{d.sentence}</li>
+                ))}
                 {e.moreDetails && <li>and {e.moreDetails} more</li>}
               </ul>
             </details>

@@ -15,7 +15,12 @@ import { Empty, Facts } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { RedriveDialog } from "./RedriveDialog.tsx";
 
-const writers: Record<Origin["by"], string> = { connect: "Kafka Connect", spring: "Spring Kafka", share: "a share group", streams: "Kafka Streams" };
+const writers: Record<Origin["by"], string> = {
+  connect: "Kafka Connect",
+  spring: "Spring Kafka",
+  share: "a share group",
+  streams: "Kafka Streams",
+};
 const id = (l: DeadLetter) => `${l.partition}-${l.offset}`;
 
 /** Records that could not be processed: why, and back to where they come from. */
@@ -36,35 +41,138 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
     setChosen(next);
   };
   const columns: Column<DeadLetter>[] = [
-    { id: "select", title: "", head: <span className="sr">Select</span>, width: "20px", cell: (l) => <input type="checkbox" aria-label={`Select partition ${l.partition}, offset ${l.offset}`} checked={chosen.has(id(l))} onChange={() => toggle(l)} /> },
-    { id: "why", title: "Why", width: "minmax(200px, 3fr)", cell: (l) => (l.origin ? <button type="button" className="btn text clip" onClick={() => setOpen(l)}>{why(l.origin)}</button> : <span className="muted">no header says it</span>) },
-    { id: "from", title: "From", width: "minmax(140px, 1fr)", cell: (l) => (l.origin ? <From origin={l.origin} /> : <span className="muted">unknown</span>) },
+    {
+      id: "select",
+      title: "",
+      head: <span className="sr">Select</span>,
+      width: "20px",
+      cell: (l) => (
+        <input
+          type="checkbox"
+          aria-label={`Select partition ${l.partition}, offset ${l.offset}`}
+          checked={chosen.has(id(l))}
+          onChange={() => toggle(l)}
+        />
+      ),
+    },
+    {
+      id: "why",
+      title: "Why",
+      width: "minmax(200px, 3fr)",
+      cell: (l) =>
+        l.origin ? (
+          <button type="button" className="btn text clip" onClick={() => setOpen(l)}>
+            {why(l.origin)}
+          </button>
+        ) : (
+          <span className="muted">no header says it</span>
+        ),
+    },
+    {
+      id: "from",
+      title: "From",
+      width: "minmax(140px, 1fr)",
+      cell: (l) => (l.origin ? <From origin={l.origin} /> : <span className="muted">unknown</span>),
+    },
     { id: "time", title: "Failed", width: "200px", cell: (l) => time(l.timestamp, zone) },
-    { id: "key", title: "Key", width: "minmax(80px, 1fr)", cell: (l) => <span className="mono">{l.key.null ? "null" : oneLine(l.key)}</span> },
-    { id: "state", title: "State", width: "112px", cell: (l) => (l.sentBack ? <Status level="good">sent back</Status> : <Status level="none">waiting</Status>) },
+    {
+      id: "key",
+      title: "Key",
+      width: "minmax(80px, 1fr)",
+      cell: (l) => <span className="mono">{l.key.null ? "null" : oneLine(l.key)}</span>,
+    },
+    {
+      id: "state",
+      title: "State",
+      width: "112px",
+      cell: (l) => (l.sentBack ? <Status level="good">sent back</Status> : <Status level="none">waiting</Status>),
+    },
   ];
   return (
     <div className="stack">
       <div className="row">
-        <input type="search" className="input" placeholder="Search in them" aria-label="Search dead letters" defaultValue={q} onChange={(e) => set({ q: e.target.value, cursor: null }, true)} />
-        {chosen.size > 0 && <button type="button" className="btn primary" disabled={readOnly} onClick={() => setSending({ records: [...chosen.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}>Send {count(chosen.size)} back…</button>}
-        <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q } : {})}>Send {q ? "all that match" : "all"} back…</button>
-        {page.data && <span className="muted">{plural(page.data.total, "record")}, {count(page.data.sentBack)} sent back</span>}
+        <input
+          type="search"
+          className="input"
+          placeholder="Search in them"
+          aria-label="Search dead letters"
+          defaultValue={q}
+          onChange={(e) => set({ q: e.target.value, cursor: null }, true)}
+        />
+        {chosen.size > 0 && (
+          <button
+            type="button"
+            className="btn primary"
+            disabled={readOnly}
+            onClick={() => setSending({ records: [...chosen.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}
+          >
+            Send {count(chosen.size)} back…
+          </button>
+        )}
+        <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q } : {})}>
+          Send {q ? "all that match" : "all"} back…
+        </button>
+        {page.data && (
+          <span className="muted">
+            {plural(page.data.total, "record")}, {count(page.data.sentBack)} sent back
+          </span>
+        )}
       </div>
       {page.data?.problem && <Note level="warning">It is not known what was sent back: {page.data.problem}</Note>}
       <Show of={page}>
-        {(p) => p.letters.length === 0 ? <Empty title={q ? "Nothing matches" : "There is nothing here"}>Records that could not be processed appear here, if a consumer writes them to this topic.</Empty> : (
-          <>
-            <DataTable label="Dead letters" columns={columns} total={p.letters.length} row={(i) => p.letters[i]} rowKey={id} minWidth={860} selected={(l) => chosen.has(id(l))} onRow={setOpen} />
-            {(p.previous || p.next) && <div className="row">
-              <button type="button" className="btn small" disabled={!p.previous} onClick={() => set({ cursor: p.previous ?? null })}>Newer</button>
-              <button type="button" className="btn small" disabled={!p.next} onClick={() => set({ cursor: p.next ?? null })}>Older</button>
-            </div>}
-          </>
-        )}
+        {(p) =>
+          p.letters.length === 0 ? (
+            <Empty title={q ? "Nothing matches" : "There is nothing here"}>
+              Records that could not be processed appear here, if a consumer writes them to this topic.
+            </Empty>
+          ) : (
+            <>
+              <DataTable
+                label="Dead letters"
+                columns={columns}
+                total={p.letters.length}
+                row={(i) => p.letters[i]}
+                rowKey={id}
+                minWidth={860}
+                selected={(l) => chosen.has(id(l))}
+                onRow={setOpen}
+              />
+              {(p.previous || p.next) && (
+                <div className="row">
+                  <button type="button" className="btn small" disabled={!p.previous} onClick={() => set({ cursor: p.previous ?? null })}>
+                    Newer
+                  </button>
+                  <button type="button" className="btn small" disabled={!p.next} onClick={() => set({ cursor: p.next ?? null })}>
+                    Older
+                  </button>
+                </div>
+              )}
+            </>
+          )
+        }
       </Show>
-      {open && <Letter topic={topic} letter={open} onClose={() => setOpen(undefined)} onSend={() => { setOpen(undefined); setSending({ records: [{ partition: open.partition, offset: open.offset }] }); }} />}
-      {sending && <RedriveDialog topic={topic} request={sending} onClose={() => setSending(undefined)} onDone={() => { setChosen(new Map()); page.reload(); }} />}
+      {open && (
+        <Letter
+          topic={topic}
+          letter={open}
+          onClose={() => setOpen(undefined)}
+          onSend={() => {
+            setOpen(undefined);
+            setSending({ records: [{ partition: open.partition, offset: open.offset }] });
+          }}
+        />
+      )}
+      {sending && (
+        <RedriveDialog
+          topic={topic}
+          request={sending}
+          onClose={() => setSending(undefined)}
+          onDone={() => {
+            setChosen(new Map());
+            page.reload();
+          }}
+        />
+      )}
     </div>
   );
 }
@@ -77,7 +185,12 @@ function why(o: Origin): string {
 function From({ origin: o }: { origin: Origin }) {
   const { id: cluster } = useCluster();
   const known = o.partition >= 0 && o.offset !== "-1";
-  return <Link href={`${to.topic(cluster, o.topic)}${known ? `?from=offset&offset=${o.offset}&partitions=${o.partition}` : ""}`}>{o.topic}{known && ` ${o.partition}@${o.offset}`}</Link>;
+  return (
+    <Link href={`${to.topic(cluster, o.topic)}${known ? `?from=offset&offset=${o.offset}&partitions=${o.partition}` : ""}`}>
+      {o.topic}
+      {known && ` ${o.partition}@${o.offset}`}
+    </Link>
+  );
 }
 
 function Letter({ topic, letter: l, onClose, onSend }: { topic: string; letter: DeadLetter; onClose: () => void; onSend: () => void }) {
@@ -88,16 +201,30 @@ function Letter({ topic, letter: l, onClose, onSend }: { topic: string; letter: 
       {o && (
         <>
           <p>{why(o)}</p>
-          <Facts facts={[
-            ["From", <From origin={o} />], ["Written by", writers[o.by]], ["Given up by", o.reader || "–"], ["Deliveries", o.attempts ? count(o.attempts) : "–"],
-            ["Exception", o.error || "–"], ["State", l.sentBack ? "sent back" : "waiting"],
-          ]} />
-          {o.trace && <pre className="input mono" tabIndex={0} aria-label="Stack trace">{o.trace}</pre>}
+          <Facts
+            facts={[
+              ["From", <From origin={o} />],
+              ["Written by", writers[o.by]],
+              ["Given up by", o.reader || "–"],
+              ["Deliveries", o.attempts ? count(o.attempts) : "–"],
+              ["Exception", o.error || "–"],
+              ["State", l.sentBack ? "sent back" : "waiting"],
+            ]}
+          />
+          {o.trace && (
+            <pre className="input mono" tabIndex={0} aria-label="Stack trace">
+              {o.trace}
+            </pre>
+          )}
         </>
       )}
       <DialogButtons>
-        <Link className="btn" href={`${to.topic(cluster, topic)}?message=${id(l)}`}>Open the message</Link>
-        <button type="button" className="btn primary" disabled={readOnly || !o} onClick={onSend}>Send back…</button>
+        <Link className="btn" href={`${to.topic(cluster, topic)}?message=${id(l)}`}>
+          Open the message
+        </Link>
+        <button type="button" className="btn primary" disabled={readOnly || !o} onClick={onSend}>
+          Send back…
+        </button>
       </DialogButtons>
     </Dialog>
   );

@@ -19,8 +19,14 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
   const [when, setWhen] = useState("");
   const body = bodyOf(way, partition, offset, when);
   return (
-    <ChangeDialog<DeletedRecords> title={`Delete records of ${t.name}`} action="Delete" danger onClose={onClose} fields={["offset"]}
-      change={body && { method: "POST", path: api(id, `/topics/${seg(t.name)}/delete-records`), body }}>
+    <ChangeDialog<DeletedRecords>
+      title={`Delete records of ${t.name}`}
+      action="Delete"
+      danger
+      onClose={onClose}
+      fields={["offset"]}
+      change={body && { method: "POST", path: api(id, `/topics/${seg(t.name)}/delete-records`), body }}
+    >
       {(trial) => (
         <>
           <div className="fields">
@@ -34,14 +40,34 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
             <Field label="Partition">
               <select className="input" value={partition} onChange={(e) => setPartition(e.target.value)}>
                 {way !== "offset" && <option value="">all</option>}
-                {t.partitionList.map((p) => <option key={p.partition}>{p.partition}</option>)}
+                {t.partitionList.map((p) => (
+                  <option key={p.partition}>{p.partition}</option>
+                ))}
               </select>
             </Field>
-            {way === "offset" && <Field label="First offset that stays" error={fault(trial, "offset")}><input className="input" inputMode="numeric" data-first value={offset} onChange={(e) => setOffset(e.target.value)} /></Field>}
-            {way === "time" && <Field label="Time"><TimeInput value={when} onChange={setWhen} /></Field>}
+            {way === "offset" && (
+              <Field label="First offset that stays" error={fault(trial, "offset")}>
+                <input className="input" inputMode="numeric" data-first value={offset} onChange={(e) => setOffset(e.target.value)} />
+              </Field>
+            )}
+            {way === "time" && (
+              <Field label="Time">
+                <TimeInput value={when} onChange={setWhen} />
+              </Field>
+            )}
           </div>
           {trial.result && trial.result.partitions.length > 0 && (
-            <PlainTable label="What would be deleted" head={<tr><th className="num">Partition</th><th className="num">From</th><th className="num">To</th><th>Records</th></tr>}>
+            <PlainTable
+              label="What would be deleted"
+              head={
+                <tr>
+                  <th className="num">Partition</th>
+                  <th className="num">From</th>
+                  <th className="num">To</th>
+                  <th>Records</th>
+                </tr>
+              }
+            >
               {trial.result.partitions.slice(0, 64).map((p) => (
                 <tr key={p.partition}>
                   <td className="num">{p.partition}</td>
@@ -62,7 +88,9 @@ function bodyOf(way: Way, partition: string, offset: string, when: string): Dele
   const partitions = partition === "" ? [] : [Number(partition)];
   switch (way) {
     case "offset":
-      return /^-?\d+$/.test(offset) && partition !== "" ? { offsets: [{ partition: Number(partition), offset }], partitions: [] } : undefined;
+      return /^-?\d+$/.test(offset) && partition !== ""
+        ? { offsets: [{ partition: Number(partition), offset }], partitions: [] }
+        : undefined;
     case "time":
       return when ? { timestamp: when, partitions } : undefined;
     case "all":

@@ -31,11 +31,26 @@ export function Fields({ topic, chosen, onChange }: { topic: string; chosen: str
       <strong>Fields as columns</strong>
       {known && names.length === 0 && <p className="muted">The newest messages have no fields of JSON.</p>}
       <div className={css.fields}>
-        {names.map((name) => <Check key={name} label={name} checked={chosen.includes(name)} onChange={(on) => choose(on ? [...chosen, name] : chosen.filter((c) => c !== name))} />)}
+        {names.map((name) => (
+          <Check
+            key={name}
+            label={name}
+            checked={chosen.includes(name)}
+            onChange={(on) => choose(on ? [...chosen, name] : chosen.filter((c) => c !== name))}
+          />
+        ))}
       </div>
       <form className="row" onSubmit={add}>
-        <input className="input mono grow" aria-label="Another field" placeholder="value.items[0].price" value={text} onChange={(e) => setText(e.target.value)} />
-        <button type="submit" className="btn small">Add</button>
+        <input
+          className="input mono grow"
+          aria-label="Another field"
+          placeholder="value.items[0].price"
+          value={text}
+          onChange={(e) => setText(e.target.value)}
+        />
+        <button type="submit" className="btn small">
+          Add
+        </button>
       </form>
     </Popover>
   );

@@ -16,15 +16,28 @@ export function GroupsTab({ topic }: { topic: string }) {
   const live = useLive<GroupPage>({ kind: "topicGroups", cluster: id, topic });
   return (
     <>
-    <div className="row"><button type="button" className="btn small" disabled={readOnly} onClick={() => setSetting(true)}>Set the offsets of a group…</button></div>
-    {setting && <Suspense fallback={null}><ResetDialog topic={topic} onClose={() => setSetting(false)} onDone={() => undefined} /></Suspense>}
-    <Show of={{ ...live, loading: false, reload: () => undefined }}>
-      {(page) => page.groups.length === 0 ? (
-        <Empty title="No group reads this topic">
-          A consumer with a group id commits its offsets here. <Link href={`${to.cluster(id, "learn")}?step=group`}>See how in the tour</Link>
-        </Empty>
-      ) : <GroupTable total={page.groups.length} row={(i) => page.groups[i]} />}
-    </Show>
+      <div className="row">
+        <button type="button" className="btn small" disabled={readOnly} onClick={() => setSetting(true)}>
+          Set the offsets of a group…
+        </button>
+      </div>
+      {setting && (
+        <Suspense fallback={null}>
+          <ResetDialog topic={topic} onClose={() => setSetting(false)} onDone={() => undefined} />
+        </Suspense>
+      )}
+      <Show of={{ ...live, loading: false, reload: () => undefined }}>
+        {(page) =>
+          page.groups.length === 0 ? (
+            <Empty title="No group reads this topic">
+              A consumer with a group id commits its offsets here.{" "}
+              <Link href={`${to.cluster(id, "learn")}?step=group`}>See how in the tour</Link>
+            </Empty>
+          ) : (
+            <GroupTable total={page.groups.length} row={(i) => page.groups[i]} />
+          )
+        }
+      </Show>
     </>
   );
 }

@@ -13,20 +13,54 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
         const write = (value: Part) => put(i, { name: h.name, value: { ...value, kept: undefined } });
         return (
           <div key={i} className={css.headerRow}>
-            <input className="input" aria-label="Name of the header" placeholder="header" value={h.name} disabled={h.value.long !== undefined} onChange={(e) => put(i, { name: e.target.value, value: { ...h.value, kept: undefined } })} />
-            {h.value.long ? <span className="grow muted">{bytes(h.value.long.size)}, sent as they are</span> : (
-              <input className={`input grow ${h.value.hex ? "mono" : ""}`} aria-label={`Value of header ${h.name}${h.value.hex ? ", in hex" : ""}`} aria-invalid={bytesOfPart(h.value) === undefined || undefined}
-                placeholder={h.value.none ? "null" : "empty"} value={h.value.text} onChange={(e) => write({ ...h.value, text: e.target.value })} />
+            <input
+              className="input"
+              aria-label="Name of the header"
+              placeholder="header"
+              value={h.name}
+              disabled={h.value.long !== undefined}
+              onChange={(e) => put(i, { name: e.target.value, value: { ...h.value, kept: undefined } })}
+            />
+            {h.value.long ? (
+              <span className="grow muted">{bytes(h.value.long.size)}, sent as they are</span>
+            ) : (
+              <input
+                className={`input grow ${h.value.hex ? "mono" : ""}`}
+                aria-label={`Value of header ${h.name}${h.value.hex ? ", in hex" : ""}`}
+                aria-invalid={bytesOfPart(h.value) === undefined || undefined}
+                placeholder={h.value.none ? "null" : "empty"}
+                value={h.value.text}
+                onChange={(e) => write({ ...h.value, text: e.target.value })}
+              />
             )}
             {h.value.hex && <span className="muted">hex</span>}
             {h.value.text === "" && !h.value.long && (
-              <button type="button" className="btn small quiet" aria-pressed={h.value.none} aria-label={`Header ${h.name} is null`} onClick={() => write({ ...h.value, none: !h.value.none })}>null</button>
+              <button
+                type="button"
+                className="btn small quiet"
+                aria-pressed={h.value.none}
+                aria-label={`Header ${h.name} is null`}
+                onClick={() => write({ ...h.value, none: !h.value.none })}
+              >
+                null
+              </button>
             )}
-            <button type="button" className="btn quiet" aria-label={`Remove the header ${h.name}`} onClick={() => onChange(headers.filter((_, j) => j !== i))}><Icon name="close" /></button>
+            <button
+              type="button"
+              className="btn quiet"
+              aria-label={`Remove the header ${h.name}`}
+              onClick={() => onChange(headers.filter((_, j) => j !== i))}
+            >
+              <Icon name="close" />
+            </button>
           </div>
         );
       })}
-      <div><button type="button" className="btn small" onClick={() => onChange([...headers, { name: "", value: emptyPart }])}><Icon name="plus" size={14} /> Add a header</button></div>
+      <div>
+        <button type="button" className="btn small" onClick={() => onChange([...headers, { name: "", value: emptyPart }])}>
+          <Icon name="plus" size={14} /> Add a header
+        </button>
+      </div>
     </div>
   );
 }

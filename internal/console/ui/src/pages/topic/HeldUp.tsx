@@ -14,9 +14,12 @@ export interface Hold {
 /** What holds readers up in a topic, by partition. */
 export function useHolds(topic: string): ReadonlyMap<number, Hold> {
   const { id, transactions } = useCluster();
-  const live = useLive<TransactionPage>(transactions ? { kind: "transactions", cluster: id, transactions: { topic, limit: 100 } } : undefined);
+  const live = useLive<TransactionPage>(
+    transactions ? { kind: "transactions", cluster: id, transactions: { topic, limit: 100 } } : undefined,
+  );
   const holds = new Map<number, Hold>();
-  for (const transaction of live.data?.transactions ?? []) for (const at of transaction.partitionList) if (at.holdsUp) holds.set(at.partition, { transaction, at });
+  for (const transaction of live.data?.transactions ?? [])
+    for (const at of transaction.partitionList) if (at.holdsUp) holds.set(at.partition, { transaction, at });
   return holds;
 }
 
@@ -33,13 +36,20 @@ export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<num
     <Note level={all.some(([t]) => t.hanging) ? "bad" : "warning"}>
       {all.slice(0, most).map(([t, partitions]) => (
         <p key={t.producerId}>
-          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${few(partitions)} are`} held up
-          by <Link href={to.transaction(id, t.producerId)}>{t.id ? `transaction ${t.id}` : "a hanging transaction"}</Link> of
-          producer {t.producerId}{t.began !== undefined && <> for {duration(Math.max(0, t.asOf - t.began))}</>}: consumers
-          with <code>read_committed</code> wait there for its end.
+          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${few(partitions)} are`} held up by{" "}
+          <Link href={to.transaction(id, t.producerId)}>{t.id ? `transaction ${t.id}` : "a hanging transaction"}</Link> of producer{" "}
+          {t.producerId}
+          {t.began !== undefined && <> for {duration(Math.max(0, t.asOf - t.began))}</>}: consumers with <code>read_committed</code> wait
+          there for its end.
         </p>
       ))}
-      {all.length > most && <p><Link href={`${to.cluster(id, "transactions")}?topic=${encodeURIComponent(topic)}`}>{count(all.length - most)} more hold readers up</Link></p>}
+      {all.length > most && (
+        <p>
+          <Link href={`${to.cluster(id, "transactions")}?topic=${encodeURIComponent(topic)}`}>
+            {count(all.length - most)} more hold readers up
+          </Link>
+        </p>
+      )}
     </Note>
   );
 }

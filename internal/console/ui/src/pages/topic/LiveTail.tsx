@@ -40,7 +40,10 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
       if (event.status) setStatus(event.status);
       if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
       else if (event.messages ?? event.hello) setError(undefined);
-      frame ||= requestAnimationFrame(() => { frame = 0; draw((n) => n + 1); });
+      frame ||= requestAnimationFrame(() => {
+        frame = 0;
+        draw((n) => n + 1);
+      });
     };
     const { partitions, q, filter, isolation, fields } = view;
     tail.current = follow(id, topic, { partitions, q, filter, isolation, fields, back: 50 }, handle);
@@ -49,7 +52,6 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
       cancelAnimationFrame(frame);
     };
     // The view is part of this component's key.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, []);
 
   const steer = async (hold: boolean, skip = false) => {
@@ -67,13 +69,33 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
         <button type="button" className="btn small" onClick={() => void steer(!paused)}>
           <Icon name={paused ? "play" : "pause"} size={14} /> {paused ? "Go on" : "Pause"}
         </button>
-        {paused && <button type="button" className="btn small" onClick={() => void steer(false, true)}>Jump to the newest</button>}
-        {status && <span>{rate(status.rate)} · {count(status.seen)} seen · {count(status.sent)} shown</span>}
+        {paused && (
+          <button type="button" className="btn small" onClick={() => void steer(false, true)}>
+            Jump to the newest
+          </button>
+        )}
+        {status && (
+          <span>
+            {rate(status.rate)} · {count(status.seen)} seen · {count(status.sent)} shown
+          </span>
+        )}
         {dropped && <Status level="warning">{count(dropped)} dropped: more than the page takes</Status>}
         {ring.current.forgotten > 0 && <span>{count(ring.current.forgotten)} older ones left the list</span>}
       </div>
-      {error && <Note level="warning">{error.message} {error.hint}</Note>}
-      <MessageTable view={view} total={ring.current.length} row={(i) => ring.current.newest(i)} chosen={chosen} onOpen={onOpen} onClose={onClose} empty="Waiting for messages. What is produced now appears here." />
+      {error && (
+        <Note level="warning">
+          {error.message} {error.hint}
+        </Note>
+      )}
+      <MessageTable
+        view={view}
+        total={ring.current.length}
+        row={(i) => ring.current.newest(i)}
+        chosen={chosen}
+        onOpen={onOpen}
+        onClose={onClose}
+        empty="Waiting for messages. What is produced now appears here."
+      />
     </div>
   );
 }

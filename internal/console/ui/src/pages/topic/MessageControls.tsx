@@ -24,7 +24,12 @@ interface Props {
 export function MessageControls({ view, topic, partitions, set, onRefresh, more }: Props) {
   return (
     <div className={css.controls} role="search" aria-label={`Messages of ${topic}`}>
-      <select className="input" aria-label="Read from" value={view.position} onChange={(e) => set({ from: e.target.value === "newest" ? null : e.target.value, until: null })}>
+      <select
+        className="input"
+        aria-label="Read from"
+        value={view.position}
+        onChange={(e) => set({ from: e.target.value === "newest" ? null : e.target.value, until: null })}
+      >
         <option value="newest">Newest first</option>
         <option value="oldest">Oldest first</option>
         <option value="offset">From an offset</option>
@@ -39,11 +44,19 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         </span>
       )}
       <SearchBox q={view.q} filter={view.filter} onSet={set} />
-      {view.q && view.filter && <button type="button" className="btn small" onClick={() => set({ q: null })}>and the text {view.q} <Icon name="close" size={12} /></button>}
+      {view.q && view.filter && (
+        <button type="button" className="btn small" onClick={() => set({ q: null })}>
+          and the text {view.q} <Icon name="close" size={12} />
+        </button>
+      )}
       <Searches topic={topic} />
       <Fields topic={topic} chosen={view.fields} onChange={(fields) => set({ fields: fields.join(",") || null })} />
       <Options view={view} partitions={partitions} set={set} more={more} />
-      {view.position !== "live" && <button type="button" className="btn" onClick={onRefresh}><Icon name="refresh" /> Refresh</button>}
+      {view.position !== "live" && (
+        <button type="button" className="btn" onClick={onRefresh}>
+          <Icon name="refresh" /> Refresh
+        </button>
+      )}
     </div>
   );
 }
@@ -61,14 +74,25 @@ function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitio
   ].filter(Boolean);
   return (
     <Popover label={unusual.length > 0 ? `Options: ${unusual.join(", ")}` : "Options"} name="Options">
-      <div className="row"><Term name="partition">Partitions</Term> <button type="button" className="btn small" disabled={chosen.length === 0} onClick={() => set({ partitions: null })}>All</button></div>
+      <div className="row">
+        <Term name="partition">Partitions</Term>{" "}
+        <button type="button" className="btn small" disabled={chosen.length === 0} onClick={() => set({ partitions: null })}>
+          All
+        </button>
+      </div>
       <div className={css.partitions}>
-        {Array.from({ length: partitions }, (_, p) => <Check key={p} label={String(p)} checked={chosen.includes(p)} onChange={() => toggle(p)} />)}
+        {Array.from({ length: partitions }, (_, p) => (
+          <Check key={p} label={String(p)} checked={chosen.includes(p)} onChange={() => toggle(p)} />
+        ))}
       </div>
       <Check label="Committed only" checked={view.isolation === "read_committed"} onChange={(on) => set({ committed: on ? "1" : null })} />
       {view.position !== "live" && (
         <Field label="Messages on a page">
-          <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>{pageSizes.map((n) => <option key={n}>{n}</option>)}</select>
+          <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>
+            {pageSizes.map((n) => (
+              <option key={n}>{n}</option>
+            ))}
+          </select>
         </Field>
       )}
       {more}
@@ -87,5 +111,15 @@ function Offset({ value, onSet }: { value: string; onSet: (value: string) => voi
     const timer = setTimeout(() => set.current(text), 500);
     return () => clearTimeout(timer);
   }, [text, value]);
-  return <input className="input" inputMode="numeric" aria-label="Offset" placeholder="Offset" value={text} onChange={(e) => setText(e.target.value)} onKeyDown={(e) => e.key === "Enter" && onSet(text)} />;
+  return (
+    <input
+      className="input"
+      inputMode="numeric"
+      aria-label="Offset"
+      placeholder="Offset"
+      value={text}
+      onChange={(e) => setText(e.target.value)}
+      onKeyDown={(e) => e.key === "Enter" && onSet(text)}
+    />
+  );
 }

@@ -23,23 +23,40 @@ interface Props {
 export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }: Props) {
   const { id, readOnly } = useCluster();
   const [cursor, setCursor] = useState("");
-  const loaded = useLoad(`messages/${cursor}`, (signal) => get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal));
+  const loaded = useLoad(`messages/${cursor}`, (signal) =>
+    get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal),
+  );
   const begun = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
-  useEffect(() => { if (begun) noteRead(id, topic); }, [begun, id, topic]);
+  useEffect(() => {
+    if (begun) noteRead(id, topic);
+  }, [begun, id, topic]);
   return (
     <div className="stack tight">
       <Show of={loaded}>
         {(page) => (
           <>
             <div className={css.count}>
-              <span>{plural(page.messages.length, "message")} in {page.progress.millis} ms, {plural(page.progress.total, "message")} in range</span>
+              <span>
+                {plural(page.messages.length, "message")} in {page.progress.millis} ms, {plural(page.progress.total, "message")} in range
+              </span>
               <span className="row">
-                <button type="button" className="btn small" disabled={!page.previous} onClick={() => setCursor(page.previous!)}>{view.position === "newest" ? "Newer" : "Back"}</button>
-                <button type="button" className="btn small" disabled={!page.next} onClick={() => setCursor(page.next!)}>{view.position === "newest" ? "Older" : "Further"}</button>
+                <button type="button" className="btn small" disabled={!page.previous} onClick={() => setCursor(page.previous!)}>
+                  {view.position === "newest" ? "Newer" : "Back"}
+                </button>
+                <button type="button" className="btn small" disabled={!page.next} onClick={() => setCursor(page.next!)}>
+                  {view.position === "newest" ? "Older" : "Further"}
+                </button>
               </span>
             </div>
-            <MessageTable view={view} total={page.messages.length} row={(i) => page.messages[i]} chosen={chosen} onOpen={onOpen} onClose={onClose}
-              empty={<EmptyTopic page={page} onProduce={readOnly ? undefined : onProduce} />} />
+            <MessageTable
+              view={view}
+              total={page.messages.length}
+              row={(i) => page.messages[i]}
+              chosen={chosen}
+              onOpen={onOpen}
+              onClose={onClose}
+              empty={<EmptyTopic page={page} onProduce={readOnly ? undefined : onProduce} />}
+            />
           </>
         )}
       </Show>
@@ -50,5 +67,14 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
 function EmptyTopic({ page, onProduce }: { page: MessagePage; onProduce?: () => void }) {
   const held = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
   if (held > 0n) return <>No messages in that range. These partitions hold {count(held)}: try the oldest or the newest.</>;
-  return <>No messages yet. {onProduce && <button type="button" className="btn small" onClick={onProduce}>Produce one</button>}</>;
+  return (
+    <>
+      No messages yet.{" "}
+      {onProduce && (
+        <button type="button" className="btn small" onClick={onProduce}>
+          Produce one
+        </button>
+      )}
+    </>
+  );
 }

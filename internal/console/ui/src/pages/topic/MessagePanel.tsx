@@ -43,24 +43,36 @@ export function MessagePanel({ topic, partitions, chosen, onClose, onWritten }: 
   return (
     <aside className={css.panel} aria-label="Message">
       <div className={css.panelHead}>
-        <h2>Partition {chosen.slice(0, at)}, offset {chosen.slice(at + 1)}</h2>
-        <button type="button" className="btn quiet small" aria-label="Close the message" onClick={onClose}><Icon name="close" /></button>
+        <h2>
+          Partition {chosen.slice(0, at)}, offset {chosen.slice(at + 1)}
+        </h2>
+        <button type="button" className="btn quiet small" aria-label="Close the message" onClick={onClose}>
+          <Icon name="close" />
+        </button>
       </div>
       <Show of={loaded}>
         {(m) => (
           <>
             <div className="row">
-              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("resend")}>Send again…</button>
-              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("edit")}>Edit and send…</button>
+              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("resend")}>
+                Send again…
+              </button>
+              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("edit")}>
+                Edit and send…
+              </button>
               <CopyButton text={location.href} label="Copy a link to this message" />
             </div>
             <PayloadView name="Key" payload={m.key} download={address(`${path}/key`)} onMore={more} />
             <PayloadView name="Value" payload={m.value} download={address(`${path}/value`)} onMore={more} />
             <Headers headers={m.headers} path={path} />
             <MessageFacts message={m} />
-            <Command text={`kafka-console-consumer --bootstrap-server ${bootstrap} --topic ${topic} --partition ${m.partition} --offset ${m.offset} --max-messages 1 --property print.key=true --property print.headers=true`} />
+            <Command
+              text={`kafka-console-consumer --bootstrap-server ${bootstrap} --topic ${topic} --partition ${m.partition} --offset ${m.offset} --max-messages 1 --property print.key=true --property print.headers=true`}
+            />
             {again === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setAgain(undefined)} />}
-            {again === "edit" && <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setAgain(undefined)} onDone={onWritten} />}
+            {again === "edit" && (
+              <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setAgain(undefined)} onDone={onWritten} />
+            )}
           </>
         )}
       </Show>
@@ -71,15 +83,31 @@ export function MessagePanel({ topic, partitions, chosen, onClose, onWritten }: 
 function Headers({ headers, path }: { headers: Header[]; path: string }) {
   return (
     <section className="stack tight">
-      <h3><Term name="header">Headers</Term></h3>
-      {headers.length === 0 ? <p className="muted">none</p> : (
+      <h3>
+        <Term name="header">Headers</Term>
+      </h3>
+      {headers.length === 0 ? (
+        <p className="muted">none</p>
+      ) : (
         <table className={css.headers}>
-          <thead className="sr"><tr><th>Name</th><th>Value</th></tr></thead>
+          <thead className="sr">
+            <tr>
+              <th>Name</th>
+              <th>Value</th>
+            </tr>
+          </thead>
           <tbody>
             {headers.map((h, i) => (
               <tr key={i}>
                 <td className="muted">{h.name}&nbsp;</td>
-                <td>{oneLine(h.value)} {h.value.truncated && <a href={address(`${path}/header-${i}`)} download>whole</a>}</td>
+                <td>
+                  {oneLine(h.value)}{" "}
+                  {h.value.truncated && (
+                    <a href={address(`${path}/header-${i}`)} download>
+                      whole
+                    </a>
+                  )}
+                </td>
               </tr>
             ))}
           </tbody>
@@ -92,12 +120,24 @@ function Headers({ headers, path }: { headers: Header[]; path: string }) {
 function MessageFacts({ message: m }: { message: Message }) {
   const { zone } = useSettings();
   return (
-    <Facts facts={[
-      [m.logAppendTime ? "Appended" : "Created", <span key={messageId(m)}>{time(m.timestamp, zone)}</span>, "time"],
-      ["Compression", m.compression],
-      ["Leader epoch", m.leaderEpoch],
-      ["Producer", m.producerId === "-1" ? "not idempotent" : `${m.producerId}, epoch ${m.producerEpoch}`],
-      ["Transaction", m.transactional ? <><Became message={m} />{m.outcome === "committed" ? "committed" : m.outcome ? "" : "yes"}</> : "no"],
-    ]} />
+    <Facts
+      facts={[
+        [m.logAppendTime ? "Appended" : "Created", <span key={messageId(m)}>{time(m.timestamp, zone)}</span>, "time"],
+        ["Compression", m.compression],
+        ["Leader epoch", m.leaderEpoch],
+        ["Producer", m.producerId === "-1" ? "not idempotent" : `${m.producerId}, epoch ${m.producerEpoch}`],
+        [
+          "Transaction",
+          m.transactional ? (
+            <>
+              <Became message={m} />
+              {m.outcome === "committed" ? "committed" : m.outcome ? "" : "yes"}
+            </>
+          ) : (
+            "no"
+          ),
+        ],
+      ]}
+    />
   );
 }

@@ -54,35 +54,70 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
       if (event.end) Object.assign(state, { progress: event.end.progress, next: event.end.next, done: true });
       if (event.error) Object.assign(state, { error: new ApiError(event.error.code, event.error.message, event.error.hint), done: true });
       show();
-    }).catch((e: unknown) => {
-      state.error = abort.signal.aborted ? undefined : ApiError.of(e);
-    }).finally(() => {
-      state.done = true;
-      show();
-    });
+    })
+      .catch((e: unknown) => {
+        state.error = abort.signal.aborted ? undefined : ApiError.of(e);
+      })
+      .finally(() => {
+        state.done = true;
+        show();
+      });
     return () => {
       abort.abort();
       cancelAnimationFrame(frame);
     };
     // The view is part of this component's key.
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [cursor]);
 
   const part = progress && progress.total !== "0" ? Math.min(1, Number(progress.scanned) / Number(progress.total)) : 0;
   return (
     <div className="stack tight">
       <div className={css.count} role="status">
-        {!done && <span className={css.bar} aria-hidden="true"><span style={{ width: `${part * 100}%` }} /></span>}
+        {!done && (
+          <span className={css.bar} aria-hidden="true">
+            <span style={{ width: `${part * 100}%` }} />
+          </span>
+        )}
         <span>
-          {count(found.messages.length)} found{progress && <> · {count(progress.scanned)} of {count(progress.total)} looked at · {bytes(progress.bytes)} · {(progress.millis / 1000).toFixed(1)} s</>}
+          {count(found.messages.length)} found
+          {progress && (
+            <>
+              {" "}
+              · {count(progress.scanned)} of {count(progress.total)} looked at · {bytes(progress.bytes)} ·{" "}
+              {(progress.millis / 1000).toFixed(1)} s
+            </>
+          )}
         </span>
-        {!done && <button type="button" className="btn small" onClick={() => stop.current?.abort()}>Cancel</button>}
-        {done && found.next && <button type="button" className="btn small" onClick={() => setCursor(found.next!)}>Search on</button>}
+        {!done && (
+          <button type="button" className="btn small" onClick={() => stop.current?.abort()}>
+            Cancel
+          </button>
+        )}
+        {done && found.next && (
+          <button type="button" className="btn small" onClick={() => setCursor(found.next!)}>
+            Search on
+          </button>
+        )}
       </div>
-      {found.error && <Note level="bad">{found.error.message} {found.error.hint}</Note>}
-      {progress && progress.errors !== "0" && <Note level="info">The filter could not be computed on {count(progress.errors)} messages: {progress.problem}</Note>}
-      <MessageTable view={view} total={found.messages.length} row={(i) => found.messages[i]} chosen={chosen} onOpen={onOpen} onClose={onClose}
-        empty={done ? "Nothing matches. Try the oldest first, all partitions, or a shorter text." : "Searching…"} />
+      {found.error && (
+        <Note level="bad">
+          {found.error.message} {found.error.hint}
+        </Note>
+      )}
+      {progress && progress.errors !== "0" && (
+        <Note level="info">
+          The filter could not be computed on {count(progress.errors)} messages: {progress.problem}
+        </Note>
+      )}
+      <MessageTable
+        view={view}
+        total={found.messages.length}
+        row={(i) => found.messages[i]}
+        chosen={chosen}
+        onOpen={onOpen}
+        onClose={onClose}
+        empty={done ? "Nothing matches. Try the oldest first, all partitions, or a shorter text." : "Searching…"}
+      />
     </div>
   );
 }

@@ -25,13 +25,33 @@ export function MessageTable(p: Props) {
   const reveal = useWalk(p);
   const shape = phone ? { rowHeight: 52, headless: true } : p.chosen ? {} : { minWidth: 720 + 120 * p.view.fields.length };
   return (
-    <DataTable key={phone ? "phone" : "wide"} label="Messages" columns={phone ? lines(zone, p) : columns(zone, p)} total={p.total} row={p.row} rowKey={messageId} rowHeight={32}
-      selected={(m) => messageId(m) === p.chosen} onRow={p.onOpen} reveal={reveal} empty={p.empty} height="calc(100vh - 300px)" {...shape} />
+    <DataTable
+      key={phone ? "phone" : "wide"}
+      label="Messages"
+      columns={phone ? lines(zone, p) : columns(zone, p)}
+      total={p.total}
+      row={p.row}
+      rowKey={messageId}
+      rowHeight={32}
+      selected={(m) => messageId(m) === p.chosen}
+      onRow={p.onOpen}
+      reveal={reveal}
+      empty={p.empty}
+      height="calc(100vh - 300px)"
+      {...shape}
+    />
   );
 }
 
 const small = matchMedia("(max-width: 640px)");
-const usePhone = () => useSyncExternalStore((tell) => { small.addEventListener("change", tell); return () => small.removeEventListener("change", tell); }, () => small.matches);
+const usePhone = () =>
+  useSyncExternalStore(
+    (tell) => {
+      small.addEventListener("change", tell);
+      return () => small.removeEventListener("change", tell);
+    },
+    () => small.matches,
+  );
 
 /** Keys of the open record; returns the row that was walked to. */
 function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: number } | undefined {
@@ -40,7 +60,16 @@ function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: numbe
     if (!chosen) return;
     const onKey = (e: KeyboardEvent) => {
       const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
-      if ((!step && e.key !== "Escape") || e.defaultPrevented || e.ctrlKey || e.metaKey || e.altKey || typing(e.target) || document.querySelector("dialog[open], :popover-open")) return;
+      if (
+        (!step && e.key !== "Escape") ||
+        e.defaultPrevented ||
+        e.ctrlKey ||
+        e.metaKey ||
+        e.altKey ||
+        typing(e.target) ||
+        document.querySelector("dialog[open], :popover-open")
+      )
+        return;
       if (!step) return onClose();
       if (e.target instanceof Element && e.target.closest("pre")) return; // it is scrolled
       e.preventDefault();
@@ -59,21 +88,52 @@ function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: numbe
 }
 
 function Open({ message: m, onOpen, at }: { message: Message; onOpen: (m: Message) => void; at?: string }) {
-  return <button type="button" className={css.open} aria-label={`Open partition ${m.partition} offset ${m.offset}${at ? ` of ${at}` : ""}`} onClick={() => onOpen(m)}>{at ?? m.offset}</button>;
+  return (
+    <button
+      type="button"
+      className={css.open}
+      aria-label={`Open partition ${m.partition} offset ${m.offset}${at ? ` of ${at}` : ""}`}
+      onClick={() => onOpen(m)}
+    >
+      {at ?? m.offset}
+    </button>
+  );
 }
 
 function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[] {
-  const value: Column<Message> = { id: "value", title: "Value", width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)", cell: (m) => <Value message={m} q={view.q} /> };
-  if (chosen) return [{ id: "time", title: "Time", width: "200px", cell: (m) => <Open message={m} onOpen={onOpen} at={time(m.timestamp, zone)} /> }, value];
+  const value: Column<Message> = {
+    id: "value",
+    title: "Value",
+    width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)",
+    cell: (m) => <Value message={m} q={view.q} />,
+  };
+  if (chosen)
+    return [
+      { id: "time", title: "Time", width: "200px", cell: (m) => <Open message={m} onOpen={onOpen} at={time(m.timestamp, zone)} /> },
+      value,
+    ];
   return [
     { id: "partition", title: "Partition", width: "64px", num: true, cell: (m) => m.partition },
     { id: "offset", title: "Offset", width: "96px", num: true, cell: (m) => <Open message={m} onOpen={onOpen} /> },
     { id: "time", title: "Time", width: "196px", cell: (m) => time(m.timestamp, zone) },
     { id: "key", title: "Key", width: "minmax(80px, 1fr)", cell: (m) => <Line payload={m.key} q={view.q} /> },
-    ...view.fields.map((name, i): Column<Message> => ({
-      id: name, title: name.replace(/^value\./, ""), width: "minmax(104px, 1fr)",
-      cell: (m) => { const text = m.fields?.[i]; return text ? <span className="mono" title={text}><Marked text={text} q={view.q} /></span> : <span className="muted">–</span>; },
-    })),
+    ...view.fields.map(
+      (name, i): Column<Message> => ({
+        id: name,
+        title: name.replace(/^value\./, ""),
+        width: "minmax(104px, 1fr)",
+        cell: (m) => {
+          const text = m.fields?.[i];
+          return text ? (
+            <span className="mono" title={text}>
+              <Marked text={text} q={view.q} />
+            </span>
+          ) : (
+            <span className="muted">–</span>
+          );
+        },
+      }),
+    ),
     value,
     { id: "size", title: "Size", width: "80px", num: true, cell: (m) => bytes(m.key.size + m.value.size) },
   ];
@@ -81,33 +141,62 @@ function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[]
 
 /** Two lines for each message where there is no room for columns, the value first. */
 function lines(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
-  return [{
-    id: "message", title: "Message", width: "minmax(0, 1fr)",
-    cell: (m) => (
-      <>
-        <div className="clip"><Value message={m} q={view.q} /></div>
-        <div className={`clip ${css.second}`}><Open message={m} onOpen={onOpen} at={time(m.timestamp, zone).slice(5, 19)} /> {m.partition}-{m.offset} · <Line payload={m.key} q={view.q} /></div>
-      </>
-    ),
-  }];
+  return [
+    {
+      id: "message",
+      title: "Message",
+      width: "minmax(0, 1fr)",
+      cell: (m) => (
+        <>
+          <div className="clip">
+            <Value message={m} q={view.q} />
+          </div>
+          <div className={`clip ${css.second}`}>
+            <Open message={m} onOpen={onOpen} at={time(m.timestamp, zone).slice(5, 19)} /> {m.partition}-{m.offset} ·{" "}
+            <Line payload={m.key} q={view.q} />
+          </div>
+        </>
+      ),
+    },
+  ];
 }
 
 function Value({ message: m, q }: { message: Message; q: string }) {
   if (m.control) return <span className={css.null}>transaction {m.control}</span>;
   if (m.note) return <>{m.note}</>;
-  return <><Became message={m} /><Line payload={m.value} q={q} tombstone /></>;
+  return (
+    <>
+      <Became message={m} />
+      <Line payload={m.value} q={q} tombstone />
+    </>
+  );
 }
 
 /** A record that readers of committed ones do not see says so. */
 export function Became({ message: m }: { message: Message }) {
   if (m.outcome !== "aborted" && m.outcome !== "open") return null;
-  return <span className={`${css.became} ${css[m.outcome]}`} title={m.outcome === "aborted" ? "Its transaction was aborted: consumers with read_committed do not get it" : "Its transaction is not decided yet"}>{m.outcome}</span>;
+  return (
+    <span
+      className={`${css.became} ${css[m.outcome]}`}
+      title={
+        m.outcome === "aborted"
+          ? "Its transaction was aborted: consumers with read_committed do not get it"
+          : "Its transaction is not decided yet"
+      }
+    >
+      {m.outcome}
+    </span>
+  );
 }
 
 function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: string; tombstone?: boolean }) {
   if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null, a tombstone" : "null"}</span>;
   if (p.size === 0) return <span className={css.nothing}>empty</span>;
-  return <span className="mono"><Marked text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} /></span>;
+  return (
+    <span className="mono">
+      <Marked text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />
+    </span>
+  );
 }
 
 /** A text with what was searched for set off. */

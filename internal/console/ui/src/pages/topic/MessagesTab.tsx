@@ -40,21 +40,42 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const seen = useRef({ written, turn: 0 });
   if (seen.current.written !== written) seen.current = { written, turn: seen.current.turn + 1 };
   const key = JSON.stringify([id, topic, view, turn, view.position === "live" ? 0 : seen.current.turn]);
-  const exported = (format: "ndjson" | "csv") => address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format });
+  const exported = (format: "ndjson" | "csv") =>
+    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format });
   const props = { topic, view, chosen, onOpen: open, onClose: close };
   return (
     <div className="stack">
-      <MessageControls view={view} topic={topic} partitions={partitions} set={set} onRefresh={() => setTurn(turn + 1)}
-        more={<div className="row" role="group" aria-label="Take them along">
-          <a className="btn small" href={exported("ndjson")} download>NDJSON file</a>
-          <a className="btn small" href={exported("csv")} download>CSV file</a>
-          <button type="button" className="btn small" onClick={() => setCopying(true)}>Copy to another topic…</button>
-        </div>} />
+      <MessageControls
+        view={view}
+        topic={topic}
+        partitions={partitions}
+        set={set}
+        onRefresh={() => setTurn(turn + 1)}
+        more={
+          <div className="row" role="group" aria-label="Take them along">
+            <a className="btn small" href={exported("ndjson")} download>
+              NDJSON file
+            </a>
+            <a className="btn small" href={exported("csv")} download>
+              CSV file
+            </a>
+            <button type="button" className="btn small" onClick={() => setCopying(true)}>
+              Copy to another topic…
+            </button>
+          </div>
+        }
+      />
       <div className={`${css.split} ${chosen ? css.withPanel : ""}`}>
-        {view.position === "live" ? <LiveTail key={key} {...props} />
-          : view.q || view.filter ? <MessageScan key={key} {...props} />
-          : <MessagePages key={key} {...props} onProduce={() => set({ produce: "1" })} />}
-        {chosen && <MessagePanel key={chosen} topic={topic} partitions={partitions} chosen={chosen} onClose={close} onWritten={onWritten} />}
+        {view.position === "live" ? (
+          <LiveTail key={key} {...props} />
+        ) : view.q || view.filter ? (
+          <MessageScan key={key} {...props} />
+        ) : (
+          <MessagePages key={key} {...props} onProduce={() => set({ produce: "1" })} />
+        )}
+        {chosen && (
+          <MessagePanel key={chosen} topic={topic} partitions={partitions} chosen={chosen} onClose={close} onWritten={onWritten} />
+        )}
       </div>
       <Command text={viewCommand(topic, view, bootstrap)} />
       {view.filter && <p className="muted">The tools have no filter language: this command shows what the filter looks at.</p>}

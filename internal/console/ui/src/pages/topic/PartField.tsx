@@ -27,26 +27,69 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
   const now = bytesOfPart(p);
   const type = (text: string) => onChange({ ...p, text, kept: undefined });
   const props = {
-    className: `input ${p.hex || lines ? "mono" : ""}`, value: p.text, spellCheck: false, autoComplete: "off", placeholder: p.hex ? "00 ff …" : p.none ? `null: ${nothing}` : "empty: 0 bytes",
-    "data-first": first || undefined, onChange: (e: { target: { value: string } }) => type(e.target.value),
+    className: `input ${p.hex || lines ? "mono" : ""}`,
+    value: p.text,
+    spellCheck: false,
+    autoComplete: "off",
+    placeholder: p.hex ? "00 ff …" : p.none ? `null: ${nothing}` : "empty: 0 bytes",
+    "data-first": first || undefined,
+    onChange: (e: { target: { value: string } }) => type(e.target.value),
   };
   const input: ReactElement<object> = lines ? <textarea rows={rows} {...props} /> : <input {...props} />;
   const beside = (
     <span className={css.beside}>
       {p.text === "" ? (
-        <select className="input small" aria-label={`An empty ${label.toLowerCase()} is`} value={p.none ? "null" : "empty"} onChange={(e) => onChange({ ...p, none: e.target.value === "null", kept: undefined })}>
+        <select
+          className="input small"
+          aria-label={`An empty ${label.toLowerCase()} is`}
+          value={p.none ? "null" : "empty"}
+          onChange={(e) => onChange({ ...p, none: e.target.value === "null", kept: undefined })}
+        >
           <option value="null">null ({nothing})</option>
           <option value="empty">empty (0 bytes)</option>
         </select>
-      ) : now && <span className="muted">{bytes(now.length)}</span>}
-      <button type="button" className="btn small quiet" aria-pressed={p.hex} aria-label={`${label} as hex`} title={p.hex && !other ? "These bytes are no text" : undefined} disabled={!other} onClick={() => other && onChange(other)}>hex</button>
+      ) : (
+        now && <span className="muted">{bytes(now.length)}</span>
+      )}
+      <button
+        type="button"
+        className="btn small quiet"
+        aria-pressed={p.hex}
+        aria-label={`${label} as hex`}
+        title={p.hex && !other ? "These bytes are no text" : undefined}
+        disabled={!other}
+        onClick={() => other && onChange(other)}
+      >
+        hex
+      </button>
     </span>
   );
-  return <Field label={label} beside={beside} hint={p.hex ? "Bytes in hex, two digits each" : hint} error={error ?? (now === undefined ? "Hex has two digits for each byte, 0 to 9 and a to f" : undefined)}>{input}</Field>;
+  return (
+    <Field
+      label={label}
+      beside={beside}
+      hint={p.hex ? "Bytes in hex, two digits each" : hint}
+      error={error ?? (now === undefined ? "Hex has two digits for each byte, 0 to 9 and a to f" : undefined)}
+    >
+      {input}
+    </Field>
+  );
 }
 
 /** A part that is sent as it is, without passing through the form. */
-function Long({ label, part: p, onChange, source, lines }: { label: string; part: Part; onChange: (part: Part) => void; source?: string; lines: boolean }) {
+function Long({
+  label,
+  part: p,
+  onChange,
+  source,
+  lines,
+}: {
+  label: string;
+  part: Part;
+  onChange: (part: Part) => void;
+  source?: string;
+  lines: boolean;
+}) {
   const [problem, setProblem] = useState("");
   const { size, binary } = p.long!;
   const edit = async () => {
@@ -62,9 +105,17 @@ function Long({ label, part: p, onChange, source, lines }: { label: string; part
     <div className="stack tight" role="group" aria-label={label}>
       <strong>{label}</strong>
       <div className={css.kept}>
-        <span>{bytes(size)} of {binary ? "binary data" : "text"}, sent byte for byte as {size === 1 ? "it is" : "they are"}.</span>
-        {source && size <= (binary ? longestBinary : longestText) && <button type="button" className="btn small" onClick={() => void edit()}>Edit it</button>}
-        <button type="button" className="btn small" onClick={() => onChange(emptyPart)}>Write another</button>
+        <span>
+          {bytes(size)} of {binary ? "binary data" : "text"}, sent byte for byte as {size === 1 ? "it is" : "they are"}.
+        </span>
+        {source && size <= (binary ? longestBinary : longestText) && (
+          <button type="button" className="btn small" onClick={() => void edit()}>
+            Edit it
+          </button>
+        )}
+        <button type="button" className="btn small" onClick={() => onChange(emptyPart)}>
+          Write another
+        </button>
         {problem && <span role="alert">{problem}</span>}
       </div>
     </div>

@@ -25,12 +25,21 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
           <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and the <Term name="isr">in-sync set</Term>
           {t.minIsr > 0 && <>; acks=all needs {t.minIsr} in sync</>}
         </span>
-        <button type="button" className="btn small" disabled={readOnly} onClick={() => setElecting(true)}>Elect leaders…</button>
+        <button type="button" className="btn small" disabled={readOnly} onClick={() => setElecting(true)}>
+          Elect leaders…
+        </button>
         {away > 0 && <Status level="info">{away} not led by the preferred replica</Status>}
       </div>
       <HeldUp topic={t.name} holds={holds} />
       <Placement partitions={t.partitionList} />
-      <DataTable label="Partitions" columns={columns(holds)} total={t.partitionList.length} row={(i) => t.partitionList[i]} rowKey={(p) => String(p.partition)} minWidth={900} />
+      <DataTable
+        label="Partitions"
+        columns={columns(holds)}
+        total={t.partitionList.length}
+        row={(i) => t.partitionList[i]}
+        rowKey={(p) => String(p.partition)}
+        minWidth={900}
+      />
       {electing && <Elect topic={t} onClose={() => setElecting(false)} />}
     </div>
   );
@@ -41,7 +50,16 @@ const columns = (holds: ReadonlyMap<number, Hold>): Column<Partition>[] => [
   { id: "state", title: "State", width: "minmax(112px, 1fr)", cell: (p) => <State partition={p} hold={holds.get(p.partition)} /> },
   { id: "leader", title: "Leader", width: "104px", cell: (p) => (p.leader < 0 ? "–" : `${p.leader} (epoch ${p.leaderEpoch})`) },
   { id: "replicas", title: "Replicas", width: "80px", cell: (p) => p.replicas.map((r) => r.broker).join(", ") },
-  { id: "isr", title: "In sync", width: "80px", cell: (p) => p.replicas.filter((r) => r.inSync).map((r) => r.broker).join(", ") },
+  {
+    id: "isr",
+    title: "In sync",
+    width: "80px",
+    cell: (p) =>
+      p.replicas
+        .filter((r) => r.inSync)
+        .map((r) => r.broker)
+        .join(", "),
+  },
   { id: "start", title: "First offset", width: "88px", num: true, cell: (p) => (p.start === "-1" ? "–" : count(p.start)) },
   { id: "end", title: "Next offset", width: "88px", num: true, cell: (p) => (p.end === "-1" ? "–" : count(p.end)) },
   { id: "records", title: "Records", width: "80px", num: true, cell: (p) => (p.records === "-1" ? "–" : count(p.records)) },
@@ -55,7 +73,12 @@ function State({ partition: p, hold }: { partition: Partition; hold?: Hold }) {
   if (p.replicas.some((r) => r.adding || r.removing)) return <Status level="info">moving</Status>;
   const out = p.replicas.filter((r) => !r.inSync).length;
   if (out > 0) return <Status level="warning">{out} out of sync</Status>;
-  if (hold) return <Status level="warning"><Link href={to.transaction(id, hold.transaction.producerId)}>held up</Link></Status>;
+  if (hold)
+    return (
+      <Status level="warning">
+        <Link href={to.transaction(id, hold.transaction.producerId)}>held up</Link>
+      </Status>
+    );
   return <Status level="good">in sync</Status>;
 }
 
@@ -63,9 +86,16 @@ function Elect({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
   const { id } = useCluster();
   const [unclean, setUnclean] = useState(false);
   return (
-    <ChangeDialog<Elected> title="Elect leaders" action="Elect" danger={unclean} onClose={onClose}
-      change={{ method: "POST", path: api(id, `/topics/${seg(t.name)}/elect-leaders`), body: { unclean } }}>
-      <p>Each partition goes back to its <Term name="preferredLeader">preferred leader</Term>, if that one is in sync.</p>
+    <ChangeDialog<Elected>
+      title="Elect leaders"
+      action="Elect"
+      danger={unclean}
+      onClose={onClose}
+      change={{ method: "POST", path: api(id, `/topics/${seg(t.name)}/elect-leaders`), body: { unclean } }}
+    >
+      <p>
+        Each partition goes back to its <Term name="preferredLeader">preferred leader</Term>, if that one is in sync.
+      </p>
       <Check label="Unclean: let a replica lead that lacks records, where no other is there" checked={unclean} onChange={setUnclean} />
       {unclean && <Note level="bad">Records that only the lost replicas had are lost for good.</Note>}
     </ChangeDialog>

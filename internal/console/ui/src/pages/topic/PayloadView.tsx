@@ -31,11 +31,23 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
   const json = useMemo(() => (p.format === "json" && !p.truncated ? parseJson(p.data) : undefined), [p]);
   const binary = useMemo(() => (p.encoding === "base64" && !p.truncated ? formatsOf(bytesOf(p)) : new Map<string, string>()), [p]);
   const [chosen, setChosen] = useState<Form>();
-  const forms: Form[] = [...(json ? (["tree", "pretty"] as const) : []), ...(p.encoding === "text" ? (["raw"] as const) : []), "hex", ...binary.keys()];
+  const forms: Form[] = [
+    ...(json ? (["tree", "pretty"] as const) : []),
+    ...(p.encoding === "text" ? (["raw"] as const) : []),
+    "hex",
+    ...binary.keys(),
+  ];
   const form = chosen && forms.includes(chosen) ? chosen : forms[0]!;
-  if (p.null) return <section className="stack tight"><h3>{name}</h3><p className={css.null}>null</p></section>;
+  if (p.null)
+    return (
+      <section className="stack tight">
+        <h3>{name}</h3>
+        <p className={css.null}>null</p>
+      </section>
+    );
   const decoded = binary.get(form);
-  const text = decoded !== undefined ? readable(decoded) : form === "hex" ? hexDump(bytesOf(p)) : form === "pretty" ? prettyJson(json!) : p.data;
+  const text =
+    decoded !== undefined ? readable(decoded) : form === "hex" ? hexDump(bytesOf(p)) : form === "pretty" ? prettyJson(json!) : p.data;
   /** All of it, in the form that is chosen, however much of it is on the page. */
   const whole = async () => {
     let data = bytesOf(p);
@@ -50,17 +62,40 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
     <section className="stack tight">
       <div className="row">
         <h3>{name}</h3>
-        <span className="muted">{bytes(p.size)}{p.number !== undefined && ` · as a number ${p.number}`}</span>
-        <span className={css.views} role="group" aria-label={`Forms of the ${name.toLowerCase()}`}>
-          {forms.map((f) => <button key={f} type="button" className="btn small quiet" aria-pressed={f === form} onClick={() => setChosen(f)}>{f}</button>)}
+        <span className="muted">
+          {bytes(p.size)}
+          {p.number !== undefined && ` · as a number ${p.number}`}
         </span>
-        <CopyButton text={decoded !== undefined ? text : form === "tree" || form === "pretty" ? prettyJson(json!) : whole} label={`Copy the ${name.toLowerCase()}`} />
-        <a className="btn small quiet" href={download} download>Save</a>
+        <span className={css.views} role="group" aria-label={`Forms of the ${name.toLowerCase()}`}>
+          {forms.map((f) => (
+            <button key={f} type="button" className="btn small quiet" aria-pressed={f === form} onClick={() => setChosen(f)}>
+              {f}
+            </button>
+          ))}
+        </span>
+        <CopyButton
+          text={decoded !== undefined ? text : form === "tree" || form === "pretty" ? prettyJson(json!) : whole}
+          label={`Copy the ${name.toLowerCase()}`}
+        />
+        <a className="btn small quiet" href={download} download>
+          Save
+        </a>
       </div>
-      {form === "tree" ? <JsonTree value={json!} /> : <pre className={`${css.payload} ${form === "hex" ? css.hex : ""}`} tabIndex={0} aria-label={name}>{text}</pre>}
+      {form === "tree" ? (
+        <JsonTree value={json!} />
+      ) : (
+        <pre className={`${css.payload} ${form === "hex" ? css.hex : ""}`} tabIndex={0} aria-label={name}>
+          {text}
+        </pre>
+      )}
       {p.truncated && (
         <p className="muted">
-          The beginning of {bytes(p.size)}. {onMore && <button type="button" className="btn small" onClick={onMore}>Show more</button>}
+          The beginning of {bytes(p.size)}.{" "}
+          {onMore && (
+            <button type="button" className="btn small" onClick={onMore}>
+              Show more
+            </button>
+          )}
         </p>
       )}
     </section>

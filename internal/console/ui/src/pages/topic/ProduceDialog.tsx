@@ -33,34 +33,79 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
   const { text, hex } = draft.value;
-  const json = !hex && !draft.eachLine && /^\s*[[{]/.test(text) ? (parseJson(text) ? "Valid JSON" : "Begins like JSON, but is not valid JSON") : undefined;
+  const json =
+    !hex && !draft.eachLine && /^\s*[[{]/.test(text)
+      ? parseJson(text)
+        ? "Valid JSON"
+        : "Begins like JSON, but is not valid JSON"
+      : undefined;
   return (
-    <ChangeDialog<Produced> title={template ? `Edit and send to ${topic}` : `Produce to ${topic}`} action={`Send ${plural(total, "message")}`} onClose={onClose} onDone={onDone} wide fields={["key", "partition", "copies"]}
-      change={problem || total === 0 ? undefined : { method: "POST", path, body }}>
-      {(trial) => <>
-      {template && <p className="muted">What you do not touch is sent byte for byte as it was. What is no text is shown, and edited, in hex.</p>}
-      <PartField label="Key" part={draft.key} onChange={(key) => patch({ key })} nothing="no key" error={fault(trial, "key")} source={source("key")} hint="Records with the same key go to the same partition, in order" />
-      <PartField label="Value" part={draft.value} onChange={(value) => patch({ value })} nothing="a tombstone" rows={8} first source={source("value")} hint={json} />
-      {!template && <Check label="Each line is a message" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
-      <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })} />
-      <div className="fields">
-        <Field label="Partition" error={fault(trial, "partition")}>
-          <select className="input" value={draft.partition} onChange={(e) => patch({ partition: e.target.value })}>
-            <option value="">As the key says</option>
-            {Array.from({ length: partitions }, (_, p) => <option key={p}>{p}</option>)}
-          </select>
-        </Field>
-        <Field label="Compression">
-          <select className="input" value={draft.compression} onChange={(e) => patch({ compression: e.target.value })}>
-            {["none", "gzip", "snappy", "lz4", "zstd"].map((c) => <option key={c}>{c}</option>)}
-          </select>
-        </Field>
-        <Field label="Copies" error={problem ?? fault(trial, "copies")}>
-          <input className="input" inputMode="numeric" size={6} value={draft.copies} onChange={(e) => patch({ copies: e.target.value })} />
-        </Field>
-      </div>
-      <p className="muted">Why does a record land where it lands? See <Term name="key">key</Term> and <Term name="partition">partition</Term>.</p>
-      </>}
+    <ChangeDialog<Produced>
+      title={template ? `Edit and send to ${topic}` : `Produce to ${topic}`}
+      action={`Send ${plural(total, "message")}`}
+      onClose={onClose}
+      onDone={onDone}
+      wide
+      fields={["key", "partition", "copies"]}
+      change={problem || total === 0 ? undefined : { method: "POST", path, body }}
+    >
+      {(trial) => (
+        <>
+          {template && (
+            <p className="muted">What you do not touch is sent byte for byte as it was. What is no text is shown, and edited, in hex.</p>
+          )}
+          <PartField
+            label="Key"
+            part={draft.key}
+            onChange={(key) => patch({ key })}
+            nothing="no key"
+            error={fault(trial, "key")}
+            source={source("key")}
+            hint="Records with the same key go to the same partition, in order"
+          />
+          <PartField
+            label="Value"
+            part={draft.value}
+            onChange={(value) => patch({ value })}
+            nothing="a tombstone"
+            rows={8}
+            first
+            source={source("value")}
+            hint={json}
+          />
+          {!template && <Check label="Each line is a message" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
+          <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })} />
+          <div className="fields">
+            <Field label="Partition" error={fault(trial, "partition")}>
+              <select className="input" value={draft.partition} onChange={(e) => patch({ partition: e.target.value })}>
+                <option value="">As the key says</option>
+                {Array.from({ length: partitions }, (_, p) => (
+                  <option key={p}>{p}</option>
+                ))}
+              </select>
+            </Field>
+            <Field label="Compression">
+              <select className="input" value={draft.compression} onChange={(e) => patch({ compression: e.target.value })}>
+                {["none", "gzip", "snappy", "lz4", "zstd"].map((c) => (
+                  <option key={c}>{c}</option>
+                ))}
+              </select>
+            </Field>
+            <Field label="Copies" error={problem ?? fault(trial, "copies")}>
+              <input
+                className="input"
+                inputMode="numeric"
+                size={6}
+                value={draft.copies}
+                onChange={(e) => patch({ copies: e.target.value })}
+              />
+            </Field>
+          </div>
+          <p className="muted">
+            Why does a record land where it lands? See <Term name="key">key</Term> and <Term name="partition">partition</Term>.
+          </p>
+        </>
+      )}
     </ChangeDialog>
   );
 }

@@ -11,7 +11,17 @@ import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 
 /** Counts what would go back, asks, and sends it. */
-export function RedriveDialog({ topic, request, onClose, onDone }: { topic: string; request: Redrive; onClose: () => void; onDone: () => void }) {
+export function RedriveDialog({
+  topic,
+  request,
+  onClose,
+  onDone,
+}: {
+  topic: string;
+  request: Redrive;
+  onClose: () => void;
+  onDone: () => void;
+}) {
   const { id } = useCluster();
   const [again, setAgain] = useState(false);
   const [byKey, setByKey] = useState(false);
@@ -48,7 +58,11 @@ export function RedriveDialog({ topic, request, onClose, onDone }: { topic: stri
         if (e.progress) setProgress(e.progress);
         if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
         if (e.end) {
-          toast(e.end.warnings.length > 0 || e.end.failed !== "0" ? "warning" : "good", [e.end.message, ...e.end.warnings].join(" "), e.end.command);
+          toast(
+            e.end.warnings.length > 0 || e.end.failed !== "0" ? "warning" : "good",
+            [e.end.message, ...e.end.warnings].join(" "),
+            e.end.command,
+          );
           onClose();
         }
       });
@@ -65,13 +79,25 @@ export function RedriveDialog({ topic, request, onClose, onDone }: { topic: stri
   };
   return (
     <Dialog title="Send dead letters back" onClose={close}>
-      {!trial && !error && !progress && <p role="status">Looking at them{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>}
+      {!trial && !error && !progress && (
+        <p role="status">Looking at them{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>
+      )}
       {trial && !progress && (
         <>
-          <p><strong>{plural(trial.sent, "record")}</strong> {trial.sent === "1" ? "goes" : "go"} back with key, value and own headers
-            {trial.targets.length > 0 && <>: {trial.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.</p>
-          {trial.reasons.map((r) => <Note key={r.name} level="warning">{count(r.count)}: {r.name}</Note>)}
-          {trial.warnings.map((w) => <Note key={w} level="warning">{w}</Note>)}
+          <p>
+            <strong>{plural(trial.sent, "record")}</strong> {trial.sent === "1" ? "goes" : "go"} back with key, value and own headers
+            {trial.targets.length > 0 && <>: {trial.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.
+          </p>
+          {trial.reasons.map((r) => (
+            <Note key={r.name} level="warning">
+              {count(r.count)}: {r.name}
+            </Note>
+          ))}
+          {trial.warnings.map((w) => (
+            <Note key={w} level="warning">
+              {w}
+            </Note>
+          ))}
           {before > 0 && <Note level="warning">{before === 1 ? "1 record was" : `${count(before)} records were`} sent back before.</Note>}
         </>
       )}
@@ -80,14 +106,30 @@ export function RedriveDialog({ topic, request, onClose, onDone }: { topic: stri
       {progress && (
         <>
           <progress aria-label="Progress" max={Math.max(1, Number(progress.total))} value={Number(progress.seen)} />
-          <p role="status">{count(progress.sent)} sent back, {count(progress.seen)} of {count(progress.total)} looked at</p>
+          <p role="status">
+            {count(progress.sent)} sent back, {count(progress.seen)} of {count(progress.total)} looked at
+          </p>
         </>
       )}
-      {error && <Note level="bad">{error.message} {error.hint}</Note>}
+      {error && (
+        <Note level="bad">
+          {error.message} {error.hint}
+        </Note>
+      )}
       {trial?.command && <Command text={trial.command} />}
       <DialogButtons>
-        <button type="button" className="btn" onClick={close}>{progress ? "Stop" : "Cancel"}</button>
-        <button type="button" className="btn primary" data-first disabled={!trial || trial.sent === "0" || progress !== undefined} onClick={() => void send()}>Send back</button>
+        <button type="button" className="btn" onClick={close}>
+          {progress ? "Stop" : "Cancel"}
+        </button>
+        <button
+          type="button"
+          className="btn primary"
+          data-first
+          disabled={!trial || trial.sent === "0" || progress !== undefined}
+          onClick={() => void send()}
+        >
+          Send back
+        </button>
       </DialogButtons>
     </Dialog>
   );

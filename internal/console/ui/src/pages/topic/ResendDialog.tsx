@@ -11,10 +11,16 @@ export function ResendDialog({ topic, message: m, onClose }: { topic: string; me
   const [target, setTarget] = useState(topic);
   const body: Resend = { messages: [{ partition: m.partition, offset: m.offset }], topic: target };
   return (
-    <ChangeDialog<Produced> title="Send again" action="Send" onClose={onClose}
-      change={target ? { method: "POST", path: api(id, `/topics/${seg(topic)}/messages/resend`), body } : undefined}>
+    <ChangeDialog<Produced>
+      title="Send again"
+      action="Send"
+      onClose={onClose}
+      change={target ? { method: "POST", path: api(id, `/topics/${seg(topic)}/messages/resend`), body } : undefined}
+    >
       <p>The bytes of key, value and headers are written as they are, as a new record.</p>
-      <Field label="Topic"><input className="input" value={target} onChange={(e) => setTarget(e.target.value.trim())} /></Field>
+      <Field label="Topic">
+        <input className="input" value={target} onChange={(e) => setTarget(e.target.value.trim())} />
+      </Field>
     </ChangeDialog>
   );
 }

@@ -31,7 +31,10 @@ export function SearchBox({ q, filter, onSet }: Props) {
     if (!expression) return;
     const stop = new AbortController();
     const timer = setTimeout(() => {
-      post<FilterVerdict>("/filters/check", { filter: text }, {}, stop.signal).then((v) => setVerdict({ ...v, of: text }), () => undefined);
+      post<FilterVerdict>("/filters/check", { filter: text }, {}, stop.signal).then(
+        (v) => setVerdict({ ...v, of: text }),
+        () => undefined,
+      );
     }, 150);
     return () => {
       clearTimeout(timer);
@@ -48,17 +51,38 @@ export function SearchBox({ q, filter, onSet }: Props) {
     if (!ready) return;
     const timer = setTimeout(() => search(), pauseMs);
     return () => clearTimeout(timer);
-    // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [ready, text]);
   return (
     <>
-      <input type="search" className={`input ${css.search}`} aria-label="Search: a text or an expression" aria-describedby={id} spellCheck={false} autoComplete="off"
-        placeholder="Text, or value.amount > 100 ( / )" value={text} onChange={(e) => setText(e.target.value)} onKeyDown={(e) => e.key === "Enter" && search()} />
+      <input
+        type="search"
+        className={`input ${css.search}`}
+        aria-label="Search: a text or an expression"
+        aria-describedby={id}
+        spellCheck={false}
+        autoComplete="off"
+        placeholder="Text, or value.amount > 100 ( / )"
+        value={text}
+        onChange={(e) => setText(e.target.value)}
+        onKeyDown={(e) => e.key === "Enter" && search()}
+      />
       <div id={id} className={text ? css.taken : "sr"}>
         {text && !expression && <span className="muted">Text in key, value and headers, in any case</span>}
-        {expression && known?.ok && <span className="muted">Expression: <code>{known.meaning}</code></span>}
+        {expression && known?.ok && (
+          <span className="muted">
+            Expression: <code>{known.meaning}</code>
+          </span>
+        )}
         {expression && known && !known.ok && (
-          <Note level="bad">{known.problem} <code>{text.slice(0, known.position)}▸{text.slice(known.position)}</code> <button type="button" className="btn small" onClick={() => search(true)}>Search for it as text</button></Note>
+          <Note level="bad">
+            {known.problem}{" "}
+            <code>
+              {text.slice(0, known.position)}▸{text.slice(known.position)}
+            </code>{" "}
+            <button type="button" className="btn small" onClick={() => search(true)}>
+              Search for it as text
+            </button>
+          </Note>
         )}
         {expression && <FilterHelp />}
       </div>

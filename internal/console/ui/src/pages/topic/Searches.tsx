@@ -11,7 +11,8 @@ import css from "./Messages.module.css";
 /** What a search is made of in the address; nothing else is taken from a saved one. */
 const parts = ["from", "offset", "time", "until", "partitions", "q", "filter", "committed", "fields"];
 
-const only = (query: URLSearchParams) => new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
+const only = (query: URLSearchParams) =>
+  new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
 
 /** Searches of this topic that somebody saved: everybody who uses this console has them. */
 export function Searches({ topic }: { topic: string }) {
@@ -46,17 +47,40 @@ export function Searches({ topic }: { topic: string }) {
       <ul className={css.saved}>
         {saved?.map((s) => (
           <li key={s.name}>
-            <button type="button" className="btn small quiet" aria-current={s.query === now || undefined} onClick={() => apply(s)}>{s.name}</button>
-            <button type="button" className="btn small quiet" aria-label={`Remove the search ${s.name}`} disabled={readOnly} onClick={() => void run(() => request<Done>("DELETE", `${path}/${seg(s.name)}`))}><Icon name="close" size={12} /></button>
+            <button type="button" className="btn small quiet" aria-current={s.query === now || undefined} onClick={() => apply(s)}>
+              {s.name}
+            </button>
+            <button
+              type="button"
+              className="btn small quiet"
+              aria-label={`Remove the search ${s.name}`}
+              disabled={readOnly}
+              onClick={() => void run(() => request<Done>("DELETE", `${path}/${seg(s.name)}`))}
+            >
+              <Icon name="close" size={12} />
+            </button>
           </li>
         ))}
       </ul>
       <form className="row" onSubmit={save}>
-        <input className="input grow" aria-label="Name of this search" placeholder="Name of this search" value={name} disabled={readOnly} onChange={(e) => setName(e.target.value)} />
-        <button type="submit" className="btn small" disabled={!name.trim() || now === "" || readOnly}>Save</button>
+        <input
+          className="input grow"
+          aria-label="Name of this search"
+          placeholder="Name of this search"
+          value={name}
+          disabled={readOnly}
+          onChange={(e) => setName(e.target.value)}
+        />
+        <button type="submit" className="btn small" disabled={!name.trim() || now === "" || readOnly}>
+          Save
+        </button>
       </form>
       {now === "" && <p className="muted">Search for something first.</p>}
-      {error && <Note level="bad">{error.message} {error.hint}</Note>}
+      {error && (
+        <Note level="bad">
+          {error.message} {error.hint}
+        </Note>
+      )}
     </Popover>
   );
 }

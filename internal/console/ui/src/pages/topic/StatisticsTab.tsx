@@ -12,7 +12,11 @@ import { TimeChart } from "../../parts/TimeChart.tsx";
 import css from "./Statistics.module.css";
 import { start, useJob } from "./statisticsJob.ts";
 
-const amounts: [string, string][] = [["", "All records"], ["1000000", "The newest 1,000,000"], ["100000", "The newest 100,000"]];
+const amounts: [string, string][] = [
+  ["", "All records"],
+  ["1000000", "The newest 1,000,000"],
+  ["100000", "The newest 100,000"],
+];
 
 /** What a topic's records are like: it is read once, while the numbers grow. */
 export default function StatisticsTab({ topic }: { topic: string }) {
@@ -23,16 +27,51 @@ export default function StatisticsTab({ topic }: { topic: string }) {
   return (
     <div className="stack">
       <div className="row">
-        <select className="input" aria-label="How many records" value={newest} disabled={job?.running} onChange={(e) => setNewest(e.target.value)}>
-          {amounts.map(([value, name]) => <option key={value} value={value}>{name}</option>)}
+        <select
+          className="input"
+          aria-label="How many records"
+          value={newest}
+          disabled={job?.running}
+          onChange={(e) => setNewest(e.target.value)}
+        >
+          {amounts.map(([value, name]) => (
+            <option key={value} value={value}>
+              {name}
+            </option>
+          ))}
         </select>
-        {job?.running ? <button type="button" className="btn" onClick={job.stop}>Stop</button>
-          : <button type="button" className="btn primary" onClick={() => void start(id, topic, newest ? { newest } : {})}>{r ? "Count again" : "Count"}</button>}
-        {job?.running && <progress className={css.progress} aria-label="Progress" max={Math.max(1, Number(r?.total ?? 1))} value={Number(r?.seen ?? 0)} />}
-        {r && <span className="muted" role="status">{job?.running ? `${count(r.seen)} of ${count(r.total)}` : `${r.seen === r.total ? "" : "stopped after "}${plural(r.records, "record")} in ${duration(r.millis)}`}</span>}
+        {job?.running ? (
+          <button type="button" className="btn" onClick={job.stop}>
+            Stop
+          </button>
+        ) : (
+          <button type="button" className="btn primary" onClick={() => void start(id, topic, newest ? { newest } : {})}>
+            {r ? "Count again" : "Count"}
+          </button>
+        )}
+        {job?.running && (
+          <progress className={css.progress} aria-label="Progress" max={Math.max(1, Number(r?.total ?? 1))} value={Number(r?.seen ?? 0)} />
+        )}
+        {r && (
+          <span className="muted" role="status">
+            {job?.running
+              ? `${count(r.seen)} of ${count(r.total)}`
+              : `${r.seen === r.total ? "" : "stopped after "}${plural(r.records, "record")} in ${duration(r.millis)}`}
+          </span>
+        )}
       </div>
-      {job?.error && <Note level="bad">{job.error.message} {job.error.hint}</Note>}
-      {r ? <Result topic={topic} result={r} /> : !job && <Empty title="Not counted yet">The topic is read once, at the brokers' full speed. You can look at other pages meanwhile.</Empty>}
+      {job?.error && (
+        <Note level="bad">
+          {job.error.message} {job.error.hint}
+        </Note>
+      )}
+      {r ? (
+        <Result topic={topic} result={r} />
+      ) : (
+        !job && (
+          <Empty title="Not counted yet">The topic is read once, at the brokers' full speed. You can look at other pages meanwhile.</Empty>
+        )
+      )}
     </div>
   );
 }
@@ -47,12 +86,23 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
   const step = { 60_000: "minute", 3_600_000: "hour", 86_400_000: "day" }[Number(r.stepMs)] ?? duration(r.stepMs);
   return (
     <>
-      <Facts facts={[
-        ["Records", count(r.records)], ["Null keys", `${count(r.nullKeys)}${part(r.nullKeys)}`], ["Tombstones", `${count(r.tombstones)}${part(r.tombstones)}`],
-        ["Different keys", `${r.estimated ? "about " : ""}${count(r.distinct)}`], ["Oldest", time(r.oldest, zone)], ["Newest", time(r.newest, zone)],
-      ]} />
+      <Facts
+        facts={[
+          ["Records", count(r.records)],
+          ["Null keys", `${count(r.nullKeys)}${part(r.nullKeys)}`],
+          ["Tombstones", `${count(r.tombstones)}${part(r.tombstones)}`],
+          ["Different keys", `${r.estimated ? "about " : ""}${count(r.distinct)}`],
+          ["Oldest", time(r.oldest, zone)],
+          ["Newest", time(r.newest, zone)],
+        ]}
+      />
       <Section title={`Records per ${step}`}>
-        <TimeChart label={`Records per ${step}`} times={times} series={[{ name: "Records", values: at.length > 0 ? [0, ...r.times.values, 0] : [] }]} format={(v) => count(Math.round(v))} />
+        <TimeChart
+          label={`Records per ${step}`}
+          times={times}
+          series={[{ name: "Records", values: at.length > 0 ? [0, ...r.times.values, 0] : [] }]}
+          format={(v) => count(Math.round(v))}
+        />
       </Section>
       <div className={css.columns}>
         <Sizes title="Size of values" sizes={r.values} />
@@ -61,22 +111,48 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
       </div>
       <div className={css.columns}>
         <Section title="Most frequent keys">
-          <PlainTable label="Most frequent keys" head={<tr><th>Key</th><th className="num">Records</th><th className="num">Share</th></tr>}>
+          <PlainTable
+            label="Most frequent keys"
+            head={
+              <tr>
+                <th>Key</th>
+                <th className="num">Records</th>
+                <th className="num">Share</th>
+              </tr>
+            }
+          >
             {r.topKeys.map((k, i) => (
               <tr key={i}>
-                <td className="mono"><Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.data)}`}>{oneLine(k.key)}</Link></td>
-                <td className="num">{k.over === "0" ? "" : "≤ "}{count(k.count)}</td>
+                <td className="mono">
+                  <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.data)}`}>{oneLine(k.key)}</Link>
+                </td>
+                <td className="num">
+                  {k.over === "0" ? "" : "≤ "}
+                  {count(k.count)}
+                </td>
                 <td className="num">{percent(Number(k.count) / Number(r.records))}</td>
               </tr>
             ))}
           </PlainTable>
         </Section>
         <Section title="Partitions">
-          <PlainTable label="Records by partition" head={<tr><th className="num">Partition</th><th className="num">Records</th><th className="num">Share</th><th className="num">Uncompressed</th></tr>}>
+          <PlainTable
+            label="Records by partition"
+            head={
+              <tr>
+                <th className="num">Partition</th>
+                <th className="num">Records</th>
+                <th className="num">Share</th>
+                <th className="num">Uncompressed</th>
+              </tr>
+            }
+          >
             {r.partitions.map((p) => (
               <tr key={p.partition}>
-                <td className="num">{p.partition}</td><td className="num">{count(p.records)}</td>
-                <td className="num">{r.records === "0" ? "–" : percent(Number(p.records) / Number(r.records))}</td><td className="num">{bytes(p.bytes)}</td>
+                <td className="num">{p.partition}</td>
+                <td className="num">{count(p.records)}</td>
+                <td className="num">{r.records === "0" ? "–" : percent(Number(p.records) / Number(r.records))}</td>
+                <td className="num">{bytes(p.bytes)}</td>
               </tr>
             ))}
           </PlainTable>
@@ -90,14 +166,29 @@ const percent = (part: number) => `${part > 0 && part < 0.1 ? (part * 100).toFix
 
 function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
   const most = Math.max(...s.buckets.map((b) => Number(b.count)), 1);
-  if (s.count === "0") return <Section title={title}><p className="muted">none</p></Section>;
+  if (s.count === "0")
+    return (
+      <Section title={title}>
+        <p className="muted">none</p>
+      </Section>
+    );
   return (
-    <Section title={title} beside={<span className="muted">half ≤ {bytes(s.median)}, 99 % ≤ {bytes(s.p99)}, largest {bytes(s.max)}</span>}>
+    <Section
+      title={title}
+      beside={
+        <span className="muted">
+          half ≤ {bytes(s.median)}, 99 % ≤ {bytes(s.p99)}, largest {bytes(s.max)}
+        </span>
+      }
+    >
       <dl className={css.bars}>
         {s.buckets.map((b) => (
           <div key={b.below} style={{ display: "contents" }}>
             <dt>&lt; {bytes(b.below)}</dt>
-            <dd><span className={css.bar} style={{ width: `${(100 * Number(b.count)) / most}%` }} /><span className="num">{count(b.count)}</span></dd>
+            <dd>
+              <span className={css.bar} style={{ width: `${(100 * Number(b.count)) / most}%` }} />
+              <span className="num">{count(b.count)}</span>
+            </dd>
           </div>
         ))}
       </dl>

@@ -37,37 +37,70 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
   const t = live.data;
   const address = (name: string) => to.topic(id, topic, name);
   const [, navigate] = useLocation();
-  if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION") return <Gone title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
+  if (live.error?.code === "UNKNOWN_TOPIC_OR_PARTITION")
+    return <Gone title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} what="topic" />;
   return (
-    <Page title={topic} crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>} beside={t && <Summary topic={t} />}
-      actions={<>
-        <button type="button" className="btn primary" disabled={readOnly} onClick={() => set({ produce: "1" })}>Produce</button>
-        <Menu label="More" items={[
-          { name: "Add partitions…", run: () => setOpen("partitions"), disabled: readOnly },
-          { name: "Clone…", run: () => setOpen("clone"), disabled: readOnly },
-          { name: "Dead letters", run: () => navigate(address("dead-letters")) },
-          { name: "Delete records…", run: () => setOpen("records"), disabled: readOnly },
-          { name: "Purge…", run: () => setOpen("purge"), disabled: readOnly, danger: true },
-          { name: "Delete topic…", run: () => setOpen("delete"), disabled: readOnly || t?.deletionDisabled, danger: true },
-        ]} />
-      </>}>
-      {live.error && <Note level="bad">{live.error.message} {live.error.hint}</Note>}
-      <Tabs label="Views of the topic" tabs={[
-        { name: "Messages", to: address("messages") },
-        ...(tab === "dead-letters" || deadLetters.test(topic) ? [{ name: "Dead letters", to: address("dead-letters") }] : []), { name: "Partitions", to: address("partitions") }, { name: "Groups", to: address("groups") },
-        { name: "Config", to: address("config") }, { name: "Producers", to: address("producers") }, { name: "Access", to: address("access") },
-        { name: "Statistics", to: address("statistics") },
-      ]} />
+    <Page
+      title={topic}
+      crumbs={<Link href={to.cluster(id, "topics")}>Topics</Link>}
+      beside={t && <Summary topic={t} />}
+      actions={
+        <>
+          <button type="button" className="btn primary" disabled={readOnly} onClick={() => set({ produce: "1" })}>
+            Produce
+          </button>
+          <Menu
+            label="More"
+            items={[
+              { name: "Add partitions…", run: () => setOpen("partitions"), disabled: readOnly },
+              { name: "Clone…", run: () => setOpen("clone"), disabled: readOnly },
+              { name: "Dead letters", run: () => navigate(address("dead-letters")) },
+              { name: "Delete records…", run: () => setOpen("records"), disabled: readOnly },
+              { name: "Purge…", run: () => setOpen("purge"), disabled: readOnly, danger: true },
+              { name: "Delete topic…", run: () => setOpen("delete"), disabled: readOnly || t?.deletionDisabled, danger: true },
+            ]}
+          />
+        </>
+      }
+    >
+      {live.error && (
+        <Note level="bad">
+          {live.error.message} {live.error.hint}
+        </Note>
+      )}
+      <Tabs
+        label="Views of the topic"
+        tabs={[
+          { name: "Messages", to: address("messages") },
+          ...(tab === "dead-letters" || deadLetters.test(topic) ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
+          { name: "Partitions", to: address("partitions") },
+          { name: "Groups", to: address("groups") },
+          { name: "Config", to: address("config") },
+          { name: "Producers", to: address("producers") },
+          { name: "Access", to: address("access") },
+          { name: "Statistics", to: address("statistics") },
+        ]}
+      />
       {written && <Written topic={topic} result={written} onClose={() => setWritten(undefined)} />}
       {tab === "messages" && <MessagesTab topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />}
-      {tab === "statistics" && <Suspense fallback={null}><StatisticsTab topic={topic} /></Suspense>}
-      {tab === "dead-letters" && <Suspense fallback={null}><DeadLettersTab topic={topic} /></Suspense>}
+      {tab === "statistics" && (
+        <Suspense fallback={null}>
+          <StatisticsTab topic={topic} />
+        </Suspense>
+      )}
+      {tab === "dead-letters" && (
+        <Suspense fallback={null}>
+          <DeadLettersTab topic={topic} />
+        </Suspense>
+      )}
       {tab === "partitions" && t && <PartitionsTab topic={t} />}
       {tab === "groups" && <GroupsTab topic={topic} />}
       {tab === "config" && <ConfigTab topic={topic} />}
       {tab === "access" && <WhoMay topic={topic} />}
       {tab === "producers" && <ProducersTab topic={topic} />}
-      {query.get("produce") && <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />}
+      {query.get("produce") && (
+        <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />
+      )}
       {open && t && <Dialogs open={open} topic={t} onClose={() => setOpen(undefined)} />}
     </Page>
   );
@@ -77,10 +110,21 @@ function Summary({ topic: t }: { topic: Topic }) {
   const records = t.records === "-1" ? "" : `${t.exact ? "" : "at most "}${plural(t.records, "record")} · `;
   return (
     <span className="row muted">
-      {t.offline > 0 ? <Status level="bad" pill>{t.offline} offline</Status>
-        : t.underReplicated > 0 ? <Status level="warning" pill>{t.underReplicated} under-replicated</Status>
-        : <Status level="good" pill>in sync</Status>}
-      {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} · {records}{bytes(t.bytes)} · {rate(t.in, " records")}
+      {t.offline > 0 ? (
+        <Status level="bad" pill>
+          {t.offline} offline
+        </Status>
+      ) : t.underReplicated > 0 ? (
+        <Status level="warning" pill>
+          {t.underReplicated} under-replicated
+        </Status>
+      ) : (
+        <Status level="good" pill>
+          in sync
+        </Status>
+      )}
+      {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} · {records}
+      {bytes(t.bytes)} · {rate(t.in, " records")}
     </span>
   );
 }
@@ -93,18 +137,30 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
   switch (open) {
     case "partitions":
       return (
-        <ChangeDialog title="Add partitions" action="Add" onClose={onClose}
-          change={Number(value) > t.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined}>
+        <ChangeDialog
+          title="Add partitions"
+          action="Add"
+          onClose={onClose}
+          change={Number(value) > t.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined}
+        >
           <Field label="Partitions afterwards" hint={`There are ${count(t.partitions)} now`}>
             <input className="input" data-first inputMode="numeric" value={value} onChange={(e) => setValue(e.target.value)} />
           </Field>
-          <Note level="warning">Keys are spread over the number of partitions: after this, new records of a key may land elsewhere than the old ones. It cannot be undone.</Note>
+          <Note level="warning">
+            Keys are spread over the number of partitions: after this, new records of a key may land elsewhere than the old ones. It cannot
+            be undone.
+          </Note>
         </ChangeDialog>
       );
     case "clone":
       return (
-        <ChangeDialog title={`Clone ${t.name}`} action="Clone" onClose={onClose} onDone={() => setTimeout(() => navigate(to.topic(id, value)))}
-          change={value ? { method: "POST", path: `${path}/clone`, body: { name: value } } : undefined}>
+        <ChangeDialog
+          title={`Clone ${t.name}`}
+          action="Clone"
+          onClose={onClose}
+          onDone={() => setTimeout(() => navigate(to.topic(id, value)))}
+          change={value ? { method: "POST", path: `${path}/clone`, body: { name: value } } : undefined}
+        >
           <Field label="Name of the new topic" hint="It gets the same partitions, replicas and configs, and no records">
             <input className="input" data-first value={value} onChange={(e) => setValue(e.target.value.trim())} />
           </Field>
@@ -114,14 +170,28 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
       return <DeleteRecordsDialog topic={t} onClose={onClose} />;
     case "purge":
       return (
-        <ChangeDialog title={`Purge ${t.name}`} action="Purge" danger confirm={t.name} onClose={onClose} change={{ method: "POST", path: `${path}/purge` }}>
+        <ChangeDialog
+          title={`Purge ${t.name}`}
+          action="Purge"
+          danger
+          confirm={t.name}
+          onClose={onClose}
+          change={{ method: "POST", path: `${path}/purge` }}
+        >
           <p>Every record that is there now is deleted. The topic stays, and offsets go on counting.</p>
         </ChangeDialog>
       );
     case "delete":
       return (
-        <ChangeDialog title={`Delete ${t.name}`} action="Delete" danger confirm={t.name} onClose={onClose} change={{ method: "DELETE", path }}
-          onDone={() => setTimeout(() => navigate(to.cluster(id, "topics")))}>
+        <ChangeDialog
+          title={`Delete ${t.name}`}
+          action="Delete"
+          danger
+          confirm={t.name}
+          onClose={onClose}
+          change={{ method: "DELETE", path }}
+          onDone={() => setTimeout(() => navigate(to.cluster(id, "topics")))}
+        >
           <p>The topic and all its records are gone for good.</p>
         </ChangeDialog>
       );

@@ -16,18 +16,27 @@ export function Written({ topic, result: r, onClose }: { topic: string; result: 
   return (
     <Note level={r.failed > 0 ? "warning" : "good"}>
       <div className="row">
-        <span>{plural(r.written, "message")} went to {r.partitions.length === 1 ? "one partition" : plural(r.partitions.length, "partition")}{r.failed > 0 && `, ${count(r.failed)} failed: ${r.problem ?? ""}`}:</span>
-        <button type="button" className="btn quiet small" aria-label="Close what was written" onClick={onClose}><Icon name="close" size={14} /></button>
+        <span>
+          {plural(r.written, "message")} went to {r.partitions.length === 1 ? "one partition" : plural(r.partitions.length, "partition")}
+          {r.failed > 0 && `, ${count(r.failed)} failed: ${r.problem ?? ""}`}:
+        </span>
+        <button type="button" className="btn quiet small" aria-label="Close what was written" onClick={onClose}>
+          <Icon name="close" size={14} />
+        </button>
       </div>
       <ul className="places" aria-label="Where the messages went">
         {r.partitions.slice(0, most).map((p) => (
           <li key={p.partition}>
-            <Link href={at(p)}>partition {p.partition}</Link>: {p.first === p.last ? `offset ${count(p.first)}` : `offsets ${count(p.first)} to ${count(p.last)}`}{p.count > 1 && <span className="muted"> ({count(p.count)})</span>}
+            <Link href={at(p)}>partition {p.partition}</Link>:{" "}
+            {p.first === p.last ? `offset ${count(p.first)}` : `offsets ${count(p.first)} to ${count(p.last)}`}
+            {p.count > 1 && <span className="muted"> ({count(p.count)})</span>}
           </li>
         ))}
       </ul>
       {r.partitions.length > most && <p className="muted">and {r.partitions.length - most} more</p>}
-      <span className="muted">Why there? Look up <Term name="key">key</Term> and <Term name="partition">partition</Term>.</span>
+      <span className="muted">
+        Why there? Look up <Term name="key">key</Term> and <Term name="partition">partition</Term>.
+      </span>
     </Note>
   );
 }

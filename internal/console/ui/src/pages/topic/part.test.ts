@@ -5,7 +5,17 @@ import { bytesOfPart, partOfBytes, turned } from "./part.ts";
 const of = (text: string) => new TextEncoder().encode(text);
 
 test("a part gives back the bytes it was made of", () => {
-  for (const bytes of [of(""), of("plain"), of("a\nb"), of("a\r\nb\r\n"), of("a\r\nb\nc"), of("a\rb"), of("\r\r\n"), Uint8Array.of(0, 255, 13, 10), of("\ufeffx")]) {
+  for (const bytes of [
+    of(""),
+    of("plain"),
+    of("a\nb"),
+    of("a\r\nb\r\n"),
+    of("a\r\nb\nc"),
+    of("a\rb"),
+    of("\r\r\n"),
+    Uint8Array.of(0, 255, 13, 10),
+    of("\ufeffx"),
+  ]) {
     for (const lines of [true, false]) {
       const part = partOfBytes(bytes, lines);
       assert.deepEqual(bytesOfPart(part), bytes, `${bytes} as ${JSON.stringify(part)}`);

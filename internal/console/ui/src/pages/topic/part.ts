@@ -27,7 +27,12 @@ export const longestBinary = 1 << 16;
 export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   const plain = asText(bytes, lines);
   if (plain !== undefined) return { text: plain, hex: false, none: false, kept: true };
-  const unix = lines ? asText(bytes.filter((b, i) => b !== 13 || bytes[i + 1] !== 10), true) : undefined;
+  const unix = lines
+    ? asText(
+        bytes.filter((b, i) => b !== 13 || bytes[i + 1] !== 10),
+        true,
+      )
+    : undefined;
   if (unix !== undefined && unix.split("\n").length - 1 === bytes.filter((b, i) => b === 13 && bytes[i + 1] === 10).length) {
     return { text: unix, hex: false, none: false, crlf: true, kept: true };
   }
@@ -38,7 +43,8 @@ export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
 export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
   const binary = p.encoding === "base64";
-  if (p.truncated || p.size > (binary ? longestBinary : longestText)) return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
+  if (p.truncated || p.size > (binary ? longestBinary : longestText))
+    return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
   return partOfBytes(bytesOf(p), lines);
 }
 

@@ -31,8 +31,10 @@ const key = (topic: string) => `brolga.draft.${topic}`;
 export function draftOf(topic: string, template?: Message): Draft {
   if (template) {
     return {
-      ...empty, from: { partition: template.partition, offset: template.offset },
-      key: partOf(template.key, false), value: partOf(template.value, true),
+      ...empty,
+      from: { partition: template.partition, offset: template.offset },
+      key: partOf(template.key, false),
+      value: partOf(template.value, true),
       headers: template.headers.map((h, kept) => ({ name: h.name, value: partOf(h.value, false), kept })),
       compression: template.compression, // a topic may take it only so
     };
@@ -65,13 +67,20 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
     return bytes === null ? undefined : plain ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : toBase64(bytes);
   };
   const keep = (["key", "value"] as const).filter((name) => d[name].kept);
-  const header = (h: DraftHeader): NewHeader => (h.kept === undefined ? { name: h.name, value: word(h.value) ?? null } : { name: "", value: null, keep: h.kept });
+  const header = (h: DraftHeader): NewHeader =>
+    h.kept === undefined ? { name: h.name, value: word(h.value) ?? null } : { name: "", value: null, keep: h.kept };
   const message: NewMessage = {
-    partition: d.partition === "" ? undefined : Number(d.partition), encoding: plain ? undefined : "base64",
-    key: d.key.kept ? undefined : word(d.key), value: d.value.kept ? undefined : word(d.value),
+    partition: d.partition === "" ? undefined : Number(d.partition),
+    encoding: plain ? undefined : "base64",
+    key: d.key.kept ? undefined : word(d.key),
+    value: d.value.kept ? undefined : word(d.value),
     headers: d.headers.filter((h) => h.kept !== undefined || h.name !== "").map(header),
-    from: d.from, keep: d.from && keep,
+    from: d.from,
+    keep: d.from && keep,
   };
   if (!d.eachLine || d.value.kept || d.value.hex) return [message];
-  return d.value.text.split("\n").filter((l) => l !== "").map((text) => ({ ...message, value: word({ ...d.value, text, crlf: undefined }) }));
+  return d.value.text
+    .split("\n")
+    .filter((l) => l !== "")
+    .map((text) => ({ ...message, value: word({ ...d.value, text, crlf: undefined }) }));
 }

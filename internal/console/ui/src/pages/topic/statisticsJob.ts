@@ -28,7 +28,13 @@ function set(name: string, job: Job): void {
 const nameOf = (cluster: string, topic: string) => `${cluster}/${topic}`;
 
 export function useJob(cluster: string, topic: string): Job | undefined {
-  return useSyncExternalStore((tell) => { listeners.add(tell); return () => listeners.delete(tell); }, () => jobs.get(nameOf(cluster, topic)));
+  return useSyncExternalStore(
+    (tell) => {
+      listeners.add(tell);
+      return () => listeners.delete(tell);
+    },
+    () => jobs.get(nameOf(cluster, topic)),
+  );
 }
 
 export async function start(cluster: string, topic: string, query: StatisticsQuery): Promise<void> {

@@ -33,16 +33,34 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
     else body.set = { [name]: amount(value, unitOf(defaults?.configs, name)) };
   }
   return (
-    <ChangeDialog<BulkResult> title={`${names[action]} ${plural(topics.length, "topic")}`} action={names[action].split(" ")[0]!} danger={action !== "config"}
-      confirm={action === "config" ? undefined : topics.length === 1 ? topics[0] : String(topics.length)} onClose={onClose}
+    <ChangeDialog<BulkResult>
+      title={`${names[action]} ${plural(topics.length, "topic")}`}
+      action={names[action].split(" ")[0]!}
+      danger={action !== "config"}
+      confirm={action === "config" ? undefined : topics.length === 1 ? topics[0] : String(topics.length)}
+      onClose={onClose}
       change={action === "config" && !name ? undefined : { method: "POST", path: api(id, "/topics/bulk"), body }}
       onDone={(result) => {
         for (const r of result.results) if (!r.ok) toast("bad", `${r.name}: ${r.problem ?? "failed"}`);
         onDone();
-      }}>
+      }}
+    >
       <p>{says[action]}</p>
-      <ul>{topics.slice(0, 10).map((t) => <li key={t}>{t}</li>)}{topics.length > 10 && <li>and {topics.length - 10} more</li>}</ul>
-      {action === "config" && <ConfigLine docs={defaults?.configs ?? []} name={name} value={value} onChange={(n, v) => setConfig([n, v])} onRemove={() => setConfig(["", ""])} />}
+      <ul>
+        {topics.slice(0, 10).map((t) => (
+          <li key={t}>{t}</li>
+        ))}
+        {topics.length > 10 && <li>and {topics.length - 10} more</li>}
+      </ul>
+      {action === "config" && (
+        <ConfigLine
+          docs={defaults?.configs ?? []}
+          name={name}
+          value={value}
+          onChange={(n, v) => setConfig([n, v])}
+          onRemove={() => setConfig(["", ""])}
+        />
+      )}
     </ChangeDialog>
   );
 }

@@ -31,33 +31,82 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const problem = nameProblem(name);
   const many = partitions && !(Number.isInteger(Number(partitions)) && Number(partitions) > 0) ? "A whole number from 1." : undefined;
   const body: NewTopic = {
-    name, partitions: partitions ? Number(partitions) : -1, replicationFactor: factor ? Number(factor) : -1,
+    name,
+    partitions: partitions ? Number(partitions) : -1,
+    replicationFactor: factor ? Number(factor) : -1,
     configs: Object.fromEntries(configs.filter(([k, v]) => k && v).map(([k, v]) => [k, amount(v, unitOf(defaults?.configs, k))])),
   };
   return (
-    <ChangeDialog title="Create a topic" action="Create" onClose={onClose}
+    <ChangeDialog
+      title="Create a topic"
+      action="Create"
+      onClose={onClose}
       change={name && !problem && !many ? { method: "POST", path: api(id, "/topics"), body } : undefined}
-      fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]} onDone={() => setTimeout(() => navigate(to.topic(id, name)))}>
-      {(trial) => <>
-      <Field label="Name" error={problem ?? fault(trial, "name")} hint="Letters, digits, . _ and -">
-        <input className="input" data-first autoComplete="off" spellCheck={false} value={name} onChange={(e) => setName(e.target.value.trim())} />
-      </Field>
-      <div className="fields">
-        <Field label="Partitions" error={many ?? fault(trial, "partitions")} hint={defaults ? `Default ${defaults.partitions}; can be raised later, not lowered` : undefined}>
-          <input className="input" inputMode="numeric" placeholder={String(defaults?.partitions ?? 1)} value={partitions} onChange={(e) => setPartitions(e.target.value)} />
-        </Field>
-        <Field label="Replication factor" error={fault(trial, "replicationFactor")} hint={defaults ? `Default ${defaults.replicationFactor}; up to ${defaults.brokers} now` : undefined}>
-          <input className="input" inputMode="numeric" placeholder={String(defaults?.replicationFactor ?? 1)} value={factor} onChange={(e) => setFactor(e.target.value)} />
-        </Field>
-      </div>
-      <p className="muted">What is a <Term name="partition">partition</Term>, what a <Term name="replica">replica</Term>, how long are records kept (<Term name="retention">retention</Term>, <Term name="compaction">compaction</Term>)?</p>
-      {configs.map(([key, value], i) => (
-        <ConfigLine key={i} docs={defaults?.configs ?? []} name={key} value={value} error={key ? fault(trial, `configs.${key}`) : undefined}
-          onChange={(k, v) => setConfigs(configs.map((c, j) => (j === i ? [k, v] : c)))}
-          onRemove={() => setConfigs(configs.filter((_, j) => j !== i))} />
-      ))}
-      <div><button type="button" className="btn small" onClick={() => setConfigs([...configs, ["", ""]])}><Icon name="plus" size={14} /> Add a config</button></div>
-      </>}
+      fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]}
+      onDone={() => setTimeout(() => navigate(to.topic(id, name)))}
+    >
+      {(trial) => (
+        <>
+          <Field label="Name" error={problem ?? fault(trial, "name")} hint="Letters, digits, . _ and -">
+            <input
+              className="input"
+              data-first
+              autoComplete="off"
+              spellCheck={false}
+              value={name}
+              onChange={(e) => setName(e.target.value.trim())}
+            />
+          </Field>
+          <div className="fields">
+            <Field
+              label="Partitions"
+              error={many ?? fault(trial, "partitions")}
+              hint={defaults ? `Default ${defaults.partitions}; can be raised later, not lowered` : undefined}
+            >
+              <input
+                className="input"
+                inputMode="numeric"
+                placeholder={String(defaults?.partitions ?? 1)}
+                value={partitions}
+                onChange={(e) => setPartitions(e.target.value)}
+              />
+            </Field>
+            <Field
+              label="Replication factor"
+              error={fault(trial, "replicationFactor")}
+              hint={defaults ? `Default ${defaults.replicationFactor}; up to ${defaults.brokers} now` : undefined}
+            >
+              <input
+                className="input"
+                inputMode="numeric"
+                placeholder={String(defaults?.replicationFactor ?? 1)}
+                value={factor}
+                onChange={(e) => setFactor(e.target.value)}
+              />
+            </Field>
+          </div>
+          <p className="muted">
+            What is a <Term name="partition">partition</Term>, what a <Term name="replica">replica</Term>, how long are records kept (
+            <Term name="retention">retention</Term>, <Term name="compaction">compaction</Term>)?
+          </p>
+          {configs.map(([key, value], i) => (
+            <ConfigLine
+              key={i}
+              docs={defaults?.configs ?? []}
+              name={key}
+              value={value}
+              error={key ? fault(trial, `configs.${key}`) : undefined}
+              onChange={(k, v) => setConfigs(configs.map((c, j) => (j === i ? [k, v] : c)))}
+              onRemove={() => setConfigs(configs.filter((_, j) => j !== i))}
+            />
+          ))}
+          <div>
+            <button type="button" className="btn small" onClick={() => setConfigs([...configs, ["", ""]])}>
+              <Icon name="plus" size={14} /> Add a config
+            </button>
+          </div>
+        </>
+      )}
     </ChangeDialog>
   );
 }
@@ -82,20 +131,36 @@ export function ConfigLine({ docs, name, value, error, onChange, onRemove }: Lin
       <div className="row">
         <select className="input" aria-label="Config" value={name} onChange={(e) => onChange(e.target.value, "")}>
           <option value="">Choose a config</option>
-          {docs.map((d) => <option key={d.name}>{d.name}</option>)}
+          {docs.map((d) => (
+            <option key={d.name}>{d.name}</option>
+          ))}
         </select>
         {doc && doc.values.length > 0 ? (
           <select className="input" aria-label={`Value of ${name}`} value={value} onChange={(e) => onChange(name, e.target.value)}>
             <option value="">{doc.default ?? ""} (default)</option>
-            {doc.values.map((v) => <option key={v}>{v}</option>)}
+            {doc.values.map((v) => (
+              <option key={v}>{v}</option>
+            ))}
           </select>
         ) : (
-          <input className="input grow" aria-label={`Value of ${name || "the config"}`} placeholder={inWords(doc?.default, doc?.unit) ?? doc?.default ?? ""} value={value} onChange={(e) => onChange(name, e.target.value)} />
+          <input
+            className="input grow"
+            aria-label={`Value of ${name || "the config"}`}
+            placeholder={inWords(doc?.default, doc?.unit) ?? doc?.default ?? ""}
+            value={value}
+            onChange={(e) => onChange(name, e.target.value)}
+          />
         )}
-        <button type="button" className="btn quiet" aria-label={`Remove ${name || "this config"}`} onClick={onRemove}><Icon name="close" /></button>
+        <button type="button" className="btn quiet" aria-label={`Remove ${name || "this config"}`} onClick={onRemove}>
+          <Icon name="close" />
+        </button>
       </div>
       {error && <Note level="bad">{error}</Note>}
-      {doc?.doc && <p className="muted">{doc.doc} {doc.rule}</p>}
+      {doc?.doc && (
+        <p className="muted">
+          {doc.doc} {doc.rule}
+        </p>
+      )}
     </div>
   );
 }

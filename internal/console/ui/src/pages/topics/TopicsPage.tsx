@@ -26,8 +26,11 @@ export function TopicsPage() {
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [bulk, setBulk] = useState<Bulk>();
   const filter = {
-    q: query.get("q") ?? "", internal: showInternal, sort: (query.get("sort") ?? "name") as TopicSort,
-    desc: query.get("desc") === "1", health: query.get("health") ?? "",
+    q: query.get("q") ?? "",
+    internal: showInternal,
+    sort: (query.get("sort") ?? "name") as TopicSort,
+    desc: query.get("desc") === "1",
+    health: query.get("health") ?? "",
   };
   const key = JSON.stringify([cluster.id, filter]);
   const view = useWindow<TopicRow>(key);
@@ -43,51 +46,148 @@ export function TopicsPage() {
     setSelected(next);
   };
   return (
-    <Page title="Topics" beside={live.data && <span className="muted">{filter.q || filter.health ? `${count(total)} of ${count(live.data.total)}` : count(live.data.total)}</span>}
-      actions={<>
-        <a className="btn" href={address(api(cluster.id, "/topics.csv"), { q: filter.q, internal: filter.internal, sort: filter.sort, desc: filter.desc })} download>CSV</a>
-        <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => set({ create: "1" })}>Create a topic</button>
-      </>}>
+    <Page
+      title="Topics"
+      beside={
+        live.data && (
+          <span className="muted">
+            {filter.q || filter.health ? `${count(total)} of ${count(live.data.total)}` : count(live.data.total)}
+          </span>
+        )
+      }
+      actions={
+        <>
+          <a
+            className="btn"
+            href={address(api(cluster.id, "/topics.csv"), { q: filter.q, internal: filter.internal, sort: filter.sort, desc: filter.desc })}
+            download
+          >
+            CSV
+          </a>
+          <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => set({ create: "1" })}>
+            Create a topic
+          </button>
+        </>
+      }
+    >
       <div className="row">
-        <input type="search" className="input" placeholder="Search by name ( / )" aria-label="Search topics by name" defaultValue={filter.q}
-          onChange={(e) => set({ q: e.target.value }, true)} />
+        <input
+          type="search"
+          className="input"
+          placeholder="Search by name ( / )"
+          aria-label="Search topics by name"
+          defaultValue={filter.q}
+          onChange={(e) => set({ q: e.target.value }, true)}
+        />
         <Check label="Internal topics" checked={showInternal} onChange={(on) => change({ showInternal: on })} />
         <Check label="Only with problems" checked={filter.health === "problem"} onChange={(on) => set({ health: on ? "problem" : null })} />
         {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected topics">
             <span>{plural(selected.size, "topic")} selected</span>
-            <button type="button" className="btn small" onClick={() => setBulk("config")}>Change a config</button>
-            <button type="button" className="btn small" onClick={() => setBulk("purge")}>Purge</button>
-            <button type="button" className="btn small danger" onClick={() => setBulk("delete")}>Delete</button>
-            <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>Clear</button>
+            <button type="button" className="btn small" onClick={() => setBulk("config")}>
+              Change a config
+            </button>
+            <button type="button" className="btn small" onClick={() => setBulk("purge")}>
+              Purge
+            </button>
+            <button type="button" className="btn small danger" onClick={() => setBulk("delete")}>
+              Delete
+            </button>
+            <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>
+              Clear
+            </button>
           </span>
         )}
       </div>
-      {live.error && <Note level="bad">{live.error.message} {live.error.hint}</Note>}
-      <DataTable label="Topics" columns={columns(cluster.id, selected, toggle)} total={total} row={view.row} rowKey={(t) => t.name} onRange={view.onRange}
-        selected={(t) => selected.has(t.name)} sort={{ by: filter.sort, descending: filter.desc }} minWidth={980}
+      {live.error && (
+        <Note level="bad">
+          {live.error.message} {live.error.hint}
+        </Note>
+      )}
+      <DataTable
+        label="Topics"
+        columns={columns(cluster.id, selected, toggle)}
+        total={total}
+        row={view.row}
+        rowKey={(t) => t.name}
+        onRange={view.onRange}
+        selected={(t) => selected.has(t.name)}
+        sort={{ by: filter.sort, descending: filter.desc }}
+        minWidth={980}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
-        empty={!live.data ? "Loading…" : filter.q || filter.health ? "No topic matches. Clear the search to see all." : "No topics yet. Create one, or produce to a name: it is made when auto.create.topics.enable is on."} />
+        empty={
+          !live.data
+            ? "Loading…"
+            : filter.q || filter.health
+              ? "No topic matches. Clear the search to see all."
+              : "No topics yet. Create one, or produce to a name: it is made when auto.create.topics.enable is on."
+        }
+      />
       {query.get("create") && <CreateTopic onClose={() => set({ create: null })} />}
       {bulk === "delete" && (
-        <BulkDelete thing="topic" names={[...selected].sort()} change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: [...selected].sort() } }}
-          lost="They and all their records are gone for good." onClose={() => setBulk(undefined)} onDone={() => setSelected(new Set())} />
+        <BulkDelete
+          thing="topic"
+          names={[...selected].sort()}
+          change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: [...selected].sort() } }}
+          lost="They and all their records are gone for good."
+          onClose={() => setBulk(undefined)}
+          onDone={() => setSelected(new Set())}
+        />
       )}
-      {bulk && bulk !== "delete" && <BulkDialog action={bulk} topics={[...selected].sort()} onClose={() => setBulk(undefined)} onDone={() => setSelected(new Set())} />}
+      {bulk && bulk !== "delete" && (
+        <BulkDialog action={bulk} topics={[...selected].sort()} onClose={() => setBulk(undefined)} onDone={() => setSelected(new Set())} />
+      )}
     </Page>
   );
 }
 
 function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: string) => void): Column<TopicRow>[] {
   return [
-    { id: "select", title: "", head: <span className="sr">Select</span>, width: "20px", cell: (t) => <input type="checkbox" aria-label={`Select ${t.name}`} checked={selected.has(t.name)} onChange={() => toggle(t.name)} /> },
-    { id: "name", title: "Name", width: "minmax(200px, 3fr)", sortable: true, cell: (t) => <><Link href={to.topicFirst(cluster, t.name)} title={t.name}>{t.name}</Link>{t.internal && <span className="muted"> internal</span>}</> },
+    {
+      id: "select",
+      title: "",
+      head: <span className="sr">Select</span>,
+      width: "20px",
+      cell: (t) => <input type="checkbox" aria-label={`Select ${t.name}`} checked={selected.has(t.name)} onChange={() => toggle(t.name)} />,
+    },
+    {
+      id: "name",
+      title: "Name",
+      width: "minmax(200px, 3fr)",
+      sortable: true,
+      cell: (t) => (
+        <>
+          <Link href={to.topicFirst(cluster, t.name)} title={t.name}>
+            {t.name}
+          </Link>
+          {t.internal && <span className="muted"> internal</span>}
+        </>
+      ),
+    },
     { id: "health", title: "Health", width: "minmax(120px, 1fr)", sortable: true, cell: (t) => <Health topic={t} /> },
     { id: "partitions", title: "Partitions", width: "80px", num: true, sortable: true, cell: (t) => count(t.partitions) },
     { id: "replicationFactor", title: "Replicas", width: "72px", num: true, sortable: true, cell: (t) => count(t.replicationFactor) },
-    { id: "records", title: "Records", width: "112px", num: true, sortable: true, cell: (t) => <span title={t.exact ? "" : "Ends minus starts: compaction and transactions leave fewer"}>{t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}</span> },
+    {
+      id: "records",
+      title: "Records",
+      width: "112px",
+      num: true,
+      sortable: true,
+      cell: (t) => (
+        <span title={t.exact ? "" : "Ends minus starts: compaction and transactions leave fewer"}>
+          {t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}
+        </span>
+      ),
+    },
     { id: "bytes", title: "On disk", width: "88px", num: true, sortable: true, cell: (t) => bytes(t.bytes) },
-    { id: "in", title: "Written", width: "88px", num: true, sortable: true, cell: (t) => (t.in > 0 ? rate(t.in) : <span className="muted">–</span>) },
+    {
+      id: "in",
+      title: "Written",
+      width: "88px",
+      num: true,
+      sortable: true,
+      cell: (t) => (t.in > 0 ? rate(t.in) : <span className="muted">–</span>),
+    },
     { id: "groups", title: "Groups", width: "64px", num: true, sortable: true, cell: (t) => count(t.groups) },
     { id: "lag", title: "Lag", width: "88px", num: true, sortable: true, cell: (t) => (t.lag === "-1" ? "–" : count(t.lag)) },
   ];

@@ -11,14 +11,26 @@ export function AbortDialog({ transaction: t, onClose }: { transaction: Transact
   const { id } = useCluster();
   const hangs = t.partitionList.filter((p) => p.hanging).length;
   return (
-    <ChangeDialog<AbortedTransaction> title={`Abort the transaction ${t.id || `of producer ${t.producerId}`}`} action="Abort" danger onClose={onClose}
-      change={{ method: "POST", path: api(id, `/transactions/${seg(t.producerId)}/abort`), body: { epoch: t.epoch, began: t.began } }}>
+    <ChangeDialog<AbortedTransaction>
+      title={`Abort the transaction ${t.id || `of producer ${t.producerId}`}`}
+      action="Abort"
+      danger
+      onClose={onClose}
+      change={{ method: "POST", path: api(id, `/transactions/${seg(t.producerId)}/abort`), body: { epoch: t.epoch, began: t.began } }}
+    >
       {(trial) => (
         <>
           {t.hanging ? (
-            <p>No coordinator is going to end it in {plural(hangs, "partition")}. Its records there are aborted: who reads with <code>read_committed</code> never gets them, and goes on behind them.</p>
+            <p>
+              No coordinator is going to end it in {plural(hangs, "partition")}. Its records there are aborted: who reads with{" "}
+              <code>read_committed</code> never gets them, and goes on behind them.
+            </p>
           ) : (
-            <p>The records that it wrote to {plural(t.partitions, "partition")} are aborted: who reads with <code>read_committed</code> never gets them. The producer that owns <strong>{nameOf(t)}</strong> is fenced: it fails at its next request, and its application has to begin anew.</p>
+            <p>
+              The records that it wrote to {plural(t.partitions, "partition")} are aborted: who reads with <code>read_committed</code> never
+              gets them. The producer that owns <strong>{nameOf(t)}</strong> is fenced: it fails at its next request, and its application
+              has to begin anew.
+            </p>
           )}
           {trial.result?.blocked && <Note level="warning">{trial.result.blocked}</Note>}
         </>

@@ -5,5 +5,9 @@ import { stateOf } from "./words.ts";
 /** A transaction's state in plain words; Kafka's own is in its tip. */
 export function State({ transaction }: { transaction: Transaction }) {
   const { level, word, kafka } = stateOf(transaction);
-  return <Status level={level}><span title={kafka}>{word}</span></Status>;
+  return (
+    <Status level={level}>
+      <span title={kafka}>{word}</span>
+    </Status>
+  );
 }

@@ -22,34 +22,80 @@ export default function TransactionsPage() {
   const [query, set] = useQuery();
   const [aborting, setAborting] = useState<Transaction>();
   const filter = {
-    q: query.get("q") ?? "", all: query.get("all") === "1", topic: query.get("topic") ?? "",
-    sort: (query.get("sort") ?? "age") as TransactionSort, desc: query.get("sort") ? query.get("desc") === "1" : true,
+    q: query.get("q") ?? "",
+    all: query.get("all") === "1",
+    topic: query.get("topic") ?? "",
+    sort: (query.get("sort") ?? "age") as TransactionSort,
+    desc: query.get("sort") ? query.get("desc") === "1" : true,
   };
   const key = JSON.stringify([id, filter]);
   const view = useWindow<Transaction>(key);
-  const live = useLive<TransactionPage>({ kind: "transactions", cluster: id, transactions: { ...filter, offset: view.offset, limit: view.limit } });
+  const live = useLive<TransactionPage>({
+    kind: "transactions",
+    cluster: id,
+    transactions: { ...filter, offset: view.offset, limit: view.limit },
+  });
   if (live.data) view.fill(view.offset, live.data.transactions, live.data);
   const known = useRef({ key, total: 0 });
   if (live.data) known.current = { key, total: live.data.matched };
   const narrow = filter.q || filter.topic;
   return (
-    <Page title="Transactions" beside={live.data && <span className="muted">{narrow ? `${count(live.data.matched)} of ` : ""}{count(live.data.total)}{filter.all ? "" : " open"}</span>}>
+    <Page
+      title="Transactions"
+      beside={
+        live.data && (
+          <span className="muted">
+            {narrow ? `${count(live.data.matched)} of ` : ""}
+            {count(live.data.total)}
+            {filter.all ? "" : " open"}
+          </span>
+        )
+      }
+    >
       <div className="row">
-        <input type="search" className="input" placeholder="Search by id ( / )" aria-label="Search transactions by transactional id or producer id" defaultValue={filter.q} onChange={(e) => set({ q: e.target.value }, true)} />
+        <input
+          type="search"
+          className="input"
+          placeholder="Search by id ( / )"
+          aria-label="Search transactions by transactional id or producer id"
+          defaultValue={filter.q}
+          onChange={(e) => set({ q: e.target.value }, true)}
+        />
         <Check label="All transactional ids" checked={filter.all} onChange={(on) => set({ all: on ? "1" : null })} />
-        {filter.topic && <button type="button" className="btn small" onClick={() => set({ topic: null })}>Only in {filter.topic}: show all</button>}
+        {filter.topic && (
+          <button type="button" className="btn small" onClick={() => set({ topic: null })}>
+            Only in {filter.topic}: show all
+          </button>
+        )}
       </div>
-      {live.error && <Note level="bad">{live.error.message} {live.error.hint}</Note>}
+      {live.error && (
+        <Note level="bad">
+          {live.error.message} {live.error.hint}
+        </Note>
+      )}
       {live.data?.problem && <Note level="warning">{live.data.problem}</Note>}
       {live.data?.total === 0 ? (
         <Empty title={filter.all ? "No producer has a transactional id yet" : "No transaction is open"}>
-          <p>A transaction writes to several partitions at once: consumers with <code>isolation.level=read_committed</code> get all of its records or none, and wait while it is open.</p>
+          <p>
+            A transaction writes to several partitions at once: consumers with <code>isolation.level=read_committed</code> get all of its
+            records or none, and wait while it is open.
+          </p>
         </Empty>
       ) : (
-        <DataTable label="Transactions" columns={columns(id, readOnly, setAborting)} total={known.current.total} row={view.row} rowKey={(t) => `${t.id}/${t.producerId}`}
-          onRange={view.onRange} minWidth={940} sort={{ by: filter.sort, descending: filter.desc }}
-          onSort={(s) => set(s.by === "age" && s.descending ? { sort: null, desc: null } : { sort: s.by, desc: s.descending ? "1" : null }, true)}
-          empty={!live.data ? "Loading…" : "No transaction matches."} />
+        <DataTable
+          label="Transactions"
+          columns={columns(id, readOnly, setAborting)}
+          total={known.current.total}
+          row={view.row}
+          rowKey={(t) => `${t.id}/${t.producerId}`}
+          onRange={view.onRange}
+          minWidth={940}
+          sort={{ by: filter.sort, descending: filter.desc }}
+          onSort={(s) =>
+            set(s.by === "age" && s.descending ? { sort: null, desc: null } : { sort: s.by, desc: s.descending ? "1" : null }, true)
+          }
+          empty={!live.data ? "Loading…" : "No transaction matches."}
+        />
       )}
       {aborting && <AbortDialog transaction={aborting} onClose={() => setAborting(undefined)} />}
     </Page>
@@ -58,13 +104,50 @@ export default function TransactionsPage() {
 
 function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => void): Column<Transaction>[] {
   return [
-    { id: "id", title: "Transactional id", width: "minmax(144px, 2fr)", sortable: true, cell: (t) => <Link href={to.transaction(cluster, t.producerId)} title={nameOf(t)}>{nameOf(t)}</Link> },
+    {
+      id: "id",
+      title: "Transactional id",
+      width: "minmax(144px, 2fr)",
+      sortable: true,
+      cell: (t) => (
+        <Link href={to.transaction(cluster, t.producerId)} title={nameOf(t)}>
+          {nameOf(t)}
+        </Link>
+      ),
+    },
     { id: "age", title: "Open for", width: "88px", num: true, sortable: true, cell: (t) => duration(openFor(t)) },
     { id: "state", title: "State", width: "104px", sortable: true, cell: (t) => <State transaction={t} /> },
     { id: "partitions", title: "Partitions", width: "minmax(144px, 2fr)", sortable: true, cell: (t) => <Places transaction={t} /> },
-    { id: "waits", title: "", head: <Term name="readCommitted">Waits for its end</Term>, width: "minmax(128px, 1fr)", cell: (t) => <Waiting cluster={cluster} transaction={t} /> },
-    { id: "producerId", title: "Producer", width: "minmax(120px, 1fr)", sortable: true, cell: (t) => <>{t.producerId}{t.epoch >= 0 && <span className="muted"> epoch {t.epoch}</span>}</> },
-    { id: "abort", title: "", width: "76px", cell: (t) => isOpen(t) && <button type="button" className="btn small danger" disabled={readOnly} onClick={() => abort(t)} aria-label={`Abort ${nameOf(t)}`}>Abort…</button> },
+    {
+      id: "waits",
+      title: "",
+      head: <Term name="readCommitted">Waits for its end</Term>,
+      width: "minmax(128px, 1fr)",
+      cell: (t) => <Waiting cluster={cluster} transaction={t} />,
+    },
+    {
+      id: "producerId",
+      title: "Producer",
+      width: "minmax(120px, 1fr)",
+      sortable: true,
+      cell: (t) => (
+        <>
+          {t.producerId}
+          {t.epoch >= 0 && <span className="muted"> epoch {t.epoch}</span>}
+        </>
+      ),
+    },
+    {
+      id: "abort",
+      title: "",
+      width: "76px",
+      cell: (t) =>
+        isOpen(t) && (
+          <button type="button" className="btn small danger" disabled={readOnly} onClick={() => abort(t)} aria-label={`Abort ${nameOf(t)}`}>
+            Abort…
+          </button>
+        ),
+    },
   ];
 }
 
@@ -73,10 +156,24 @@ function Places({ transaction: t }: { transaction: Transaction }) {
   const all = t.partitionList.map((p) => `${p.topic}-${p.partition}`);
   const few = all.slice(0, 3);
   const more = t.partitions - few.length;
-  return <span title={all.join(", ")}>{few.join(", ")}{more > 0 && <span className="muted"> and {count(more)} more</span>}</span>;
+  return (
+    <span title={all.join(", ")}>
+      {few.join(", ")}
+      {more > 0 && <span className="muted"> and {count(more)} more</span>}
+    </span>
+  );
 }
 
 function Waiting({ cluster, transaction: t }: { cluster: string; transaction: Transaction }) {
   if (t.groups.length === 0) return <span className="muted">{isOpen(t) ? "nobody" : "–"}</span>;
-  return <span title={t.groups.join(", ")}>{t.groups.map((g, i) => <span key={g}>{i > 0 && ", "}<Link href={to.group(cluster, g)}>{g}</Link></span>)}</span>;
+  return (
+    <span title={t.groups.join(", ")}>
+      {t.groups.map((g, i) => (
+        <span key={g}>
+          {i > 0 && ", "}
+          <Link href={to.group(cluster, g)}>{g}</Link>
+        </span>
+      ))}
+    </span>
+  );
 }

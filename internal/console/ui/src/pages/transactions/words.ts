@@ -10,10 +10,16 @@ const open = ["Ongoing", "PrepareCommit", "PrepareAbort"];
 export const isOpen = (t: Transaction): boolean => t.hanging || open.includes(t.state);
 
 /** How long it has been open, in milliseconds. */
-export const openFor = (t: Transaction): number | undefined => (isOpen(t) && t.began !== undefined ? Math.max(0, t.asOf - t.began) : undefined);
+export const openFor = (t: Transaction): number | undefined =>
+  isOpen(t) && t.began !== undefined ? Math.max(0, t.asOf - t.began) : undefined;
 
 const words: Record<string, string> = {
-  Ongoing: "open", PrepareCommit: "committing", PrepareAbort: "aborting", CompleteCommit: "committed", CompleteAbort: "aborted", Empty: "none yet",
+  Ongoing: "open",
+  PrepareCommit: "committing",
+  PrepareAbort: "aborting",
+  CompleteCommit: "committed",
+  CompleteAbort: "aborted",
+  Empty: "none yet",
 };
 
 /** A state in plain words, beside Kafka's own where it has one. */
