@@ -11,5 +11,5 @@ done
 go mod tidy -diff
 go vet -tags integration,faults ./...
 bin/tools/actionlint
-go test -count=1 ./test/tidy
+go test -count=1 ./test/lint
 scripts/console.sh check

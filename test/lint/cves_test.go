@@ -1,4 +1,4 @@
-package tidy_test
+package lint_test
 
 import (
 	"os"

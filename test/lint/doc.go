@@ -8,4 +8,4 @@
 //
 // It deliberately has no code of its own and checks no style that gofmt or vet already check.
 // The command in summary condenses the output of go test.
-package tidy
+package lint
