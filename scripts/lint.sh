@@ -1,15 +1,23 @@
 #!/usr/bin/env bash
-# Static checks. The linters come from make deps.
+# The static checks of make lint. The linters come from make deps.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export CGO_ENABLED=0 GOFLAGS="${GOFLAGS:-} -trimpath -buildvcs=false"
+GOFLAGS="$(go env GOFLAGS) -trimpath -buildvcs=false"
+export CGO_ENABLED=0 GOFLAGS
 
-for tool in bin/tools/golangci-lint bin/tools/actionlint; do
-  [ -x $tool ] || { echo "lint: $tool is not installed; run make deps" >&2; exit 1; }
+biome=internal/console/ui/node_modules/.bin/biome
+for tool in bin/tools/golangci-lint bin/tools/actionlint $biome; do
+  [ -x $tool ] || { echo "lint: $tool is not installed; run make deps DEPS=lint" >&2; exit 1; }
 done
 
-go mod tidy -diff
-go vet -tags integration,faults ./...
-bin/tools/actionlint
+set -x
+git rev-parse --git-dir >/dev/null # test/lint needs it
 go test -count=1 ./test/lint
+go mod tidy -diff
+bin/tools/golangci-lint run
+# The build constraints that golangci-lint does not see. go test checks the other generated files.
+go vet ./internal/daemon
+GOOS=darwin GOARCH=arm64 go build ./cmd/... ./internal/...
+bin/tools/actionlint
+$biome ci --error-on-warnings
 scripts/console.sh check

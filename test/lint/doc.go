@@ -1,11 +1,6 @@
-// Package tidy enforces the project's rules with tests: the layers in ARCHITECTURE.md, the
-// documentation of each package, the length of files and functions, and forbidden words.
+// Package lint has the checks that no linter covers: the import rules and dependencies in
+// ARCHITECTURE.md, links and test names in documents, the size of tracked files, and the
+// conventions for panics and for waiting in tests. .golangci.yml has the other rules.
 //
-// Invariants: there is no list of exceptions. A rule that cannot be followed is changed here,
-// for everybody.
-//
-// Concurrency: none; the tests only read the tree.
-//
-// It deliberately has no code of its own and checks no style that gofmt or vet already check.
-// The command in summary condenses the output of go test.
+// The tests read the files that git tracks, and are skipped outside a git checkout.
 package lint

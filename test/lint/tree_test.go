@@ -20,11 +20,9 @@ const module = "github.com/brolga-io/brolga"
 
 // source is a Go file.
 type source struct {
-	path      string // relative to the root, with slashes
-	text      string
-	syntax    *ast.File
-	files     *token.FileSet
-	generated bool
+	path   string // relative to the root, with slashes
+	syntax *ast.File
+	files  *token.FileSet
 }
 
 // test reports whether a file is a test or only used by tests, such as package
@@ -58,20 +56,15 @@ func (s source) at(n ast.Node) string {
 	return s.files.Position(n.Pos()).String()
 }
 
-// lines returns the number of lines of a node.
-func (s source) lines(n ast.Node) int {
-	return s.files.Position(n.End()).Line - s.files.Position(n.Pos()).Line + 1
-}
-
 // tracked returns the files that git tracks or would add.
 func tracked(t *testing.T) []string {
 	t.Helper()
-	out, err := exec.CommandContext(t.Context(), "git", "-C", root, "ls-files", "--cached", "--others", "--exclude-standard").Output()
+	out, err := exec.CommandContext(t.Context(), "git", "-C", root, "ls-files", "-z", "--cached", "--others", "--exclude-standard").Output()
 	if err != nil {
-		t.Fatalf("git ls-files: %v", err)
+		t.Skipf("needs a git checkout: git ls-files: %v", err) // make lint fails in this case
 	}
 	var files []string
-	for path := range strings.FieldsSeq(string(out)) {
+	for path := range strings.SplitSeq(strings.TrimSuffix(string(out), "\x00"), "\x00") {
 		if _, err := os.Stat(filepath.Join(root, path)); err == nil {
 			files = append(files, path)
 		}
@@ -97,7 +90,7 @@ func sources(t *testing.T) []source {
 			t.Errorf("%v", err)
 			continue
 		}
-		all = append(all, source{path, string(text), syntax, files, ast.IsGenerated(syntax)})
+		all = append(all, source{path, syntax, files})
 	}
 	if len(all) < 50 {
 		t.Fatalf("only %d Go files found", len(all))
