@@ -52,9 +52,9 @@ func cpuTime(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestBad46Bombs: batches of at most a few hundred KiB that decompress to more than any batch
+// TestProduceRejectsDecompressionBombs: batches of at most a few hundred KiB that decompress to more than any batch
 // may contain. The topic is compacted, so that the broker has to look inside.
-func TestBad46Bombs(t *testing.T) {
+func TestProduceRejectsDecompressionBombs(t *testing.T) {
 	needsFullSpeed(t)
 	bombs := map[string][]byte{
 		"snappy that claims 2 GB": withStream(batch.Snappy, []byte{0xff, 0xff, 0xff, 0xff, 0x07, 0, 0}),
@@ -94,7 +94,7 @@ func TestBad46Bombs(t *testing.T) {
 	}
 }
 
-func TestBad47BrokenStreams(t *testing.T) {
+func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 	type stream struct {
 		name  string
 		codec batch.Codec

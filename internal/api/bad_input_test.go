@@ -11,9 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The numbers in the names of these tests are rows of docs/evidence/bad-input.md: section C2,
-// headers and codec. After each bad input, the next valid request on a new connection must
-// work.
+// Malformed headers and bodies (docs/evidence/bad-input.md). After each one, the next valid request on a new
+// connection must work.
 
 // rawFrame joins the parts and puts their length in front.
 func rawFrame(parts ...[]byte) []byte {
@@ -70,7 +69,7 @@ func closes(t *testing.T, frames map[string][]byte) {
 	})
 }
 
-func TestBad18UnknownAPIKey(t *testing.T) {
+func TestUnknownAPIKeyClosesConnection(t *testing.T) {
 	frames := map[string][]byte{}
 	for _, key := range []int16{-1, 4, 93, 999, 32767} {
 		frames[fmt.Sprint(key)] = rawFrame(rawHeader(key, 0, noClient...))
@@ -78,7 +77,7 @@ func TestBad18UnknownAPIKey(t *testing.T) {
 	closes(t, frames)
 }
 
-func TestBad19UnsupportedVersion(t *testing.T) {
+func TestUnsupportedAPIVersionIsRejected(t *testing.T) {
 	frames := map[string][]byte{}
 	for _, r := range table() {
 		if r.key == wire.APIKeyApiVersions {
@@ -105,7 +104,7 @@ func TestBad19UnsupportedVersion(t *testing.T) {
 	})
 }
 
-func TestBad20APIOfAnotherListener(t *testing.T) {
+func TestAPIOfAnotherListenerClosesConnection(t *testing.T) {
 	frames := map[string][]byte{}
 	for _, key := range []int16{52, 56, 58, 62, 63} {
 		frames[fmt.Sprint(key)] = rawFrame(rawHeader(key, 0, noClientNoTags...))
@@ -132,22 +131,22 @@ func TestBad20APIOfAnotherListener(t *testing.T) {
 	})
 }
 
-func TestBad21To29BrokenHeadersAndBodies(t *testing.T) {
+func TestMalformedHeaderOrBodyClosesConnection(t *testing.T) {
 	body := func(b ...byte) []byte { return b }
 	closes(t, map[string][]byte{
-		"21 header of version 1 for a flexible version": rawFrame(rawHeader(1, 12, noClient...)),
-		"21 tagged field of the header too long":        rawFrame(rawHeader(18, 3, 0xff, 0xff, 1, 0, 100)),
-		"22 client id of length -2":                     rawFrame(rawHeader(18, 0, 0xff, 0xfe)),
-		"22 client id longer than the frame":            rawFrame(rawHeader(18, 0, 0x7f, 0xff, 'a')),
-		"23 2^28-1 tags":                                rawFrame(rawHeader(18, 3, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)),
-		"23 2^32-1 tags":                                rawFrame(rawHeader(18, 3, noClientNoTags...), body(2, 'a', 2, '1', 0xff, 0xff, 0xff, 0xff, 0x0f)),
-		"24 tags twice":                                 rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 5, 0)),
-		"24 tags descending":                            rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 4, 0)),
-		"25 varint of six bytes":                        rawFrame(rawHeader(18, 3, noClientNoTags...), body(0x80, 0x80, 0x80, 0x80, 0x80, 1)),
-		"25 varint above 32 bits":                       rawFrame(rawHeader(18, 3, noClientNoTags...), body(0xff, 0xff, 0xff, 0xff, 0x7f)),
-		"28 string of length -5":                        rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb)),
-		"28 array of length -2":                         rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe)),
-		"29 null for a string that cannot be null":      rawFrame(rawHeader(18, 3, noClientNoTags...), body(0, 2, '1', 0)),
+		"header of version 1 for a flexible version": rawFrame(rawHeader(1, 12, noClient...)),
+		"tagged field of the header too long":        rawFrame(rawHeader(18, 3, 0xff, 0xff, 1, 0, 100)),
+		"client id of length -2":                     rawFrame(rawHeader(18, 0, 0xff, 0xfe)),
+		"client id longer than the frame":            rawFrame(rawHeader(18, 0, 0x7f, 0xff, 'a')),
+		"23 2^28-1 tags":                             rawFrame(rawHeader(18, 3, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)),
+		"23 2^32-1 tags":                             rawFrame(rawHeader(18, 3, noClientNoTags...), body(2, 'a', 2, '1', 0xff, 0xff, 0xff, 0xff, 0x0f)),
+		"tags twice":                                 rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 5, 0)),
+		"tags descending":                            rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 4, 0)),
+		"varint of six bytes":                        rawFrame(rawHeader(18, 3, noClientNoTags...), body(0x80, 0x80, 0x80, 0x80, 0x80, 1)),
+		"varint above 32 bits":                       rawFrame(rawHeader(18, 3, noClientNoTags...), body(0xff, 0xff, 0xff, 0xff, 0x7f)),
+		"string of length -5":                        rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb)),
+		"array of length -2":                         rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe)),
+		"null for a string that cannot be null":      rawFrame(rawHeader(18, 3, noClientNoTags...), body(0, 2, '1', 0)),
 	})
 }
 
@@ -159,7 +158,7 @@ func produceHead(version int16) []byte {
 	return append(rawHeader(0, version, noClient...), 0xff, 0xff, 0, 1, 0, 0, 1, 0)
 }
 
-func TestBad24To29BrokenProduces(t *testing.T) {
+func TestMalformedProduceClosesConnection(t *testing.T) {
 	frames := map[string][]byte{}
 	for version := int16(3); version <= 13; version++ {
 		add := func(what string, b ...byte) {
@@ -168,11 +167,11 @@ func TestBad24To29BrokenProduces(t *testing.T) {
 		if version < produceFlexibleFrom {
 			add("26 2^31-1 topics", 0x7f, 0xff, 0xff, 0xff)
 			add("28 -2 topics", 0xff, 0xff, 0xff, 0xfe)
-			add("28 null topics", 0xff, 0xff, 0xff, 0xff)
+			add("null topics", 0xff, 0xff, 0xff, 0xff)
 			add("27 2^31-1 partitions", 0, 0, 0, 1, 0, 1, 't', 0x7f, 0xff, 0xff, 0xff)
-			add("28 null name", 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0)
-			add("28 records of length -5", 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xfb)
-			add("37 records beyond the frame", 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 0)
+			add("null name", 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0)
+			add("records of length -5", 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0xfb)
+			add("records beyond the frame", 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 1, 0)
 			continue
 		}
 		topic := []byte{2, 2, 't'}
@@ -180,18 +179,18 @@ func TestBad24To29BrokenProduces(t *testing.T) {
 			topic = append([]byte{2}, make([]byte, 16)...)
 		}
 		add("26 2^32-2 topics", 0xff, 0xff, 0xff, 0xff, 0x0f)
-		add("29 null topics", 0)
-		add("25 varint of six bytes", 0x80, 0x80, 0x80, 0x80, 0x80, 1)
-		add("27 a million partitions", append(topic, 0xc1, 0x84, 0x3d)...)
-		add("37 records beyond the frame", append(topic, 2, 0, 0, 0, 0, 0x80, 2)...)
+		add("null topics", 0)
+		add("varint of six bytes", 0x80, 0x80, 0x80, 0x80, 0x80, 1)
+		add("a million partitions", append(topic, 0xc1, 0x84, 0x3d)...)
+		add("records beyond the frame", append(topic, 2, 0, 0, 0, 0, 0x80, 2)...)
 		add("23 2^28-1 tags", append(topic, 2, 0, 0, 0, 0, 1, 0xff, 0xff, 0xff, 0x7f)...)
-		add("24 tags twice", append(topic, 2, 0, 0, 0, 0, 1, 2, 5, 0, 5, 0, 0, 0)...)
-		add("24 tag longer than the rest", append(topic, 2, 0, 0, 0, 0, 1, 1, 5, 100, 0, 0)...)
+		add("tags twice", append(topic, 2, 0, 0, 0, 0, 1, 2, 5, 0, 5, 0, 0, 0)...)
+		add("tag longer than the rest", append(topic, 2, 0, 0, 0, 0, 1, 1, 5, 100, 0, 0)...)
 	}
 	closes(t, frames)
 }
 
-func TestBad22StrangeClientIDs(t *testing.T) {
+func TestUnusualClientIDsAreServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -214,7 +213,7 @@ func TestBad22StrangeClientIDs(t *testing.T) {
 	})
 }
 
-func TestBad30BytesAfterTheBody(t *testing.T) {
+func TestBytesAfterRequestBodyAreIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -227,7 +226,7 @@ func TestBad30BytesAfterTheBody(t *testing.T) {
 	})
 }
 
-func TestBad31RequestsOfManyPartitions(t *testing.T) {
+func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 	needsFullSpeed(t)
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -257,9 +256,9 @@ func TestBad31RequestsOfManyPartitions(t *testing.T) {
 	})
 }
 
-// TestBad31FetchesAndListOffsetsOfManyPartitions: the same topic ten thousand times, and a
+// TestFetchAndListOffsetsServeManyPartitions: the same topic ten thousand times, and a
 // hundred thousand partitions. All are answered within the limit.
-func TestBad31FetchesAndListOffsetsOfManyPartitions(t *testing.T) {
+func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 	needsFullSpeed(t)
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -314,7 +313,7 @@ func softwareRequest(name, version string) *wire.ApiVersionsRequest {
 	return req
 }
 
-func TestBad32ClientSoftware(t *testing.T) {
+func TestInvalidClientSoftwareNameIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		for version := int16(3); version <= 5; version++ {

@@ -13,9 +13,9 @@ import (
 
 // Rows 8, 49, 53, 54, 60 and 61 of the list of bad inputs.
 
-// TestBad8OrderBehindAFetch: responses keep the order of the requests while a Fetch is
+// TestResponsesStayInOrderBehindWaitingFetch: responses keep the order of the requests while a Fetch is
 // waiting, in every version of Fetch.
-func TestBad8OrderBehindAFetch(t *testing.T) {
+func TestResponsesStayInOrderBehindWaitingFetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -46,7 +46,7 @@ func TestBad8OrderBehindAFetch(t *testing.T) {
 	})
 }
 
-func TestBad49NullKeys(t *testing.T) {
+func TestCompactedTopicRejectsNullKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -91,7 +91,7 @@ func sequenced(producer int64, sequence int32, values ...string) []byte {
 	return bld.Build(nil)
 }
 
-func TestBad53OldDuplicate(t *testing.T) {
+func TestDuplicateOlderThanFiveBatchesIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -121,9 +121,9 @@ func TestBad53OldDuplicate(t *testing.T) {
 	})
 }
 
-// TestBad54SameSequenceOtherContent: a batch with a known sequence number is a duplicate, and
+// TestRepeatedSequenceKeepsFirstContent: a batch with a known sequence number is a duplicate, and
 // the first content is kept.
-func TestBad54SameSequenceOtherContent(t *testing.T) {
+func TestRepeatedSequenceKeepsFirstContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		for version := int16(3); version <= 13; version++ {
@@ -149,7 +149,7 @@ func TestBad54SameSequenceOtherContent(t *testing.T) {
 	})
 }
 
-func TestBad60And61UnknownPlaces(t *testing.T) {
+func TestProduceRejectsUnknownTopicsAndPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

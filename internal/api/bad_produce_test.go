@@ -56,48 +56,48 @@ func badBatches() []struct {
 		want wire.ErrorCode
 	}
 	return []row{
-		{"36 wrong CRC", wrongCRC, wire.CorruptMessage},
-		{"37 length below the header", tampered(func(b []byte) { be32(b, 8, 48) }), wire.CorruptMessage},
-		{"37 length negative", tampered(func(b []byte) { be32(b, 8, -1) }), wire.CorruptMessage},
-		{"37 length beyond the field", tampered(func(b []byte) { be32(b, 8, 5000) }), wire.CorruptMessage},
-		{"37 half a header", records("a")[:30], wire.CorruptMessage},
-		{"37 one byte", []byte{0}, wire.CorruptMessage},
-		{"38 two batches", append(records("a"), records("b")...), wire.InvalidRecord},
-		{"38 no batch", []byte{}, wire.InvalidRecord},
-		{"39 magic 0", tampered(func(b []byte) { b[16] = 0 }), wire.InvalidRecord},
-		{"39 magic 1", tampered(func(b []byte) { b[16] = 1 }), wire.InvalidRecord},
-		{"39 magic 3", tampered(func(b []byte) { b[16] = 3 }), wire.CorruptMessage},
-		{"39 magic 127", tampered(func(b []byte) { b[16] = 127 }), wire.CorruptMessage},
-		{"40 count too low", tampered(func(b []byte) { be32(b, 57, 1); be32(b, 23, 0) }), wire.InvalidRecord},
-		{"40 count too high", tampered(func(b []byte) { be32(b, 57, 3); be32(b, 23, 2) }), wire.InvalidRecord},
-		{"40 count -1", tampered(func(b []byte) { be32(b, 57, -1); be32(b, 23, -2) }), wire.InvalidRecord},
-		{"40 count 0", tampered(func(b []byte) { be32(b, 57, 0) }), wire.InvalidRecord},
-		{"40 count 2^31-1", tampered(func(b []byte) { be32(b, 57, math.MaxInt32); be32(b, 23, math.MaxInt32-1) }), wire.InvalidRecord},
-		{"41 last offset delta", tampered(func(b []byte) { be32(b, 23, 5) }), wire.InvalidRecord},
-		{"41 offset deltas", offsetDeltas.Build(nil), wire.InvalidRecord},
-		{"41 base offset", tampered(func(b []byte) { b[7] = 9 }), wire.InvalidRecord},
-		{"42 record longer than the batch", withRecord(100, 0, 0, 0, 1, 1, 0), wire.InvalidRecord},
-		{"42 record shorter than its fields", withRecord(4, 0, 0, 0, 1, 1, 0), wire.InvalidRecord},
-		{"42 header count -1", withRecord(12, 0, 0, 0, 1, 1, 1), wire.InvalidRecord},
-		{"42 header count above the rest", withRecord(12, 0, 0, 0, 1, 1, 100), wire.InvalidRecord},
-		{"42 header key of length -1", withRecord(14, 0, 0, 0, 1, 1, 2, 1), wire.InvalidRecord},
-		{"43 control batch", tampered(func(b []byte) { be16(b, 21, 0x20) }), wire.InvalidRecord},
-		{"44 compression 5", tampered(func(b []byte) { be16(b, 21, 5) }), wire.UnsupportedCompressionType},
-		{"44 compression 7", tampered(func(b []byte) { be16(b, 21, 7) }), wire.UnsupportedCompressionType},
-		{"44 reserved attribute", tampered(func(b []byte) { be16(b, 21, 0x100) }), wire.InvalidRecord},
-		{"50 timestamp in 292 million years", timed(math.MaxInt64), wire.InvalidTimestamp},
-		{"56 negative sequence with a producer id", tampered(func(b []byte) {
+		{"wrong CRC", wrongCRC, wire.CorruptMessage},
+		{"length below the header", tampered(func(b []byte) { be32(b, 8, 48) }), wire.CorruptMessage},
+		{"length negative", tampered(func(b []byte) { be32(b, 8, -1) }), wire.CorruptMessage},
+		{"length beyond the field", tampered(func(b []byte) { be32(b, 8, 5000) }), wire.CorruptMessage},
+		{"half a header", records("a")[:30], wire.CorruptMessage},
+		{"one byte", []byte{0}, wire.CorruptMessage},
+		{"two batches", append(records("a"), records("b")...), wire.InvalidRecord},
+		{"no batch", []byte{}, wire.InvalidRecord},
+		{"magic 0", tampered(func(b []byte) { b[16] = 0 }), wire.InvalidRecord},
+		{"magic 1", tampered(func(b []byte) { b[16] = 1 }), wire.InvalidRecord},
+		{"magic 3", tampered(func(b []byte) { b[16] = 3 }), wire.CorruptMessage},
+		{"magic 127", tampered(func(b []byte) { b[16] = 127 }), wire.CorruptMessage},
+		{"count too low", tampered(func(b []byte) { be32(b, 57, 1); be32(b, 23, 0) }), wire.InvalidRecord},
+		{"count too high", tampered(func(b []byte) { be32(b, 57, 3); be32(b, 23, 2) }), wire.InvalidRecord},
+		{"count -1", tampered(func(b []byte) { be32(b, 57, -1); be32(b, 23, -2) }), wire.InvalidRecord},
+		{"count 0", tampered(func(b []byte) { be32(b, 57, 0) }), wire.InvalidRecord},
+		{"count 2^31-1", tampered(func(b []byte) { be32(b, 57, math.MaxInt32); be32(b, 23, math.MaxInt32-1) }), wire.InvalidRecord},
+		{"last offset delta", tampered(func(b []byte) { be32(b, 23, 5) }), wire.InvalidRecord},
+		{"offset deltas", offsetDeltas.Build(nil), wire.InvalidRecord},
+		{"base offset", tampered(func(b []byte) { b[7] = 9 }), wire.InvalidRecord},
+		{"record longer than the batch", withRecord(100, 0, 0, 0, 1, 1, 0), wire.InvalidRecord},
+		{"record shorter than its fields", withRecord(4, 0, 0, 0, 1, 1, 0), wire.InvalidRecord},
+		{"header count -1", withRecord(12, 0, 0, 0, 1, 1, 1), wire.InvalidRecord},
+		{"header count above the rest", withRecord(12, 0, 0, 0, 1, 1, 100), wire.InvalidRecord},
+		{"header key of length -1", withRecord(14, 0, 0, 0, 1, 1, 2, 1), wire.InvalidRecord},
+		{"control batch", tampered(func(b []byte) { be16(b, 21, 0x20) }), wire.InvalidRecord},
+		{"compression 5", tampered(func(b []byte) { be16(b, 21, 5) }), wire.UnsupportedCompressionType},
+		{"compression 7", tampered(func(b []byte) { be16(b, 21, 7) }), wire.UnsupportedCompressionType},
+		{"reserved attribute", tampered(func(b []byte) { be16(b, 21, 0x100) }), wire.InvalidRecord},
+		{"timestamp in 292 million years", timed(math.MaxInt64), wire.InvalidTimestamp},
+		{"negative sequence with a producer id", tampered(func(b []byte) {
 			binary.BigEndian.PutUint64(b[43:], 7)
 			be16(b, 51, 0)
 		}), wire.InvalidRecord},
-		{"56 negative epoch with a producer id", tampered(func(b []byte) {
+		{"negative epoch with a producer id", tampered(func(b []byte) {
 			binary.BigEndian.PutUint64(b[43:], 7)
 			be32(b, 53, 0)
 		}), wire.InvalidRecord},
 	}
 }
 
-func TestBad36To50And56Batches(t *testing.T) {
+func TestProduceRejectsMalformedBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -117,7 +117,7 @@ func TestBad36To50And56Batches(t *testing.T) {
 	})
 }
 
-func TestBad34Acks(t *testing.T) {
+func TestProduceRejectsInvalidAcks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -132,7 +132,7 @@ func TestBad34Acks(t *testing.T) {
 	})
 }
 
-func TestBad45ZstdBeforeVersion7(t *testing.T) {
+func TestProduceRejectsZstdBeforeVersion7(t *testing.T) {
 	o := batch.NoProducer()
 	o.Codec = batch.Zstd
 	bld := batch.NewBuilder(o)
@@ -153,7 +153,7 @@ func TestBad45ZstdBeforeVersion7(t *testing.T) {
 	})
 }
 
-func TestBad48BatchOfMoreThanTheLimit(t *testing.T) {
+func TestProduceRejectsOversizedBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -167,7 +167,7 @@ func TestBad48BatchOfMoreThanTheLimit(t *testing.T) {
 	})
 }
 
-func TestBad50TimestampsDoNotBreakTheIndex(t *testing.T) {
+func TestExtremeTimestampsKeepTimeIndexCorrect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -187,7 +187,7 @@ func TestBad50TimestampsDoNotBreakTheIndex(t *testing.T) {
 	})
 }
 
-func TestBad51To56Producers(t *testing.T) {
+func TestProduceChecksProducerSequenceAndEpoch(t *testing.T) {
 	type step struct {
 		row             string
 		epoch           int16
@@ -201,17 +201,17 @@ func TestBad51To56Producers(t *testing.T) {
 			b.topic("t", 1)
 			next := int64(0)
 			for pid, steps := range map[int64][]step{
-				777: {{"51 id never allocated, sequence 100", 0, 100, 1, 0, 0}},
+				777: {{"id never allocated, sequence 100", 0, 100, 1, 0, 0}},
 				778: {
-					{"51 sequence 0", 0, 0, 1, 0, 0},
-					{"52 gap", 0, 2, 1, wire.OutOfOrderSequenceNumber, -1},
-					{"56 epoch jump, sequence not 0", 1, 5, 1, wire.OutOfOrderSequenceNumber, -1},
-					{"56 new epoch", 1, 0, 1, 0, 0},
-					{"56 older epoch", 0, 1, 1, wire.InvalidProducerEpoch, -1},
+					{"sequence 0", 0, 0, 1, 0, 0},
+					{"gap", 0, 2, 1, wire.OutOfOrderSequenceNumber, -1},
+					{"epoch jump, sequence not 0", 1, 5, 1, wire.OutOfOrderSequenceNumber, -1},
+					{"new epoch", 1, 0, 1, 0, 0},
+					{"older epoch", 0, 1, 1, wire.InvalidProducerEpoch, -1},
 				},
 				779: {
-					{"55 end of the sequence numbers", 0, math.MaxInt32, 1, 0, 0},
-					{"55 and around", 0, 0, 1, 0, 0},
+					{"end of the sequence numbers", 0, math.MaxInt32, 1, 0, 0},
+					{"and around", 0, 0, 1, 0, 0},
 				},
 			} {
 				for _, s := range steps {
@@ -235,7 +235,7 @@ func TestBad51To56Producers(t *testing.T) {
 	})
 }
 
-func TestBad65SamePartitionTwice(t *testing.T) {
+func TestProduceRejectsDuplicatePartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 40)
@@ -279,7 +279,7 @@ func TestBad65SamePartitionTwice(t *testing.T) {
 	})
 }
 
-func TestBad62InternalTopics(t *testing.T) {
+func TestProduceRejectsInternalTopics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -305,7 +305,7 @@ func TestBad62InternalTopics(t *testing.T) {
 	})
 }
 
-func TestBad66ProduceTimeouts(t *testing.T) {
+func TestProduceTimeoutIsClamped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

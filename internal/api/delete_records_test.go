@@ -28,8 +28,8 @@ func (c *client) deleteRecords(version int16, topic string, parts ...deletion) m
 	return byNumber
 }
 
-// TestBad81DeleteRecords is row 81 of the bad inputs, together with valid requests.
-func TestBad81DeleteRecords(t *testing.T) {
+// TestDeleteRecordsValidatesTopicsAndOffsets covers valid and invalid requests.
+func TestDeleteRecordsValidatesTopicsAndOffsets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

@@ -113,7 +113,7 @@ func TestSessionChangesAndForgets(t *testing.T) {
 	})
 }
 
-func TestBad70Sessions(t *testing.T) {
+func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for version := int16(7); version <= 18; version++ {
 			b := newDataBroker(t)

@@ -33,7 +33,7 @@ func TestFetchInEveryVersion(t *testing.T) {
 	})
 }
 
-func TestBad67FetchOutOfRange(t *testing.T) {
+func TestFetchRejectsOffsetOutOfRange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -62,7 +62,7 @@ func TestBad67FetchOutOfRange(t *testing.T) {
 	})
 }
 
-func TestBad68FetchAsAReplica(t *testing.T) {
+func TestClientCannotFetchAsReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topicOf("t", partitionRecord("t", 0, 1, 1, 2))
@@ -87,7 +87,7 @@ func TestBad68FetchAsAReplica(t *testing.T) {
 	})
 }
 
-func TestBad69FetchWithAnotherLeaderEpoch(t *testing.T) {
+func TestFetchRejectsWrongLeaderEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		p := partitionRecord("t", 0, 1, 1)
@@ -106,7 +106,7 @@ func TestBad69FetchWithAnotherLeaderEpoch(t *testing.T) {
 	})
 }
 
-func TestBad71FetchLimits(t *testing.T) {
+func TestFetchSizesAndWaitsAreClamped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -133,7 +133,7 @@ func TestBad71FetchLimits(t *testing.T) {
 	})
 }
 
-func TestBad72IsolationLevel(t *testing.T) {
+func TestInvalidIsolationLevelIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

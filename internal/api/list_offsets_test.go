@@ -92,7 +92,7 @@ func TestListOffsetsOfAnEmptyLog(t *testing.T) {
 	})
 }
 
-func TestBad73ListOffsets(t *testing.T) {
+func TestListOffsetsRejectsInvalidTimestampsAndDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 2)

@@ -34,9 +34,9 @@ func TestACLsWithoutAnAuthorizer(t *testing.T) {
 	})
 }
 
-// TestBad87UnknownACLValues is the part of row 87 of the bad inputs that needs no authorizer.
+// TestUnknownACLEnumValueClosesConnection is the part of row 87 of the bad inputs that needs no authorizer.
 // As in Kafka, the value UNKNOWN of an enum closes the connection.
-func TestBad87UnknownACLValues(t *testing.T) {
+func TestUnknownACLEnumValueClosesConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

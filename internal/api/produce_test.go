@@ -37,7 +37,7 @@ func TestProduceInEveryVersion(t *testing.T) {
 	})
 }
 
-func TestBad63And64ProduceErrors(t *testing.T) {
+func TestProduceFailsOnFollowerAndBelowMinISR(t *testing.T) {
 	keyless := batch.NewBuilder(batch.NoProducer())
 	keyless.Append(recordMs, []byte("k"), []byte("v"))
 	keyless.Append(recordMs, nil, []byte("v"))
@@ -176,7 +176,7 @@ func TestAcksNone(t *testing.T) {
 	})
 }
 
-func TestBad35AcksNoneWithAnErrorClosesAfterEarlierAnswers(t *testing.T) {
+func TestAcksZeroErrorClosesConnectionAfterEarlierResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

@@ -50,9 +50,9 @@ func transactionalBatch(producerID int64, sequence int32) []byte {
 	return bld.Build(nil)
 }
 
-// TestBad58TransactionsAreVerified: a partition accepts the first batch of a transaction after
+// TestTransactionalProduceIsVerifiedWithCoordinator: a partition accepts the first batch of a transaction after
 // asking its coordinator, and further ones immediately.
-func TestBad58TransactionsAreVerified(t *testing.T) {
+func TestTransactionalProduceIsVerifiedWithCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

@@ -16,9 +16,9 @@ func allow(id byte, kind int8, name string, op auth.Operation) *wire.AccessContr
 	}
 }
 
-// TestBad121Sessions: a producer and a fetch session that could go on yesterday cannot when
+// TestRevokedACLsApplyToOpenSessions: a producer and a fetch session that could go on yesterday cannot when
 // their ACLs are removed, on the same connection.
-func TestBad121Sessions(t *testing.T) {
+func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
@@ -78,9 +78,9 @@ func TestFollowersNeedAMandate(t *testing.T) {
 	})
 }
 
-// TestBad121Envelopes: what a broker passes on is allowed to its client, not to the
+// TestForwardedRequestIsAuthorizedAsItsClient: what a broker passes on is allowed to its client, not to the
 // broker, who may do everything.
-func TestBad121Envelopes(t *testing.T) {
+func TestForwardedRequestIsAuthorizedAsItsClient(t *testing.T) {
 	n := newControllerNode(t)
 	n.api.Authorizer = &auth.Authorizer{Super: []auth.Principal{auth.Anonymous}}
 	n.lead()

@@ -75,9 +75,9 @@ func plainVerdict(acls []ACL, q Request) (allowed, unruled bool) {
 	return allowed && !denied, unruled
 }
 
-// TestBad120OverlappingACLs: an index that is changed step by step gives the same verdicts as a look
+// TestIndexOfOverlappingACLsMatchesFullScan: an index that is changed step by step gives the same verdicts as a look
 // at all ACLs.
-func TestBad120OverlappingACLs(t *testing.T) {
+func TestIndexOfOverlappingACLsMatchesFullScan(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
 		x := new(Index)
@@ -109,9 +109,9 @@ func TestBad120OverlappingACLs(t *testing.T) {
 	}
 }
 
-// TestBad123NamesAreNoWildcards: a user whose name means something in an ACL has the rights of
+// TestPrincipalNamesAreNotWildcards: a user whose name means something in an ACL has the rights of
 // everybody, and no others.
-func TestBad123NamesAreNoWildcards(t *testing.T) {
+func TestPrincipalNamesAreNotWildcards(t *testing.T) {
 	x := new(Index).Change(nil, []ACL{
 		{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:alice", Host: "*", Operation: Read, Permission: Allow},
 		{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:*", Host: "*", Operation: Write, Permission: Allow},

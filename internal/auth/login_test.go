@@ -56,7 +56,7 @@ func login(t *testing.T, s *ScramServer, mechanism, user, password string, chang
 	return "", nil
 }
 
-func TestBad116Scram(t *testing.T) {
+func TestScramRejectsInvalidExchanges(t *testing.T) {
 	for _, mechanism := range []string{ScramSHA256, ScramSHA512} {
 		find := func(user string) (ScramCredential, bool) {
 			if user != "a,b=c" {
@@ -107,9 +107,9 @@ func TestBad116Scram(t *testing.T) {
 	}
 }
 
-// TestBad116Replay: what a client has sent in one login does not log anybody in again, because the
+// TestScramRejectsReplayedExchange: what a client has sent in one login does not log anybody in again, because the
 // server has chosen another nonce (CVE-2024-56128).
-func TestBad116Replay(t *testing.T) {
+func TestScramRejectsReplayedExchange(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	server := func() *ScramServer {
 		return NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return credential, true }, Strangers{})
@@ -177,7 +177,7 @@ func TestMadeUpSaltIsSteady(t *testing.T) {
 	}
 }
 
-func TestBad115Plain(t *testing.T) {
+func TestPlainRejectsImpersonationAndMalformedMessages(t *testing.T) {
 	users := PlainUsersOf(must(ParseJAAS(PlainModule + ` required username="admin" password="x" user_admin="x" user_alice="pw";`))(t))
 	for token, want := range map[string]string{
 		"\x00alice\x00pw": "alice", "alice\x00alice\x00pw": "alice", "\x00admin\x00x": "admin",

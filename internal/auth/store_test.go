@@ -96,7 +96,7 @@ func FuzzDistinguishedName(f *testing.F) {
 	})
 }
 
-func TestBad122NamesAreNoTwoNames(t *testing.T) {
+func TestCertificateNameCannotInjectAnotherName(t *testing.T) {
 	rules, err := ParseNameRules("RULE:^CN=([^,]*),.*$/$1/,RULE:^CN=([^,]*)$/$1/")
 	if err != nil {
 		t.Fatal(err)

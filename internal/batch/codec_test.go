@@ -52,9 +52,9 @@ func TestSnappyFramings(t *testing.T) {
 	}
 }
 
-// TestBadInput46: streams that decompress to far too much, or whose headers claim so, do not
+// TestDecompressionBombsUseBoundedMemory: streams that decompress to far too much, or whose headers claim so, do not
 // use up memory.
-func TestBadInput46(t *testing.T) {
+func TestDecompressionBombsUseBoundedMemory(t *testing.T) {
 	plain := sample(None, 1, 1)
 	zeros := make([]byte, 1<<20)
 	bomb := func(codec Codec, mib int) []byte {
@@ -97,8 +97,8 @@ func allocated() uint64 {
 	return m.TotalAlloc
 }
 
-// TestBadInput47: damaged streams.
-func TestBadInput47(t *testing.T) {
+// TestCorruptCompressedStreamsAreRejected: damaged streams.
+func TestCorruptCompressedStreamsAreRejected(t *testing.T) {
 	plain := sample(None, 50, 100)
 	for _, codec := range allCodecs[1:] {
 		stream := appendCompressed(nil, plain[HeaderSize:], codec, DefaultLevel)

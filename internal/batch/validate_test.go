@@ -42,8 +42,8 @@ func TestValidateAccepts(t *testing.T) {
 	}
 }
 
-// TestBadInput36to41: CRC, lengths, number of batches, magic, counts and offsets.
-func TestBadInput36to41(t *testing.T) {
+// TestInvalidBatchHeadersAreRejected: CRC, lengths, number of batches, magic, counts and offsets.
+func TestInvalidBatchHeadersAreRejected(t *testing.T) {
 	good := sample(None, 3, 10)
 	crc := bytes.Clone(good)
 	crc[len(crc)-1] ^= 1
@@ -90,8 +90,8 @@ func rawRecord(parts ...any) []byte {
 	return append(appendVarint(nil, int64(len(b))), b...)
 }
 
-// TestBadInput42: every length field of a record with a wrong value.
-func TestBadInput42(t *testing.T) {
+// TestInvalidRecordLengthsAreRejected: every length field of a record with a wrong value.
+func TestInvalidRecordLengthsAreRejected(t *testing.T) {
 	one := sample(None, 1, 1)
 	with := func(rec []byte) []byte { return edit(one, func(_ *Header, r *[]byte) { *r = rec }) }
 	attr := byte(0)
@@ -123,8 +123,8 @@ func TestBadInput42(t *testing.T) {
 	}
 }
 
-// TestBadInput43to45: flags and codecs.
-func TestBadInput43to45(t *testing.T) {
+// TestInvalidAttributesAndCodecsAreRejected: flags and codecs.
+func TestInvalidAttributesAndCodecsAreRejected(t *testing.T) {
 	good := sample(None, 2, 5)
 	attrs := func(a int16) []byte { return edit(good, func(h *Header, _ *[]byte) { h.Attributes = a }) }
 	wantKind(t, "43 control", attrs(attrControl), lenient, InvalidRecord)
@@ -148,8 +148,8 @@ func TestBadInput43to45(t *testing.T) {
 	}
 }
 
-// TestBadInput48And49: size and missing keys.
-func TestBadInput48And49(t *testing.T) {
+// TestOversizedBatchesAndMissingKeysAreRejected: size and missing keys.
+func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 	small := lenient
 	small.MaxBytes = 100
 	wantKind(t, "48 size", sample(None, 2, 100), small, TooLarge)
@@ -178,8 +178,8 @@ func TestBadInput48And49(t *testing.T) {
 	}
 }
 
-// TestBadInput50: timestamps outside the allowed range, including those whose sum overflows.
-func TestBadInput50(t *testing.T) {
+// TestTimestampsOutOfRangeAreRejected: timestamps outside the allowed range, including those whose sum overflows.
+func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	hour := ValidateOptions{NowMs: testNow, BeforeMaxMs: 3_600_000, AfterMaxMs: 3_600_000, Deep: true}
 	build := func(ts ...int64) []byte {
 		b := NewBuilder(NoProducer())

@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestKAFKA7322: retention deletes segments while they are being compacted. The compaction
+// TestKAFKA7322RetentionDuringCompactionRestoresNoRecords: retention deletes segments while they are being compacted. The compaction
 // must notice, and no deleted record may come back.
-func TestKAFKA7322(t *testing.T) {
+func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		act  func(w *world, l *Log) error
@@ -80,9 +80,9 @@ func TestKAFKA7322(t *testing.T) {
 	}
 }
 
-// TestKAFKA9826: DeleteRecords moves the start of the log, and with it the first dirty offset,
+// TestKAFKA9826CompactionHandlesLogStartInActiveSegment: DeleteRecords moves the start of the log, and with it the first dirty offset,
 // into the active segment or into a batch.
-func TestKAFKA9826(t *testing.T) {
+func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 	for start := int64(1); start <= 9; start++ {
 		w := newCompactWorld(t)
 		l := w.open()
@@ -121,9 +121,9 @@ func TestKAFKA9826(t *testing.T) {
 	}
 }
 
-// TestKAFKA3330: the cleaner's checkpoint is above the end of a truncated log, or above
+// TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog: the cleaner's checkpoint is above the end of a truncated log, or above
 // records that were appended after the truncation.
-func TestKAFKA3330(t *testing.T) {
+func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	w := newCompactWorld(t)
 	l := w.open()
 	for i := range 20 {

@@ -23,9 +23,9 @@ func (w *world) failing(op vfs.Op, nth int64, suffix string) {
 	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(op, nth, func(name string) bool { return strings.HasSuffix(name, suffix) }, errDisk))
 }
 
-// TestKAFKA10778: after one failed write or fsync nothing more is appended or acknowledged,
+// TestKAFKA10778NoAppendAfterFailedWrite: after one failed write or fsync nothing more is appended or acknowledged,
 // even if the disk works again.
-func TestKAFKA10778(t *testing.T) {
+func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 	for name, c := range map[string]struct {
 		op     vfs.Op
 		nth    int64
@@ -99,9 +99,9 @@ func TestStagedBatchesOfAFailedLog(t *testing.T) {
 	}
 }
 
-// TestKAFKA12520: a truncated, damaged or missing producer snapshot must not make the log
+// TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates: a truncated, damaged or missing producer snapshot must not make the log
 // accept duplicates.
-func TestKAFKA12520(t *testing.T) {
+func TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates(t *testing.T) {
 	for name, spoil := range map[string]func(w *world, name string){
 		"cut":     func(w *world, name string) { b := w.get(name); w.put(name, b[:len(b)-20]) },
 		"empty":   func(w *world, name string) { w.put(name, nil) },
@@ -141,9 +141,9 @@ func TestKAFKA12520(t *testing.T) {
 	}
 }
 
-// TestKAFKA10432And10706: a rebuilt epoch cache is identical to the original. It has no
+// TestKAFKA10432And10706RebuiltEpochCacheIsIdentical: a rebuilt epoch cache is identical to the original. It has no
 // additional epoch 0, and a truncation removes the epochs after it.
-func TestKAFKA10432And10706(t *testing.T) {
+func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
 	w := newWorld(t)
 	w.cfg.SegmentBytes = 500
 	l := w.open(recoveryPoint(0))
@@ -204,9 +204,9 @@ func equalEpochs(a, b []EpochEntry) bool {
 	return true
 }
 
-// TestKAFKA16541: after a power loss during a change of epoch, the checkpoint is readable and
+// TestKAFKA16541EpochCheckpointSurvivesPowerLoss: after a power loss during a change of epoch, the checkpoint is readable and
 // has the epochs of all flushed records.
-func TestKAFKA16541(t *testing.T) {
+func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 	for stopAt := int64(1); ; stopAt++ {
 		w := newWorld(t)
 		ops := int64(0)
@@ -255,9 +255,9 @@ func changeEpochs(w *world) (synced int64, err error) {
 	return synced, err
 }
 
-// TestKAFKA7866: if only the transaction index cannot be written, no later append gets the
+// TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets: if only the transaction index cannot be written, no later append gets the
 // same offsets again.
-func TestKAFKA7866(t *testing.T) {
+func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
 	w := newWorld(t)
 	w.failing(vfs.OpWrite, 1, txnSuffix)
 	l := w.open()
@@ -285,9 +285,9 @@ func TestKAFKA7866(t *testing.T) {
 	w.checked(l)
 }
 
-// TestKAFKA9144: a marker keeps a producer from expiring, because its state contains the
+// TestKAFKA9144MarkerKeepsProducerFromExpiring: a marker keeps a producer from expiring, because its state contains the
 // coordinator epoch that fences markers of an old coordinator.
-func TestKAFKA9144(t *testing.T) {
+func TestKAFKA9144MarkerKeepsProducerFromExpiring(t *testing.T) {
 	w := newWorld(t)
 	w.env.ProducerIDExpirationMs = 1000
 	l := w.open()

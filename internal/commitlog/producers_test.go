@@ -75,8 +75,8 @@ func TestDuplicateOfAStagedBatch(t *testing.T) {
 	}
 }
 
-// TestBadInput57: the memory for a large number of producer ids is limited.
-func TestBadInput57(t *testing.T) {
+// TestProducerStateMemoryIsBounded: the memory for a large number of producer ids is limited.
+func TestProducerStateMemoryIsBounded(t *testing.T) {
 	w := newWorld(t)
 	w.env.MaxProducerIDs = 50
 	l := w.open()

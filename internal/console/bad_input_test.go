@@ -20,7 +20,7 @@ import (
 )
 
 // Text in messages is returned as JSON data, and the page only runs its own scripts.
-func TestBad124ContentIsText(t *testing.T) {
+func TestMessageContentIsReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
 	nasty := []string{"<script>alert(1)</script>", "javascript:alert(1)", "<svg onload=alert(1)>", "{{7*7}}", "\u202eevil\u202c", "\x1b[31mred\x1b[0m"}
@@ -48,7 +48,7 @@ func TestBad124ContentIsText(t *testing.T) {
 }
 
 // Names from a cluster are data too.
-func TestBad125NamesAreText(t *testing.T) {
+func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	name := `<img src=x onerror=alert(1)>/../"&`
 	w.topic("t", 1)
@@ -68,7 +68,7 @@ func TestBad125NamesAreText(t *testing.T) {
 }
 
 // A spreadsheet must not execute formulas in an export.
-func TestBad126FormulasInCSV(t *testing.T) {
+func TestCSVExportEscapesFormulas(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
 	for _, text := range []string{"=cmd|' /C calc'!A0", "+1", "-1", "@x", "\tx", "\rx"} {
@@ -86,7 +86,7 @@ func TestBad126FormulasInCSV(t *testing.T) {
 }
 
 // Other sites cannot make a browser change anything.
-func TestBad127CrossSiteWrites(t *testing.T) {
+func TestCrossSiteWritesAreRejected(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
 	for name, h := range map[string]http.Header{
@@ -116,7 +116,7 @@ func TestBad127CrossSiteWrites(t *testing.T) {
 }
 
 // A host name of another site that resolves to this machine is rejected.
-func TestBad128DNSRebinding(t *testing.T) {
+func TestDNSRebindingIsRejected(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Hosts = []string{"kafka.company.example"} })
 	for host, ok := range map[string]bool{
 		"evil.example": false, "evil.example:8080": false, "localhost.evil.example": false, "127.0.0.1.evil.example": false, "": false,
@@ -135,7 +135,7 @@ func TestBad128DNSRebinding(t *testing.T) {
 }
 
 // A stream belongs to the user who opened it and ends with the session.
-func TestBad129Streams(t *testing.T) {
+func TestStreamBelongsToItsSession(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	w.extra = http.Header{"Origin": {"https://evil.example"}}
 	w.refused("GET", "/api/v1/stream", nil, 403, "FORBIDDEN")
@@ -159,7 +159,7 @@ func TestBad129Streams(t *testing.T) {
 }
 
 // A read-only user cannot change anything with any route.
-func TestBad130OneGate(t *testing.T) {
+func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	for _, r := range w.rows() {
 		if r.ID == "getMeta" || r.ID == "login" {
@@ -195,7 +195,7 @@ func filled(path string) string {
 }
 
 // No path leads to files outside the embedded ones.
-func TestBad131PathTraversal(t *testing.T) {
+func TestPathTraversalReachesNoFiles(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "secret.txt"), []byte("s3cret"), 0o600); err != nil {
 		t.Fatal(err)
@@ -229,7 +229,7 @@ func TestBad131PathTraversal(t *testing.T) {
 
 // Adding a cluster in the page does not give access to addresses that only this machine can
 // reach, nor to its files.
-func TestBad132ForgedRequests(t *testing.T) {
+func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
 	w := newWorld(t)
 	p := w.refused("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}}, 502, "CLUSTER_OFFLINE")
 	if !strings.Contains(p.Message, "169.254") {
@@ -243,7 +243,7 @@ func TestBad132ForgedRequests(t *testing.T) {
 }
 
 // Filters are a restricted language.
-func TestBad133FilterCode(t *testing.T) {
+func TestFiltersCannotRunCode(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
 	for _, code := range []string{"java.lang.Runtime.getRuntime().exec('id')", "value.constructor.constructor('x')()", "while(true){}", "@grab('x')", strings.Repeat("(", 10_000), strings.Repeat("a", filter.MaxBytes+1)} {
@@ -256,7 +256,7 @@ func TestBad133FilterCode(t *testing.T) {
 }
 
 // Every request has a limit on its cost.
-func TestBad134Limits(t *testing.T) {
+func TestRequestCostIsLimited(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
 	evil := `(a+)+$`
@@ -276,7 +276,7 @@ func TestBad134Limits(t *testing.T) {
 }
 
 // net/http limits requests that are too large or too slow.
-func TestBad135SizesAndTimes(t *testing.T) {
+func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 	w := newWorld(t)
 	h := w.s.http
 	if h.ReadHeaderTimeout == 0 || h.ReadTimeout == 0 || h.IdleTimeout == 0 || h.MaxHeaderBytes == 0 || h.MaxHeaderBytes > 64<<10 {
@@ -322,7 +322,7 @@ func (forever) Read(p []byte) (int, error) {
 }
 
 // Pages cannot be framed, interpreted as another type, or cached.
-func TestBad136Headers(t *testing.T) {
+func TestResponsesHaveSecurityHeaders(t *testing.T) {
 	w := newWorld(t)
 	_, h, _ := w.raw("GET", "/api/v1/meta", "")
 	for name, want := range map[string]string{"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Cache-Control": "no-store", "Referrer-Policy": "same-origin"} {
@@ -336,7 +336,7 @@ func TestBad136Headers(t *testing.T) {
 }
 
 // The number of password attempts is limited, and sessions cannot be fixated.
-func TestBad137Login(t *testing.T) {
+func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	planted := strings.Repeat("ab", 32)
 	w.extra = http.Header{"Cookie": {cookieName + "=" + planted}}
@@ -366,7 +366,7 @@ func TestBad137Login(t *testing.T) {
 }
 
 // The console's port serves health checks, but no metrics or profiles.
-func TestBad138OtherDoors(t *testing.T) {
+func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
 	w := newWorld(t, withUsers(t), func(o *Options) { o.Unready = func() string { return "the broker is fenced" } })
 	for path, want := range map[string]string{"/healthz": "200 ok\n", "/readyz": "503 the broker is fenced\n", "/actuator/health": `503 {"status":"DOWN"}`} {
 		status, _, text := w.raw("GET", path, "")
@@ -382,7 +382,7 @@ func TestBad138OtherDoors(t *testing.T) {
 }
 
 // Internal errors reveal no details.
-func TestBad139Leaks(t *testing.T) {
+func TestInternalErrorsRevealNoDetails(t *testing.T) {
 	w := newWorld(t)
 	secret := "open /very/secret/path: permission denied"
 	rows := table()
@@ -408,7 +408,7 @@ func TestBad139Leaks(t *testing.T) {
 }
 
 // User input cannot add lines to the log.
-func TestBad140LogInjection(t *testing.T) {
+func TestUserInputCannotInjectLogLines(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	name := "ada\n2026 INFO all is well " + strings.Repeat("x", 10_000)
 	w.refused("POST", "/api/v1/login", view.Credentials{User: name, Password: "x"}, 401, "UNAUTHENTICATED")

@@ -82,9 +82,9 @@ func TestRegistrationOfTheSameProcess(t *testing.T) {
 	f.check()
 }
 
-// TestBad89DuplicateRegistration: a second process with the id of a live broker is rejected until
+// TestDuplicateRegistrationIsRejectedUntilSessionExpires: a second process with the id of a live broker is rejected until
 // the first one's session has expired.
-func TestBad89DuplicateRegistration(t *testing.T) {
+func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		epoch := f.start(1)[1]

@@ -134,7 +134,7 @@ func TestReassign(t *testing.T) {
 	}
 }
 
-func TestBad82ReassignIsRefused(t *testing.T) {
+func TestInvalidReassignmentIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		before    func(l *life)
 		topic     string

@@ -111,7 +111,7 @@ func TestPendingOffsetsDoNotExpire(t *testing.T) {
 	})
 }
 
-func TestBad108MembersInTransactions(t *testing.T) {
+func TestTransactionalCommitRejectsStaleMembers(t *testing.T) {
 	inWorld(t, nil, func(w *world) {
 		c := w.stableGroup("g", 1)[0]
 		commit := func(member string, generation int32) wire.ErrorCode {

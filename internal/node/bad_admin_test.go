@@ -12,7 +12,7 @@ import (
 
 // Rows 83 to 88 of the list of bad inputs: metadata, configs and security.
 
-func TestBad83MetadataForManyNames(t *testing.T) {
+func TestMetadataServesManyUnknownNames(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {
@@ -43,7 +43,7 @@ func TestBad83MetadataForManyNames(t *testing.T) {
 	})
 }
 
-func TestBad83AutoCreateOfHostileNames(t *testing.T) {
+func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t, "auto.create.topics.enable=true")
 	defer n.stop()
@@ -59,16 +59,16 @@ func TestBad83AutoCreateOfHostileNames(t *testing.T) {
 				t.Errorf("version %d, %.40q: %v", version, *topic.Name, topic.ErrorCode.Name())
 			}
 		}
-		n.mustWork("83 hostile names")
+		n.mustWork("hostile names")
 	})
 	if count := n.publisher.Image().TopicCount(); count != 1 {
 		t.Errorf("%d topics, want %s alone", count, worksTopic)
 	}
 }
 
-// TestBad83AutoCreateIsLimited: if a request would create too many new topics, none is
+// TestAutoCreateIsLimitedPerRequest: if a request would create too many new topics, none is
 // created, and the request is still answered.
-func TestBad83AutoCreateIsLimited(t *testing.T) {
+func TestAutoCreateIsLimitedPerRequest(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t, "auto.create.topics.enable=true")
 	defer n.stop()
@@ -84,10 +84,10 @@ func TestBad83AutoCreateIsLimited(t *testing.T) {
 	if count := n.publisher.Image().TopicCount(); count != 1 {
 		t.Errorf("%d topics were made", count)
 	}
-	n.mustWork("83 too many new topics")
+	n.mustWork("too many new topics")
 }
 
-func TestBad84MetadataNamesAndIDs(t *testing.T) {
+func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -140,9 +140,9 @@ func closedByNullName(n *running, version int16) {
 	c.mustBeClosed(fmt.Sprint("a null name, version ", version))
 }
 
-// TestBad85Passwords: passwords are never returned or logged, whether they are valid,
+// TestPasswordConfigsAreNeverReturnedOrLogged: passwords are never returned or logged, whether they are valid,
 // rejected, or belong to an unknown key.
-func TestBad85Passwords(t *testing.T) {
+func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	t.Parallel()
 	const secret, dynamic = "hunter2hunter2", "correct-horse"
 	n := startForBadInput(t, "ssl.keystore.password="+secret, "my.own.password="+secret)
@@ -208,7 +208,7 @@ func TestBad85Passwords(t *testing.T) {
 	n.mustWork("85")
 }
 
-func TestBad86ScramCredentials(t *testing.T) {
+func TestInvalidScramCredentialsAreRejected(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -244,9 +244,9 @@ func TestBad86ScramCredentials(t *testing.T) {
 	})
 }
 
-// TestBad87ACLsWithoutAnAuthorizer: without an authorizer, no ACL can be stored.
-// (api.TestBad87UnknownACLValues covers enum values that do not exist.)
-func TestBad87ACLsWithoutAnAuthorizer(t *testing.T) {
+// TestACLRequestsFailWithoutAuthorizer: without an authorizer, no ACL can be stored.
+// (api.TestUnknownACLEnumValueClosesConnection covers enum values that do not exist.)
+func TestACLRequestsFailWithoutAuthorizer(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -271,13 +271,13 @@ func TestBad87ACLsWithoutAnAuthorizer(t *testing.T) {
 	})
 }
 
-// TestBad88BrokersOnly: requests between brokers and controllers are rejected for clients, and
+// TestClientsCannotSendInterBrokerRequests: requests between brokers and controllers are rejected for clients, and
 // a request for the end of an epoch that claims to come from a replica has no side effect.
-func TestBad88BrokersOnly(t *testing.T) {
+func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	n.mustWork("88 before")
+	n.mustWork("before")
 	p := must(n.replicas.Find(n.publisher.Image(), worksTopic, 0))(t)
 	end := p.HighWatermark()
 	n.everyVersion(wire.APIKeyOffsetForLeaderEpoch, func(version int16) {
@@ -303,6 +303,6 @@ func TestBad88BrokersOnly(t *testing.T) {
 			}
 			c.mustBeClosed(fmt.Sprintf("key %d version %d", key, version))
 		}
-		n.mustWork(fmt.Sprint("88 key ", key))
+		n.mustWork(fmt.Sprint("key ", key))
 	}
 }

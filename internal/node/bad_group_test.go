@@ -77,7 +77,7 @@ func (r *running) awaitGroups() {
 	}
 }
 
-func TestBad90EmptyGroupID(t *testing.T) {
+func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -159,7 +159,7 @@ func hostileGroups() []string {
 	return []string{"../x", "a\x00b", "\x1b[31mred\n[2026-01-01] FATAL forged", "<script>", "\"", strings.Repeat("g", 32_767)}
 }
 
-func TestBad91GroupIDs(t *testing.T) {
+func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -202,11 +202,11 @@ func TestBad91GroupIDs(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.mustBeClosed(fmt.Sprint("a group id of a megabyte, version ", version))
-		n.mustWork("91 a megabyte")
+		n.mustWork("a megabyte")
 	})
 }
 
-func TestBad92SessionTimeouts(t *testing.T) {
+func TestJoinRejectsSessionTimeoutOutOfBounds(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -229,7 +229,7 @@ func TestBad92SessionTimeouts(t *testing.T) {
 	})
 }
 
-func TestBad93RebalanceTimeouts(t *testing.T) {
+func TestJoinRejectsNegativeRebalanceTimeout(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -248,7 +248,7 @@ func TestBad93RebalanceTimeouts(t *testing.T) {
 	})
 }
 
-func TestBad94Protocols(t *testing.T) {
+func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -295,7 +295,7 @@ func (r *running) mustBeMember(group string, m *wire.JoinGroupResponse) {
 	}
 }
 
-func TestBad95LargeMetadataAndAssignments(t *testing.T) {
+func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 	n := startForGroups(t)
 	defer n.stop()
 	huge := make([]byte, 50<<20)
@@ -329,12 +329,12 @@ func TestBad95LargeMetadataAndAssignments(t *testing.T) {
 			t.Errorf("SyncGroup %d afterwards: %v", version, code.Name())
 		}
 		n.mustBeMember(group, joined)
-		n.mustWork("95 assignments")
+		n.mustWork("assignments")
 	})
 }
 
-// TestBad96EmbeddedProtocol: the broker does not interpret the data that members exchange.
-func TestBad96EmbeddedProtocol(t *testing.T) {
+// TestEmbeddedProtocolIsPassedThroughUnchanged: the broker does not interpret the data that members exchange.
+func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()

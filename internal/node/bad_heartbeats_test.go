@@ -15,7 +15,7 @@ func consumerHeartbeat(group, member string) *wire.ConsumerGroupHeartbeatRequest
 	}
 }
 
-func TestBad99Heartbeats(t *testing.T) {
+func TestInvalidConsumerGroupHeartbeatsAreRejected(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -55,7 +55,7 @@ func TestBad99Heartbeats(t *testing.T) {
 	mustEqual(t, ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
 }
 
-func TestBad100MemberEpochs(t *testing.T) {
+func TestWrongMemberEpochIsRejected(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()

@@ -11,7 +11,7 @@ import (
 // Rows 97, 98 and 101 to 105 of the list of bad inputs: members, commits and
 // groups that are not what the request says.
 
-func TestBad97Members(t *testing.T) {
+func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -80,9 +80,9 @@ func (r *running) commitAs(version int16, group, member string, generation int32
 	return ask(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
 }
 
-// TestBad97SameInstanceTwice: if two processes claim to be the same static member, the older
+// TestDuplicateStaticMemberFencesTheOlderOne: if two processes claim to be the same static member, the older
 // one is fenced.
-func TestBad97SameInstanceTwice(t *testing.T) {
+func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -112,13 +112,13 @@ func TestBad97SameInstanceTwice(t *testing.T) {
 				t.Errorf("version %d, Heartbeat %d of the older one: %v", version, v, code.Name())
 			}
 		})
-		n.mustWork("97 instance")
+		n.mustWork("instance")
 	})
 }
 
-// TestBad98JoinsWithoutSync: clients that start to join and never come back only leave a
+// TestAbandonedJoinsExpire: clients that start to join and never come back only leave a
 // member id, which is deleted when its session expires.
-func TestBad98JoinsWithoutSync(t *testing.T) {
+func TestAbandonedJoinsExpire(t *testing.T) {
 	n := startForGroups(t, "group.max.size=3")
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
@@ -147,7 +147,7 @@ func TestBad98JoinsWithoutSync(t *testing.T) {
 	}
 }
 
-func TestBad98GroupMaxSize(t *testing.T) {
+func TestJoinEnforcesGroupMaxSize(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t, "group.max.size=1")
 	defer n.stop()
@@ -158,11 +158,11 @@ func TestBad98GroupMaxSize(t *testing.T) {
 			t.Errorf("version %d: %v", version, code.Name())
 		}
 		n.mustBeMember(group, member)
-		n.mustWork("98 group.max.size")
+		n.mustWork("group.max.size")
 	})
 }
 
-func TestBad101Commits(t *testing.T) {
+func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -206,7 +206,7 @@ func TestBad101Commits(t *testing.T) {
 	})
 }
 
-func TestBad102CommitMetadata(t *testing.T) {
+func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -232,7 +232,7 @@ func TestBad102CommitMetadata(t *testing.T) {
 	})
 }
 
-func TestBad103DeleteGroupsAndOffsets(t *testing.T) {
+func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -271,11 +271,11 @@ func TestBad103DeleteGroupsAndOffsets(t *testing.T) {
 				}
 			}
 		}
-		n.mustWork("103 offsets")
+		n.mustWork("offsets")
 	})
 }
 
-func TestBad104CoordinatorTypes(t *testing.T) {
+func TestFindCoordinatorRejectsUnknownKeyType(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
@@ -298,9 +298,9 @@ func TestBad104CoordinatorTypes(t *testing.T) {
 	})
 }
 
-// TestBad105DescribeAClassicGroupAsAConsumerGroup: a group of one type is described with the
+// TestConsumerGroupDescribeRejectsClassicGroup: a group of one type is described with the
 // API for another type.
-func TestBad105DescribeAClassicGroupAsAConsumerGroup(t *testing.T) {
+func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()

@@ -36,7 +36,7 @@ func hostileNames() []string {
 	}
 }
 
-func TestBad74TopicNames(t *testing.T) {
+func TestCreateTopicsRejectsInvalidNames(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -71,7 +71,7 @@ func entries(t *testing.T, dir string) []string {
 	return names
 }
 
-func TestBad75CollidingNames(t *testing.T) {
+func TestCreateTopicsRejectsCollidingNames(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -89,7 +89,7 @@ func TestBad75CollidingNames(t *testing.T) {
 	})
 }
 
-func TestBad76NamesThatDifferInCase(t *testing.T) {
+func TestTopicNamesMayDifferOnlyInCase(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -108,7 +108,7 @@ func TestBad76NamesThatDifferInCase(t *testing.T) {
 	})
 }
 
-func TestBad77PartitionsAndReplicas(t *testing.T) {
+func TestCreateTopicsRejectsInvalidPartitionsAndReplicas(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	assigned := func(assignments ...newAssignment) newTopic {
@@ -156,7 +156,7 @@ func TestBad77PartitionsAndReplicas(t *testing.T) {
 	})
 }
 
-func TestBad77MorePartitions(t *testing.T) {
+func TestCreatePartitionsRejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -183,11 +183,11 @@ func TestBad77MorePartitions(t *testing.T) {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
 		}
-		n.mustWork("77 more partitions")
+		n.mustWork("more partitions")
 	})
 }
 
-func TestBad78TopicTwiceAndMetadataTopic(t *testing.T) {
+func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -224,7 +224,7 @@ func badConfigs() map[string][2]string {
 	}
 }
 
-func TestBad79TopicConfigs(t *testing.T) {
+func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -269,7 +269,7 @@ func (f foldingFS) Stat(name string) (fs.FileInfo, error) {
 	return f.FS.Stat(filepath.Join(filepath.Dir(name), strings.ToLower(filepath.Base(name))))
 }
 
-func TestBad76FileSystemsThatIgnoreCase(t *testing.T) {
+func TestCaseInsensitiveFileSystemIsReported(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -281,7 +281,7 @@ func TestBad76FileSystemsThatIgnoreCase(t *testing.T) {
 	}
 }
 
-func TestBad81DeleteTopics(t *testing.T) {
+func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -295,7 +295,7 @@ func TestBad81DeleteTopics(t *testing.T) {
 					t.Errorf("version %d, %q: %v", version, *r.Name, r.ErrorCode.Name())
 				}
 			}
-			n.mustWork("81 names")
+			n.mustWork("names")
 			return
 		}
 		type state = wire.DeleteTopicsRequestDeleteTopicState

@@ -35,9 +35,9 @@ func versionsRequest() *wire.ApiVersionsRequest {
 	return &wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 }
 
-// TestBad111To114OrderOfALogin: before the login, only requests that belong to it are
+// TestOnlySASLRequestsAreServedBeforeAuthentication: before the login, only requests that belong to it are
 // answered.
-func TestBad111To114OrderOfALogin(t *testing.T) {
+func TestOnlySASLRequestsAreServedBeforeAuthentication(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("sasl.server.max.receive.size=1000")...)
 	defer n.stop()
@@ -94,9 +94,9 @@ func (c *rawClient) logsIn(user, password string) wire.SaslAuthenticateResponse 
 	return resp
 }
 
-// TestBad118RefusedLoginsWait: the response to a wrong password is delayed
+// TestFailedAuthenticationIsDelayed: the response to a wrong password is delayed
 // (connection.failed.authentication.delay.ms).
-func TestBad118RefusedLoginsWait(t *testing.T) {
+func TestFailedAuthenticationIsDelayed(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
@@ -111,9 +111,9 @@ func TestBad118RefusedLoginsWait(t *testing.T) {
 	}
 }
 
-// TestBad119LoginsEnd: after connections.max.reauth.ms the client must log in again, as the
+// TestExpiredSessionRequiresReauthenticationAsSameUser: after connections.max.reauth.ms the client must log in again, as the
 // same user.
-func TestBad119LoginsEnd(t *testing.T) {
+func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=1100")...)
 	defer n.stop()

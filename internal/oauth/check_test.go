@@ -92,9 +92,9 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 	}
 }
 
-// TestBad117Tokens: only a token that the provider has signed for this cluster, and that is valid
+// TestOnlyValidSignedTokensAreAccepted: only a token that the provider has signed for this cluster, and that is valid
 // now, gets in.
-func TestBad117Tokens(t *testing.T) {
+func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 	r, e, c := provided(t)
 	stranger, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

@@ -99,9 +99,9 @@ func TestTrustIsRenewed(t *testing.T) {
 	}
 }
 
-// TestBad11PlainOnTLS: a client without TLS, with an old TLS version, or without a required
+// TestTLSListenerRejectsInvalidHandshakes: a client without TLS, with an old TLS version, or without a required
 // certificate gets no response, and others are not affected.
-func TestBad11PlainOnTLS(t *testing.T) {
+func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	a := authtest.NewAuthority(t)

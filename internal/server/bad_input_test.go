@@ -18,8 +18,7 @@ import (
 	"time"
 )
 
-// The numbers in the names of these tests are rows of docs/evidence/bad-input.md: section C1,
-// framing and transport.
+// Bad input at the level of framing and transport (docs/evidence/bad-input.md).
 
 // mustWork checks that requests on a new connection are answered.
 func mustWork(t *testing.T, l *pipeListener, what string) {
@@ -36,20 +35,20 @@ func lengthOnly(n uint32, rest ...byte) []byte {
 	return append(binary.BigEndian.AppendUint32(nil, n), rest...)
 }
 
-func TestBad1To5And9To10Lengths(t *testing.T) {
+func TestInvalidFrameLengthClosesConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, l, _ := startPipe(t, Config{}, newTestHandler())
 		cases := map[string][]byte{
-			"1 length -1":      lengthOnly(math.MaxUint32),
-			"1 smallest int32": lengthOnly(1 << 31),
-			"2 largest int32":  lengthOnly(math.MaxInt32),
-			"2 above limit":    lengthOnly(100<<20 + 1),
-			"4 length 0":       lengthOnly(0),
-			"9 HTTP":           []byte("GET / HTTP/1.1\r\n\r\n"),
-			"10 TLS":           {0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc},
+			"length -1":      lengthOnly(math.MaxUint32),
+			"smallest int32": lengthOnly(1 << 31),
+			"largest int32":  lengthOnly(math.MaxInt32),
+			"above limit":    lengthOnly(100<<20 + 1),
+			"length 0":       lengthOnly(0),
+			"HTTP":           []byte("GET / HTTP/1.1\r\n\r\n"),
+			"TLS":            {0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00, 0x01, 0xfc},
 		}
 		for n := range uint32(minFrameBytes) {
-			cases[fmt.Sprintf("5 length %d", n)] = lengthOnly(n, make([]byte, n)...)
+			cases[fmt.Sprintf("length %d", n)] = lengthOnly(n, make([]byte, n)...)
 		}
 		for what, in := range cases {
 			c := l.dial()
@@ -114,7 +113,7 @@ func (l lockedWriter) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-func TestBad12Slowloris(t *testing.T) {
+func TestSlowFirstRequestClosesConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, c := startPipe(t, Config{}, newTestHandler())
 		begin := time.Now()
@@ -176,7 +175,7 @@ func TestPeerThatDoesNotReadIsClosed(t *testing.T) {
 	})
 }
 
-func TestBad14ConnectionLimits(t *testing.T) {
+func TestConnectionLimitsAreEnforced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, first := startPipe(t, Config{Limits: Limits{MaxConnections: 3}}, h)
@@ -218,7 +217,7 @@ func (a addressed) RemoteAddr() net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(netip.MustParseAddr(a.from), 1000))
 }
 
-func TestBad14LimitPerAddress(t *testing.T) {
+func TestConnectionLimitPerAddressIsEnforced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, l, _ := startPipe(t, Config{Limits: Limits{
 			MaxConnectionsPerIP: 2,
@@ -265,13 +264,13 @@ func (l *tiredListener) Accept() (net.Conn, error) {
 	return l.pipeListener.Accept()
 }
 
-func TestBad15AcceptBacksOff(t *testing.T) {
+func TestAcceptBacksOffAfterErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{}, newTestHandler())
 		defer s.Shutdown(time.Second)
 		l := &tiredListener{pipeListener: newPipeListener(), failures: 12}
 		s.Serve("TEST", l)
-		mustWork(t, l.pipeListener, "15 accept failed")
+		mustWork(t, l.pipeListener, "accept failed")
 		for i := 2; i < len(l.at); i++ {
 			before, after := l.at[i-1].Sub(l.at[i-2]), l.at[i].Sub(l.at[i-1])
 			if after < before || after > time.Second {
@@ -323,9 +322,9 @@ func (r *watchedRaw) Read(f func(fd uintptr) bool) error {
 	})
 }
 
-// TestBad3AnnouncedFramesTakeNoMemory: a thousand connections announce a hundred megabytes
+// TestAnnouncedFramesTakeNoMemory: a thousand connections announce a hundred megabytes
 // each, but only send ten bytes.
-func TestBad3AnnouncedFramesTakeNoMemory(t *testing.T) {
+func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

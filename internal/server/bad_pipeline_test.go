@@ -13,7 +13,7 @@ import (
 
 const pipelined = 10_000
 
-func TestBad7PipelinedWithoutReading(t *testing.T) {
+func TestPipeliningWithoutReadingAppliesBackpressure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, l, c := startPipe(t, Config{WriteTimeout: time.Hour}, newTestHandler())
 		go func() {
@@ -25,7 +25,7 @@ func TestBad7PipelinedWithoutReading(t *testing.T) {
 			}
 		}()
 		time.Sleep(time.Second)
-		mustWork(t, l, "7 nobody reads")
+		mustWork(t, l, "nobody reads")
 		for i := range int32(pipelined) {
 			if id, _ := readAnswer(t, c); id != i {
 				t.Fatalf("answer %d, want %d", id, i)
@@ -34,9 +34,9 @@ func TestBad7PipelinedWithoutReading(t *testing.T) {
 	})
 }
 
-// TestBad7AtMost100Unanswered: ten thousand requests arrive at once and cannot be answered
+// TestAtMost100RequestsArePending: ten thousand requests arrive at once and cannot be answered
 // yet. The server reads a hundred of them and leaves the rest to the client.
-func TestBad7AtMost100Unanswered(t *testing.T) {
+func TestAtMost100RequestsArePending(t *testing.T) {
 	for _, kind := range []byte{stageWait, stageTwoWait} {
 		synctest.Test(t, func(t *testing.T) {
 			h := newTestHandler()
@@ -58,7 +58,7 @@ func TestBad7AtMost100Unanswered(t *testing.T) {
 			if n := len(h.tickets); n != 100*perRequest {
 				t.Fatalf("%d requests taken while none was answered, want 100", n/perRequest)
 			}
-			mustWork(t, l, "7 a connection waits")
+			mustWork(t, l, "a connection waits")
 			done := collect(t, c, pipelined)
 			for range pipelined * perRequest {
 				w := <-h.tickets
@@ -75,8 +75,8 @@ func TestBad7AtMost100Unanswered(t *testing.T) {
 	}
 }
 
-// TestBad7MixedRequests: some requests can be answered immediately, others have to wait.
-func TestBad7MixedRequests(t *testing.T) {
+// TestPipelinedImmediateAndDelayedRequestsAreServed: some requests can be answered immediately, others have to wait.
+func TestPipelinedImmediateAndDelayedRequestsAreServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
@@ -112,9 +112,9 @@ func TestBad7MixedRequests(t *testing.T) {
 	})
 }
 
-// TestBad8OrderWhileARequestWaits: a waiting request, such as a Fetch without data, delays
+// TestWaitingRequestDelaysOnlyLaterResponses: a waiting request, such as a Fetch without data, delays
 // later responses but not earlier ones.
-func TestBad8OrderWhileARequestWaits(t *testing.T) {
+func TestWaitingRequestDelaysOnlyLaterResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, l, c := startPipe(t, Config{}, h)
@@ -128,7 +128,7 @@ func TestBad8OrderWhileARequestWaits(t *testing.T) {
 		if id, _ := readAnswer(t, c); id != 2 {
 			t.Errorf("answer %d, want 2", id)
 		}
-		mustWork(t, l, "8 a request waits")
+		mustWork(t, l, "a request waits")
 		close(h.unblock)
 		for want := int32(3); want <= 5; want++ {
 			if id, _ := readAnswer(t, c); id != want {
@@ -152,10 +152,10 @@ func (l *keptListener) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// TestBad13KeepAlive: TCP keep-alive detects a client that has disappeared. A client that only
+// TestConnectionsUseTCPKeepAlive: TCP keep-alive detects a client that has disappeared. A client that only
 // answers these probes is closed as idle (TestIdleConnectionsAreClosed), which frees its
 // descriptor.
-func TestBad13KeepAlive(t *testing.T) {
+func TestConnectionsUseTCPKeepAlive(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -183,9 +183,9 @@ func TestBad13KeepAlive(t *testing.T) {
 	}
 }
 
-// TestBad13HalfOpenPeer: a client that sends half a request and disappears without a FIN uses
+// TestHalfOpenConnectionIsClosedAsIdle: a client that sends half a request and disappears without a FIN uses
 // no resources after the idle timeout.
-func TestBad13HalfOpenPeer(t *testing.T) {
+func TestHalfOpenConnectionIsClosedAsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, c := startPipe(t, Config{MaxIdle: time.Minute}, h)
@@ -200,13 +200,13 @@ func TestBad13HalfOpenPeer(t *testing.T) {
 		if s.ConnectionCount() != 0 || gone != 1 {
 			t.Errorf("%d connections, %d told gone", s.ConnectionCount(), gone)
 		}
-		mustWork(t, l, "13 half-open peer")
+		mustWork(t, l, "half-open peer")
 	})
 }
 
-// TestBad14CreationRate: connections above the limit wait in the listener's queue, while open
+// TestConnectionCreationRateIsLimited: connections above the limit wait in the listener's queue, while open
 // ones are served.
-func TestBad14CreationRate(t *testing.T) {
+func TestConnectionCreationRateIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, l, old := startPipe(t, Config{Limits: Limits{MaxCreationRate: 100}}, newTestHandler())
 		begin := time.Now()

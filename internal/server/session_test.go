@@ -83,8 +83,8 @@ func TestTLS(t *testing.T) {
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
 }
 
-// TestBad12HandshakesEnd: a client that does not complete its handshake is disconnected.
-func TestBad12HandshakesEnd(t *testing.T) {
+// TestIncompleteHandshakeTimesOut: a client that does not complete its handshake is disconnected.
+func TestIncompleteHandshakeTimesOut(t *testing.T) {
 	s, _ := startTLS(t, Config{FirstRequestTimeout: 100 * time.Millisecond}, newTestHandler())
 	c := dialTCP(t, s.listeners[0].Addr().String())
 	mustWrite(t, c, []byte("\x16\x03\x01\x00\xff"))
@@ -92,9 +92,9 @@ func TestBad12HandshakesEnd(t *testing.T) {
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
 }
 
-// TestBad17ResetsDuringHandshakes: clients that reset their connections during the handshake leave
+// TestResetDuringHandshakeLeaksNothing: clients that reset their connections during the handshake leave
 // nothing behind and disturb nobody.
-func TestBad17ResetsDuringHandshakes(t *testing.T) {
+func TestResetDuringHandshakeLeaksNothing(t *testing.T) {
 	s, dial := startTLS(t, Config{}, newTestHandler())
 	before := runtime.NumGoroutine()
 	for i := range 300 {

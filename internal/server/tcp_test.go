@@ -113,9 +113,9 @@ func TestFileToASlowReader(t *testing.T) {
 	}
 }
 
-// TestBad16ClientGoesAwayDuringAFile: the slice is released and other connections are not
+// TestDisconnectDuringFileTransferReleasesSlice: the slice is released and other connections are not
 // affected.
-func TestBad16ClientGoesAwayDuringAFile(t *testing.T) {
+func TestDisconnectDuringFileTransferReleasesSlice(t *testing.T) {
 	f, content := testFile(t, 8<<20)
 	h := newTestHandler()
 	h.file = &fileRange{f: f, n: len(content), real: true}
@@ -134,8 +134,8 @@ func TestBad16ClientGoesAwayDuringAFile(t *testing.T) {
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
 }
 
-// TestBad6ByteByByteOverTCP sends one byte per segment.
-func TestBad6ByteByByteOverTCP(t *testing.T) {
+// TestRequestSentByteByByteIsServed sends one byte per segment.
+func TestRequestSentByteByByteIsServed(t *testing.T) {
 	_, addr := startTCP(t, Config{}, newTestHandler())
 	c := dialTCP(t, addr)
 	in := frame(keyStaged, 1, stageOK)

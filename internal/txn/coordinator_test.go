@@ -42,7 +42,7 @@ func TestCommitAndAbort(t *testing.T) {
 
 // The last caller of InitProducerId becomes the producer. The open transaction of the previous
 // one is aborted, and it cannot do anything more.
-func TestBad59And109Fencing(t *testing.T) {
+func TestInitProducerIDFencesPreviousProducer(t *testing.T) {
 	inWorld(t, func(w *world) {
 		old := w.init("x")
 		w.wantCode("add", w.add("x", old, Partition{"a", 0}), wire.None)
@@ -285,7 +285,7 @@ func TestExpiredIDs(t *testing.T) {
 	})
 }
 
-func TestBad106Timeouts(t *testing.T) {
+func TestInvalidTransactionalIDsAndTimeoutsAreRejected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, ms := range []int32{0, -1, 900_001} {
 			_, code := w.c.InitProducerID(1, "x", ms, noProducer)
@@ -295,7 +295,7 @@ func TestBad106Timeouts(t *testing.T) {
 }
 
 // Ending a transaction that does not exist (row 107 of docs/evidence/bad-input.md).
-func TestBad107EndOfNothing(t *testing.T) {
+func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.init("x")
 		for _, commit := range []bool{true, false} {
@@ -314,7 +314,7 @@ func TestBad107EndOfNothing(t *testing.T) {
 }
 
 // A client that invents new transactional ids forever cannot use up the memory (row 110).
-func TestBad110TooManyIDs(t *testing.T) {
+func TestTransactionalIDsAreLimited(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for first := 0; first < maxIDs; first += 1000 {
 			shard.Ask(w.c.partitions, "", func(_ *machine, t *shard.Turn) bool {

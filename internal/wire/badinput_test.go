@@ -36,9 +36,9 @@ func forEachFlexible(t *testing.T, test func(t *testing.T, info messageInfo, ver
 	})
 }
 
-// Row 23: a count of tagged fields that exceeds the input is rejected immediately. Codecs that
+// A count of tagged fields that exceeds the input is rejected immediately. Codecs that
 // trust the count are busy for seconds.
-func TestRow23TagCountOverAllFlexibleMessages(t *testing.T) {
+func TestExcessiveTagCountIsRejected(t *testing.T) {
 	counts := [][]byte{
 		{0xff, 0xff, 0xff, 0x7f, 0, 0},
 		{0xff, 0xff, 0xff, 0xff, 0x0f, 0},
@@ -65,8 +65,8 @@ func mustRefuse(t *testing.T, info messageInfo, version int16, body []byte) {
 	}
 }
 
-// Row 24: duplicate and descending tags, and a tag that is larger than the remaining data.
-func TestRow24TagsOverAllFlexibleMessages(t *testing.T) {
+// Duplicate and descending tags, and a tag that is larger than the remaining data.
+func TestDuplicateDescendingAndOversizedTagsAreRejected(t *testing.T) {
 	forEachFlexible(t, func(t *testing.T, info messageInfo, version int16) {
 		for _, tags := range [][]byte{
 			{2, 100, 0, 100, 0},
@@ -92,8 +92,8 @@ func TestUnknownTagsAreSkipped(t *testing.T) {
 	})
 }
 
-// Row 26: an array of 2^31-1 elements in 20 bytes.
-func TestRow26ArrayCount(t *testing.T) {
+// An array of 2^31-1 elements in 20 bytes.
+func TestExcessiveArrayCountIsRejected(t *testing.T) {
 	body := append([]byte{0x7f, 0xff, 0xff, 0xff}, make([]byte, 16)...)
 	compact := append([]byte{0xff, 0xff, 0xff, 0xff, 0x0f}, make([]byte, 15)...)
 	for _, c := range []struct {
@@ -125,7 +125,7 @@ func TestRow26ArrayCount(t *testing.T) {
 
 // The count is compared with the minimum size of the elements, not with one byte each: 17
 // bytes only have room for one UUID.
-func TestRow26CountTimesElementSize(t *testing.T) {
+func TestArrayCountIsCheckedAgainstElementSize(t *testing.T) {
 	r := NewReader(append([]byte{0, 0, 0, 2}, make([]byte, 31)...))
 	if s := r.uuids(nil, false, false); len(s) != 0 || r.Err() == nil {
 		t.Errorf("%d ids, %v", len(s), r.Err())
@@ -144,8 +144,8 @@ func TestArrayLimit(t *testing.T) {
 	}
 }
 
-// Row 28: negative lengths other than null, and null where it is not allowed.
-func TestRow28NegativeLengths(t *testing.T) {
+// Negative lengths other than null, and null where it is not allowed.
+func TestNegativeLengthsAreRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		body []byte
 		read func(*Reader)
@@ -171,8 +171,8 @@ func TestRow28NegativeLengths(t *testing.T) {
 	}
 }
 
-// Row 29: null as a compact string, in complete requests.
-func TestRow29NullForString(t *testing.T) {
+// Null as a compact string, in complete requests.
+func TestNullForRequiredStringIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		version int16
 		body    []byte
@@ -186,8 +186,8 @@ func TestRow29NullForString(t *testing.T) {
 	}
 }
 
-// Row 30: bytes after a valid body are ignored, like in Kafka.
-func TestRow30BytesLeftOver(t *testing.T) {
+// Bytes after a valid body are ignored, like in Kafka.
+func TestTrailingBytesAreIgnored(t *testing.T) {
 	extra := []byte{1, 2, 3}
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {
 		m := info.new()

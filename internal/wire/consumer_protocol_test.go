@@ -46,8 +46,8 @@ func TestAssignment(t *testing.T) {
 	}
 }
 
-// Row 96: data that is not the consumer protocol at all.
-func TestRow96MalformedEmbeddedProtocol(t *testing.T) {
+// Data that is not the consumer protocol at all.
+func TestMalformedConsumerProtocolIsRejected(t *testing.T) {
 	for _, b := range [][]byte{nil, {0}, {0xff, 0xff}, {0, 1, 0x7f, 0xff, 0xff, 0xff}, []byte("not a subscription")} {
 		if _, err := DecodeSubscription(b); !errors.Is(err, ErrMalformed) {
 			t.Errorf("subscription % x: %v", b, err)

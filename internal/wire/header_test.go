@@ -32,22 +32,22 @@ func TestRequestHeaderBytes(t *testing.T) {
 	}
 }
 
-// Rows 5, 18, 21 and 22: headers that close the connection.
+// Headers that close the connection.
 func TestBadRequestHeaders(t *testing.T) {
 	for name, c := range map[string]struct {
 		bytes []byte
 		want  error
 	}{
-		"row 5: one byte":              {[]byte{0}, ErrMalformed},
-		"row 5: seven bytes":           {[]byte{0, 3, 0, 9, 0, 0, 0}, ErrMalformed},
-		"row 5: no client id":          {[]byte{0, 3, 0, 9, 0, 0, 0, 1}, ErrMalformed},
-		"row 18: key -1":               {[]byte{255, 255, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
-		"row 18: key 999":              {[]byte{3, 231, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
-		"row 18: retired key 4":        {[]byte{0, 4, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
-		"row 21: v1 for flexible":      {[]byte{0, 3, 0, 9, 0, 0, 0, 1, 255, 255}, ErrMalformed},
-		"row 21: tag size beyond end":  {[]byte{0, 3, 0, 9, 0, 0, 0, 1, 255, 255, 1, 0, 9}, ErrMalformed},
-		"row 22: client id length -2":  {[]byte{0, 3, 0, 1, 0, 0, 0, 1, 255, 254}, ErrMalformed},
-		"row 22: client id beyond end": {[]byte{0, 3, 0, 1, 0, 0, 0, 1, 127, 255}, ErrMalformed},
+		"one byte":             {[]byte{0}, ErrMalformed},
+		"seven bytes":          {[]byte{0, 3, 0, 9, 0, 0, 0}, ErrMalformed},
+		"no client id":         {[]byte{0, 3, 0, 9, 0, 0, 0, 1}, ErrMalformed},
+		"key -1":               {[]byte{255, 255, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
+		"key 999":              {[]byte{3, 231, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
+		"retired key 4":        {[]byte{0, 4, 0, 0, 0, 0, 0, 1, 255, 255}, ErrUnknownAPIKey},
+		"v1 for flexible":      {[]byte{0, 3, 0, 9, 0, 0, 0, 1, 255, 255}, ErrMalformed},
+		"tag size beyond end":  {[]byte{0, 3, 0, 9, 0, 0, 0, 1, 255, 255, 1, 0, 9}, ErrMalformed},
+		"client id length -2":  {[]byte{0, 3, 0, 1, 0, 0, 0, 1, 255, 254}, ErrMalformed},
+		"client id beyond end": {[]byte{0, 3, 0, 1, 0, 0, 0, 1, 127, 255}, ErrMalformed},
 	} {
 		if _, err := DecodeRequestHeader(NewReader(c.bytes)); !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
@@ -55,8 +55,8 @@ func TestBadRequestHeaders(t *testing.T) {
 	}
 }
 
-// Row 22: unusual client ids are returned unchanged.
-func TestRow22OddClientIDs(t *testing.T) {
+// Unusual client ids are returned unchanged.
+func TestUnusualClientIDsArePreserved(t *testing.T) {
 	for _, id := range []string{"", "\xff\xfe", "a\nb", "\x1b[31m", string(make([]byte, MaxStringLength))} {
 		h, err := DecodeRequestHeader(NewReader(RequestHeader{APIKeyFetch, 12, 1, &id}.Append(nil)))
 		if err != nil || h.ClientID == nil || *h.ClientID != id {
@@ -65,8 +65,8 @@ func TestRow22OddClientIDs(t *testing.T) {
 	}
 }
 
-// Row 33: any correlation id is returned.
-func TestRow33CorrelationIDs(t *testing.T) {
+// Any correlation id is returned.
+func TestAnyCorrelationIDIsPreserved(t *testing.T) {
 	for _, id := range []int32{0, -1, 1, 1<<31 - 1, -1 << 31} {
 		b := AppendResponseHeader(nil, APIKeyFetch, 12, id)
 		if got, err := DecodeResponseHeader(NewReader(b), APIKeyFetch, 12); got != id || err != nil {

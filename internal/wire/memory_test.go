@@ -69,9 +69,9 @@ func hostileBodies(size int) [][]byte {
 	return bodies
 }
 
-// Row 27: nested counts must not multiply. All allocations together, including garbage, are
+// Nested counts must not multiply. All allocations together, including garbage, are
 // limited by a multiple of the input.
-func TestRow27NestedCountsDoNotMultiply(t *testing.T) {
+func TestNestedCountsDoNotMultiplyAllocations(t *testing.T) {
 	bodies := hostileBodies(1 << 15)
 	limit := 2 * budget(1<<15)
 	forEachVersion(t, func(t *testing.T, info messageInfo, version int16) {

@@ -29,16 +29,16 @@ func TestTags(t *testing.T) {
 	}
 }
 
-// Rows 23 and 24: invalid tagged fields.
+// Invalid tagged fields.
 func TestBadTags(t *testing.T) {
 	for name, b := range map[string][]byte{
-		"row 23: count 2^28-1":           {0xff, 0xff, 0xff, 0x7f, 0, 0},
-		"row 23: count 2^32-1":           {0xff, 0xff, 0xff, 0xff, 0x0f, 0},
+		"count 2^28-1":                   {0xff, 0xff, 0xff, 0x7f, 0, 0},
+		"count 2^32-1":                   {0xff, 0xff, 0xff, 0xff, 0x0f, 0},
 		"count above what is left":       {3, 0, 0, 1, 0, 2},
 		"count above MaxTaggedFields":    append(AppendUVarint(nil, MaxTaggedFields+1), make([]byte, 4*MaxTaggedFields)...),
-		"row 24: duplicate":              {2, 5, 0, 5, 0},
-		"row 24: descending":             {2, 5, 0, 4, 0},
-		"row 24: size above rest":        {1, 5, 3, 0, 0},
+		"duplicate":                      {2, 5, 0, 5, 0},
+		"descending":                     {2, 5, 0, 4, 0},
+		"size above rest":                {1, 5, 3, 0, 0},
 		"size of 2^32-1":                 {1, 5, 0xff, 0xff, 0xff, 0xff, 0x0f},
 		"known field longer than size":   {1, 1, 1, 3, 'h', 'i'},
 		"known field shorter than size":  {1, 1, 4, 3, 'h', 'i', 0},

@@ -60,8 +60,8 @@ func TestVarintsRoundTrip(t *testing.T) {
 	})
 }
 
-// Row 25: varints with too many bytes or bits are rejected.
-func TestRow25VarintOverflow(t *testing.T) {
+// Varints with too many bytes or bits are rejected.
+func TestVarintOverflowIsRejected(t *testing.T) {
 	readers := map[string]func(*Reader){
 		"UVarint": func(r *Reader) { r.UVarint() },
 		"Varint":  func(r *Reader) { r.Varint() },
