@@ -65,6 +65,11 @@ func TestDoctorOfAFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
+	go func() { // close every connection, so that doctor does not wait for a response
+		for conn, err := taken.Accept(); err == nil; conn, err = taken.Accept() {
+			conn.Close()
+		}
+	}()
 	free := clitest.ClosedPort(t)
 	file := writeFile(t, "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:1,2@b:1\n"+
 		"listeners=IN://"+taken.Addr().String()+",OUT://127.0.0.1:"+free+"\nadvertised.listeners=IN://"+taken.Addr().String()+",OUT://no.such.host.invalid:9092\n"+
