@@ -5,5 +5,5 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 java -cp 'test/compat/java/target/broker/*' test/compat/java/src/RecordConfigs.java internal/config/testdata
-COMPAT_TARGET=kafka go test ./test/compat -run "TestDynamicConfigs$" -update
+COMPAT_TARGET=kafka go test -tags integration ./test/compat -run "TestDynamicConfigs$" -update
 wc -l internal/config/testdata/*.tsv test/compat/testdata/dynamic_configs.tsv

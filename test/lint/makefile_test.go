@@ -3,6 +3,7 @@ package lint_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -14,9 +15,12 @@ func TestTargetsAreThere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	nightly := regexp.MustCompile(`(?m)^NIGHTLY = (.*)$`)
+	makefile := strings.ReplaceAll(string(text), "\\\n", " ")
+	makefile = strings.ReplaceAll(makefile, "$(NIGHTLY)", nightly.FindStringSubmatch(makefile)[1])
 	var declared []string
 	rules := map[string]bool{}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(makefile) {
 		name, rest, ok := strings.Cut(line, ":")
 		switch {
 		case name == ".PHONY":

@@ -15,12 +15,12 @@ var (
 	buildErr  error
 )
 
-// Binary returns the path of the brolga binary: the value of BROLGA_BINARY (an absolute path) if that
+// Binary returns the path of the brolga binary: the value of BROLGA (an absolute path) if that
 // is set, or else a binary that is built on the first call. Packages that use it must call Main from
 // TestMain.
 func Binary(t *testing.T) string {
 	t.Helper()
-	if path := os.Getenv("BROLGA_BINARY"); path != "" {
+	if path := os.Getenv("BROLGA"); path != "" {
 		return path
 	}
 	buildOnce.Do(func() {
