@@ -3,6 +3,7 @@ package security_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -112,28 +113,35 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	n := start(t, authtest.TLSSettings(dir, "ssl.client.auth=required")...)
 	plain := must(net.Dial("tcp", n.Address("SSL")))(t)
 	defer plain.Close()
-	plain.SetDeadline(time.Now().Add(10 * time.Second))
+	plain.SetDeadline(time.Now().Add(20 * time.Second))
 	plain.Write([]byte("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x01xx"))
 	for b := make([]byte, 100); ; {
 		n, err := plain.Read(b)
 		if n > 0 && b[0] != 21 { // an alert of TLS
 			t.Errorf("answered %x", b[:n])
 		}
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Error("got a timeout on a plaintext connection, want it closed")
+		}
 		if err != nil {
 			break
 		}
 	}
 	for what, conf := range map[string]*tls.Config{
-		"an old version":        {RootCAs: pool, Certificates: []tls.Certificate{client}, MaxVersion: tls.VersionTLS11},
+		"an old version": {
+			RootCAs: pool, Certificates: []tls.Certificate{client}, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11,
+		},
 		"no certificate":        {RootCAs: pool},
 		"a foreign certificate": {RootCAs: pool, Certificates: []tls.Certificate{stranger}},
 	} {
-		if c, err := tls.Dial("tcp", n.Address("SSL"), conf); err == nil {
-			c.SetDeadline(time.Now().Add(10 * time.Second))
-			if _, err := c.Read(make([]byte, 1)); err == nil || strings.Contains(err.Error(), "timeout") {
-				t.Errorf("%s: the connection stays open", what)
-			}
+		c, err := tls.Dial("tcp", n.Address("SSL"), conf)
+		if err == nil { // in TLS 1.3 the client's handshake ends before the server has checked its certificate
+			c.SetDeadline(time.Now().Add(20 * time.Second))
+			_, err = c.Read(make([]byte, 1))
 			c.Close()
+		}
+		if err == nil || !strings.Contains(err.Error(), "remote error: tls:") {
+			t.Errorf("%s: got %v, want an alert from the server", what, err)
 		}
 	}
 	if _, err := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: pool,
