@@ -283,12 +283,17 @@ func (c *client) ask(req wire.Request, version int16, resp wire.Message) {
 	}
 }
 
-// mustBeClosed checks that the server closes the connection without sending anything else.
+// mustBeClosed checks that the server closes the connection without sending anything else, and
+// sooner than the server's timeouts, which close every connection in the end.
 func (c *client) mustBeClosed() {
 	c.t.Helper()
+	begin := time.Now()
 	n, err := c.c.Read(make([]byte, 1))
 	if n != 0 || err == nil {
 		c.t.Fatalf("read %d bytes, err %v; want a closed connection", n, err)
+	}
+	if took := time.Since(begin); took > 20*time.Second {
+		c.t.Fatalf("the connection was closed after %v, want it closed without waiting for a timeout", took)
 	}
 }
 

@@ -127,7 +127,7 @@ func TestSlowFirstRequestClosesConnection(t *testing.T) {
 				time.Sleep(10 * time.Second)
 			}
 		}()
-		mustBeClosed(t, c)
+		awaitClose(t, c)
 		if d := time.Since(begin); d < 30*time.Second || d > 40*time.Second {
 			t.Errorf("closed after %v, want 30s", d)
 		}
@@ -144,11 +144,11 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		readAnswer(t, used)
 		mustWrite(t, busy, frame(keyBlock, 1))
 		begin := time.Now()
-		mustBeClosed(t, silent)
+		awaitClose(t, silent)
 		if d := time.Since(begin); d < 30*time.Second || d > 36*time.Second {
 			t.Errorf("a connection without a request was closed after %v, want 30s", d)
 		}
-		mustBeClosed(t, used)
+		awaitClose(t, used)
 		if d := time.Since(begin); d < time.Minute || d > 67*time.Second {
 			t.Errorf("an idle connection was closed after %v, want 1m", d)
 		}

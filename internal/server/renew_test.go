@@ -53,7 +53,7 @@ func TestRenewedConnectionIsClosedWhenIdle(t *testing.T) {
 		mustWrite(t, c, frame(keyEcho, 1))
 		readAnswer(t, c)
 		begin := time.Now()
-		mustBeClosed(t, c)
+		awaitClose(t, c)
 		if d := time.Since(begin); d < time.Minute || d > 70*time.Second {
 			t.Errorf("closed after %v", d)
 		}

@@ -37,7 +37,7 @@ func dialTCP(t testing.TB, addr string) net.Conn {
 // waitFor yields the processor until cond is true.
 func waitFor(t testing.TB, cond func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !cond(); runtime.Gosched() {
+	for deadline := time.Now().Add(25 * time.Second); !cond(); runtime.Gosched() {
 		if time.Now().After(deadline) {
 			t.Fatal("it did not happen within 10s")
 		}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 )
 
 // pipeListener returns the server's ends of in-memory connections.
@@ -196,8 +197,19 @@ func mustWrite(t *testing.T, c io.Writer, b []byte) {
 	}
 }
 
-// mustBeClosed checks that the server closes the connection without sending anything else.
+// mustBeClosed checks that the server closes the connection without sending anything else, and
+// sooner than the default timeouts, which close every connection in the end.
 func mustBeClosed(t *testing.T, c io.Reader) {
+	t.Helper()
+	begin := time.Now()
+	awaitClose(t, c)
+	if took := time.Since(begin); took > 20*time.Second {
+		t.Fatalf("the connection was closed after %v, want it closed without waiting for a timeout", took)
+	}
+}
+
+// awaitClose waits until the server closes the connection, which must not send anything else.
+func awaitClose(t *testing.T, c io.Reader) {
 	t.Helper()
 	n, err := c.Read(make([]byte, 1))
 	if n != 0 || err == nil {
