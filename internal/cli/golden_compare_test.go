@@ -31,6 +31,9 @@ func (r *replay) compare(t *testing.T, path string, s step, out output) {
 		t.Fatal(err)
 	}
 	got, want := r.render(s, out), trimTrace(normalise(string(raw)))
+	if r.served != nil {
+		want = withoutUnsupportedAPIs(want, s.flags)
+	}
 	if s.has("terse") {
 		got, want = untilFirstErrorLine(got), untilFirstErrorLine(want)
 	}
@@ -44,6 +47,18 @@ func (r *replay) compare(t *testing.T, path string, s step, out output) {
 	if *showDiffers {
 		t.Logf("printed:\n%s", got)
 	}
+}
+
+// withoutUnsupportedAPIs applies the flags unsupported: and unlisted: to a recorded list of API versions.
+func withoutUnsupportedAPIs(recorded string, flags []string) string {
+	for _, flag := range flags {
+		kind, apis, _ := strings.Cut(flag, ":")
+		if with, ok := map[string]string{"unsupported": "${1}UNSUPPORTED${2}", "unlisted": ""}[kind]; ok {
+			line := regexp.MustCompile(`(\t(?:` + strings.ReplaceAll(apis, ",", "|") + `)\(\d+\): ).*\](,?\n)`)
+			recorded = line.ReplaceAllString(recorded, with)
+		}
+	}
+	return recorded
 }
 
 // render formats a result as in the golden file: command, exit code and both streams.

@@ -70,6 +70,15 @@ var goldenOf = map[string]string{
 
 func TestGolden(t *testing.T) {
 	t.Parallel()
+	files, err := os.ReadDir(filepath.Join("testdata", "scenarios"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		if goldenOf[strings.TrimSuffix(file.Name(), ".txt")] == "" {
+			t.Errorf("the scenario %s never runs, want it listed in goldenOf", file.Name())
+		}
+	}
 	for name, version := range goldenOf {
 		if *recordAs != "" {
 			version = *recordAs
@@ -108,6 +117,9 @@ func runScenario(t *testing.T, name, version string) {
 	for _, s := range steps {
 		r.run(s)
 	}
+	if r.ran == 0 && *onlyCase == "" && r.served != nil {
+		t.Error("all cases were skipped, want at least one to run")
+	}
 }
 
 // clusterSizes lists the scenarios that need several brokers.
@@ -136,6 +148,7 @@ type replay struct {
 	dir    string
 	clitest.Broker
 	served     map[string]bool // names of the APIs that brolga supports; nil without a broker or with an external one
+	ran        int             // the number of cases that were not skipped
 	deadPort   string
 	background map[string]*toolProcess
 }
@@ -183,6 +196,7 @@ func (r *replay) runCase(s step) {
 		r.t.Run(s.name, func(t *testing.T) { t.Skip(reason) })
 		return
 	}
+	r.ran++
 	out := r.command(s)
 	path := filepath.Join(r.golden, s.name+".txt")
 	if *recordDir != "" {
@@ -204,7 +218,7 @@ var absent = map[string]string{
 
 // unsupportedAPIs are the only APIs for which a case with the flag needs:API may be skipped.
 var unsupportedAPIs = map[string]bool{
-	"AlterClientQuotas": true, "CreateDelegationToken": true, "StreamsGroupHeartbeat": true, "UnregisterController": true,
+	"AlterClientQuotas": true, "UnregisterController": true,
 }
 
 // skipReason returns why a case cannot run, or "" if it can.

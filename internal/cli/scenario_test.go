@@ -32,6 +32,11 @@ import (
 //	unordered     sorts the lines first, because Kafka's tool prints them in hash order
 //	terse         Kafka's tool prints a Java exception after its first error line;
 //	              ours prints the help or nothing there
+//
+// Flags that change the recorded list of API versions to what is expected of brolga:
+//
+//	unsupported:API,…  these APIs are listed as UNSUPPORTED
+//	unlisted:API,…     these APIs are not listed; the tool omits unsupported APIs that only controllers use
 type step struct {
 	verb  string
 	name  string
