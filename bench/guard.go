@@ -136,7 +136,8 @@ func lastRelease() (kind, error) {
 }
 
 // guard runs the rounds of a row, as many as it takes to decide, and counts those that are
-// above the limit. A round on a machine that never was steady does not count.
+// above the limit. Rounds on an unsteady machine count too, or the guard could not fail there;
+// guardAttempts absorbs the noise.
 func (r row) guard(a, b kind, dir string, limit float64) (worse int, ratios []float64, err error) {
 	for worse < guardFailures && len(ratios)-worse <= guardRounds-guardFailures {
 		res, err := r.run(a, b, dir, guardPairs)
@@ -148,7 +149,7 @@ func (r row) guard(a, b kind, dir string, limit float64) (worse int, ratios []fl
 		// The yardstick of an absolute row is a few milliseconds or MiB, whose noise
 		// is as large as itself: such a row is only worse beyond its goal.
 		harmless := r.absolute && res.median(brolgaOf) <= r.goal
-		if !res.unsteady && ratio > limit && !harmless {
+		if ratio > limit && !harmless {
 			worse++
 		}
 	}

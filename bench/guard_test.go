@@ -1,0 +1,23 @@
+package main
+
+import (
+	"encoding/json"
+	"slices"
+	"testing"
+)
+
+// The guard only runs rows that exist, so a renamed row would leave it unnoticed.
+func TestGuardedRowsExistAndHaveBaselines(t *testing.T) {
+	var recorded map[string]float64
+	if err := json.Unmarshal(baseline, &recorded); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range guarded {
+		if !slices.ContainsFunc(rows(), func(r row) bool { return r.name == name }) {
+			t.Errorf("got no row %q, want one for each guarded name", name)
+		}
+		if recorded[name] <= 0 {
+			t.Errorf("baseline of %q = %v, want a positive ratio", name, recorded[name])
+		}
+	}
+}
