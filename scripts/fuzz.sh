@@ -3,8 +3,10 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-for pkg in $(go list ./internal/...); do
-  for target in $(go test -list '^Fuzz' "$pkg" | grep '^Fuzz' || true); do
+packages=$(go list ./internal/...)
+for pkg in $packages; do
+  targets=$(go test -list '^Fuzz' "$pkg" | sed -n '/^Fuzz/p') # an assignment, so that a build failure ends the script
+  for target in $targets; do
     echo "== $pkg $target"
     go test -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-10s}" "$pkg"
   done
