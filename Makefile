@@ -50,6 +50,7 @@ test-race: build
 ## test-integration: clusters, upgrades, real clients, the tools' golden output, four browser flows
 test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
+	$(GOTEST) -tags faults -run '^(TestFaultyClock|TestWrongDisk)$$' ./internal/daemon
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
 
 ## smoke: one torture round and one Compose file
