@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -146,6 +147,9 @@ func TestTopicRows(t *testing.T) {
 
 // Responding with a page of 10,000 topics takes much less than a tenth of a second.
 func TestTenThousandTopicsAreFast(t *testing.T) {
+	if os.Getenv("BROLGA_TEST_FULL") != "1" {
+		t.Skip("measures elapsed time; runs with BROLGA_TEST_FULL=1")
+	}
 	k, m := many(10_000)
 	begun := time.Now()
 	const rounds = 5

@@ -44,7 +44,7 @@ func size(t testing.TB, name string, otherwise int) int {
 
 // TestScale goes through the life of a large cluster. The limits are CPU time per affected
 // partition or broker, several times the usual value. So they fail if the cost of a step
-// depends on the size of the cluster.
+// depends on the size of the cluster. They apply with BROLGA_TEST_FULL=1 and in `make bench-controller`.
 func TestScale(t *testing.T) {
 	const µs = time.Microsecond
 	// Nothing happens by itself, no matter how long a step takes.
@@ -95,7 +95,8 @@ func (s *scale) step(what string, count int, of string, most time.Duration, do f
 	count = max(1, count)
 	s.t.Logf("%-50s %8.3f s, %8.3f CPU s, %10v a %s; heap %d MiB", what, took.Seconds(), cpu.Seconds(), (cpu / time.Duration(count)).Round(10*time.Nanosecond), of, heapNow()>>20)
 	const constant = 200 * time.Millisecond
-	if cpu > constant+most*time.Duration(count) && !raceEnabled {
+	limited := !raceEnabled && (os.Getenv("BROLGA_TEST_FULL") == "1" || os.Getenv("PARTITIONS") != "")
+	if limited && cpu > constant+most*time.Duration(count) {
 		s.t.Errorf("%s: %v for %d, at most %v each", what, cpu, count, most)
 	}
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"encoding/binary"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -28,7 +29,8 @@ func TestMetadataServesManyUnknownNames(t *testing.T) {
 		resp := &wire.MetadataResponse{}
 		// Most of it is the test's own request and the decoded response.
 		used, cpu := cost(t, func() { ask(n, req, version, resp) })
-		if perName := used / uint64(count); perName > 2048 || cpu > 20*time.Microsecond*time.Duration(count) {
+		slow := os.Getenv("BROLGA_TEST_FULL") == "1" && cpu > 20*time.Microsecond*time.Duration(count)
+		if perName := used / uint64(count); perName > 2048 || slow {
 			t.Errorf("version %d: %d bytes and %v for each of %d names", version, perName, cpu/time.Duration(count), count)
 		}
 		if len(resp.Topics) != count {
@@ -54,6 +56,9 @@ func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 			req.Topics = append(req.Topics, wire.MetadataRequestTopic{Name: &names[i]})
 		}
 		resp := ask(n, req, version, &wire.MetadataResponse{})
+		if len(resp.Topics) != len(names) {
+			t.Fatalf("got %d topics, want %d", len(resp.Topics), len(names))
+		}
 		for _, topic := range resp.Topics {
 			if topic.ErrorCode != wire.InvalidTopicException {
 				t.Errorf("version %d, %.40q: %v", version, *topic.Name, topic.ErrorCode.Name())

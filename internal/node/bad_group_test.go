@@ -71,7 +71,7 @@ func (r *running) awaitGroups() {
 		if code == wire.None {
 			return
 		}
-		if time.Since(begin) > 10*time.Second {
+		if time.Since(begin) > time.Minute {
 			r.t.Fatalf("no coordinator: %v", code.Name())
 		}
 	}

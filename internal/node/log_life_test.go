@@ -132,20 +132,20 @@ func TestRetentionRemovesLater(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.check.interval.ms=50", "log.initial.task.delay.ms=10")
 	defer n.stop()
-	n.create("t", "segment.bytes", "1048576", "file.delete.delay.ms", "1500")
+	n.create("t", "segment.bytes", "1048576", "file.delete.delay.ms", "4000")
 	now := time.Now().UnixMilli()
 	for range 6 {
 		n.produceRaw("t", recordsAt(batch.None, 900_000, now))
 	}
+	begin := time.Now() // before the delay starts, so that a slow machine can only lengthen the measured time
 	n.set("t", "retention.bytes", "2000000")
 	eventually(t, "old segments are renamed", func() bool { return n.files("t-0", ".deleted") > 0 })
-	begin := time.Now()
 	if got := n.fetchRaw("t", 0); got.ErrorCode != wire.OffsetOutOfRange {
 		t.Errorf("a record of a deleted segment: %v", got.ErrorCode.Name())
 	}
 	eventually(t, "they are removed", func() bool { return n.files("t-0", ".deleted") == 0 })
-	if took := time.Since(begin); took < time.Second {
-		t.Errorf("removed after %v, want 1.5s", took)
+	if took := time.Since(begin); took < 3900*time.Millisecond {
+		t.Errorf("removed after %v, want 4s", took)
 	}
 	start := must(n.client().ListStartOffsets(limit(t), "t"))(t)
 	if o, _ := start.Lookup("t", 0); o.Offset < 1 || o.Offset > 5 {

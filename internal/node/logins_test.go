@@ -115,17 +115,17 @@ func TestFailedAuthenticationIsDelayed(t *testing.T) {
 // same user.
 func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	t.Parallel()
-	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=1100")...)
+	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=5000")...)
 	defer n.stop()
 	late := n.raw()
-	if resp := late.logsIn("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 1100 {
+	if resp := late.logsIn("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 5000 {
 		t.Fatalf("%+v", resp)
 	}
 	late.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	same, other := n.raw(), n.raw()
 	same.logsIn("alice", "pw")
 	other.logsIn("alice", "pw")
-	<-time.After(1200 * time.Millisecond)
+	<-time.After(5100 * time.Millisecond)
 	late.send(&wire.MetadataRequest{}, 9)
 	late.mustBeClosed("a request after the end")
 	if resp := same.logsIn("alice", "pw"); resp.ErrorCode != wire.None {

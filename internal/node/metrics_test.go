@@ -1,14 +1,15 @@
 package node
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/http"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -186,16 +187,14 @@ func TestConnectionLimitsAreDynamic(t *testing.T) {
 		}
 	}
 	refused := func() bool {
-		c, err := net.Dial("tcp", n.address())
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := n.raw().c
 		defer c.Close()
-		if err := c.SetReadDeadline(time.Now().Add(200 * time.Millisecond)); err != nil {
-			t.Fatal(err)
+		c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff")) // ApiVersions; fails if c is closed already
+		_, err := c.Read(make([]byte, 1))
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Fatal("got a timeout, want a response or a closed connection")
 		}
-		_, err = c.Read(make([]byte, 1))
-		return err == io.EOF || strings.Contains(err.Error(), "reset")
+		return err != nil
 	}
 	if refused() {
 		t.Error("a connection is refused without a limit")

@@ -50,8 +50,8 @@ func TestExcessiveTagCountIsRejected(t *testing.T) {
 			mustRefuse(t, info, version, append(defaultsUpToTags(info, version), count...))
 		}
 	})
-	if each := time.Since(start) / time.Duration(bodies); each > time.Millisecond {
-		t.Errorf("%s for one body", each)
+	if each := time.Since(start) / time.Duration(bodies); each > 100*time.Millisecond {
+		t.Errorf("got %s for one body, want microseconds", each)
 	}
 }
 

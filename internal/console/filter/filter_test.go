@@ -3,6 +3,7 @@ package filter_test
 import (
 	"encoding/json"
 	"errors"
+	"flag"
 	"strings"
 	"testing"
 	"time"
@@ -171,6 +172,7 @@ func FuzzCompile(f *testing.F) {
 	for _, s := range []string{`key == "x" && value.a[0]["b"] > 1e5 or not has(headers.h)`, `"text"`, `timestamp in ["2026-01-01", 5]`, `size(lower(value.x[*])) <= 3`, `!!(value.ok)`} {
 		f.Add(s, document)
 	}
+	fuzzing := flag.Lookup("test.fuzz").Value.String() != "" // a run of the seeds alone must not depend on the load
 	f.Fuzz(func(t *testing.T, expression, value string) {
 		p, err := filter.Compile(expression)
 		if err != nil {
@@ -185,7 +187,7 @@ func FuzzCompile(f *testing.F) {
 		begun := time.Now()
 		_, _ = p.Match(r)
 		_ = p.String()
-		if took := time.Since(begun); took > 2*time.Second && len(value) < 10_000 {
+		if took := time.Since(begun); fuzzing && took > 2*time.Second && len(value) < 10_000 {
 			t.Fatalf("%q took %v on %q", expression, took, value)
 		}
 	})

@@ -123,19 +123,19 @@ func TestNothingChangesWithoutAFault(t *testing.T) {
 
 func TestLatencyDelaysEveryFrameAndNotTheirNumber(t *testing.T) {
 	p, c, _ := dialEcho(t)
-	const latency = 50 * time.Millisecond
+	const latency, frames = 50 * time.Millisecond, 400 // one after the other, they would take 20 s
 	p.Set("a", Fault{Latency: latency, Jitter: 5 * time.Millisecond})
 	begin := time.Now()
-	for i := range int32(20) {
+	for i := range int32(frames) {
 		send(t, c, produceKey, i, "x")
 	}
-	for i := range int32(20) {
+	for i := range int32(frames) {
 		expectResponse(t, c, i, "x")
 	}
-	if took := time.Since(begin); took < 2*latency || took > 20*latency {
-		t.Errorf("twenty frames at once took %v", took)
+	if took := time.Since(begin); took < 2*latency || took > frames*latency*3/4 {
+		t.Errorf("%d frames at once took %v, want %v to %v", frames, took, 2*latency, frames*latency*3/4)
 	}
-	if n := p.Counts("a"); n.Delayed != 40 {
+	if n := p.Counts("a"); n.Delayed != 2*frames {
 		t.Errorf("%v", n)
 	}
 }
