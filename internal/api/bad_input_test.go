@@ -123,6 +123,9 @@ func TestAPIOfAnotherListenerClosesConnection(t *testing.T) {
 		}
 		var resp wire.ApiVersionsResponse
 		b.client().ask(softwareRequest("a", "1"), 4, &resp)
+		if len(resp.ApiKeys) == 0 {
+			t.Fatal("got no APIs, want those of a controller")
+		}
 		for _, k := range resp.ApiKeys {
 			if api, _ := wire.LookupAPI(k.ApiKey); !api.Listeners.Has(wire.ControllerListener) {
 				t.Errorf("%s is advertised on a controller's listener", api.Name)

@@ -72,7 +72,10 @@ func TestDescribeQuorumOfSomethingElse(t *testing.T) {
 				if len(resp.Topics) != len(req.Topics) {
 					t.Fatalf("version %d: %+v", version, resp)
 				}
-				for _, topic := range resp.Topics {
+				for i, topic := range resp.Topics {
+					if got, want := len(topic.Partitions), len(req.Topics[i].Partitions); got != want {
+						t.Errorf("version %d: got %d partitions, want %d", version, got, want)
+					}
 					for _, p := range topic.Partitions {
 						if p.ErrorCode != wire.UnknownTopicOrPartition {
 							t.Errorf("version %d: %s-%d: %s", version, topic.TopicName, p.PartitionIndex, p.ErrorCode.Name())

@@ -28,6 +28,9 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Key: &text, Value: &text, Headers: []view.NewHeader{{Name: text, Value: &text}}}}})
 	}
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?position=oldest", nil)
+	if len(page.Messages) != len(nasty) {
+		t.Fatalf("got %d messages, want %d", len(page.Messages), len(nasty))
+	}
 	for i, m := range page.Messages {
 		if m.Key.Data != nasty[i] || m.Value.Data != nasty[i] || m.Headers[0].Name != nasty[i] || m.Headers[0].Value.Data != nasty[i] {
 			t.Errorf("%q came back as %+v", nasty[i], m)

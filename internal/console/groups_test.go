@@ -143,6 +143,9 @@ func TestResetForms(t *testing.T) {
 			t.Errorf("%s: preview %v, undo %v", name, preview.DryRun, done.Undo)
 		}
 		g := get[view.Group](w, "GET", "groups/g", nil)
+		if len(g.Offsets) == 0 {
+			t.Fatal("got no offsets, want at least one")
+		}
 		for _, o := range g.Offsets {
 			for _, row := range done.Partitions {
 				if row.Partition == o.Partition && *o.Committed != row.After {

@@ -21,6 +21,9 @@ func TestLabPartB(t *testing.T) {
 		t.Fatalf("found %+v", page)
 	}
 	topic := get[view.Topic](w, "GET", "topics/mytopic", nil)
+	if len(topic.PartitionList) != 5 {
+		t.Fatalf("got %d partitions, want 5", len(topic.PartitionList))
+	}
 	for _, p := range topic.PartitionList {
 		if p.Leader < 0 || len(p.Replicas) != 3 || !p.Replicas[0].InSync || p.End != 0 {
 			t.Errorf("partition %+v", p)

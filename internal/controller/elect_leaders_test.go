@@ -94,6 +94,9 @@ func TestElectAllLeaders(t *testing.T) {
 	if err != nil || resp.ErrorCode != wire.None {
 		t.Fatalf("%s, %v", describe(resp), err)
 	}
+	if len(resp.ReplicaElectionResults) == 0 {
+		t.Fatal("got no results, want at least one")
+	}
 	for _, topic := range resp.ReplicaElectionResults {
 		if n := len(topic.PartitionResult); topic.Topic == "t" && n != 1 {
 			t.Errorf("%s: %d partitions", topic.Topic, n)

@@ -197,15 +197,12 @@ func TestKAFKA9752NewMemberThatIsGone(t *testing.T) {
 		ghost.version = 3
 		ghost.join() // the connection is closed, so nobody gets the response
 		c.took(c.join().result())
-		sync := c.sync(nil)
+		c.sync(nil)
 		for range 3 {
 			w.advance(9 * time.Second)
 			if c.heartbeat() == wire.RebalanceInProgress {
 				break
 			}
-		}
-		if sync.answered() && sync.result().ErrorCode == wire.None {
-			t.Log("stable with the ghost")
 		}
 		if resp := c.took(c.join().result()); len(resp.Members) != 1 {
 			t.Fatalf("%d members", len(resp.Members))

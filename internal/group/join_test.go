@@ -165,6 +165,9 @@ func TestMembersVoteForTheProtocol(t *testing.T) {
 			if *resp.ProtocolName != "sticky" {
 				t.Errorf("member %d was told %q", i, *resp.ProtocolName)
 			}
+			if resp.MemberId == resp.Leader && len(resp.Members) != len(joins) {
+				t.Errorf("the leader got %d members, want %d", len(resp.Members), len(joins))
+			}
 			for _, m := range resp.Members {
 				if string(m.Metadata) != "sticky" {
 					t.Errorf("the leader sees metadata %q", m.Metadata)

@@ -116,9 +116,9 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 	})
 }
 
-// TestAbandonedJoinsExpire: clients that start to join and never come back only leave a
-// member id, which is deleted when its session expires.
-func TestAbandonedJoinsExpire(t *testing.T) {
+// TestAbandonedJoinsAddNoMembers: clients that start to join and never come back only leave a
+// member id. group.TestPendingMemberIsForgotten checks that it expires.
+func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 	n := startForGroups(t, "group.max.size=3")
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {

@@ -290,6 +290,9 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	n.everyVersion(wire.APIKeyDeleteTopics, func(version int16) {
 		if version < 6 {
 			resp := ask(n, &wire.DeleteTopicsRequest{TopicNames: []string{unknown, ""}, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
+			if len(resp.Responses) != 2 {
+				t.Fatalf("got %d results, want 2", len(resp.Responses))
+			}
 			for _, r := range resp.Responses {
 				if r.ErrorCode != wire.UnknownTopicOrPartition {
 					t.Errorf("version %d, %q: %v", version, *r.Name, r.ErrorCode.Name())
@@ -312,6 +315,9 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 			"by both ways":    {[]state{{Name: &name}, {TopicId: id}}, wire.InvalidRequest},
 		} {
 			resp := ask(n, &wire.DeleteTopicsRequest{Topics: tc.topics, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
+			if len(resp.Responses) == 0 {
+				t.Fatal("got no results, want at least one")
+			}
 			for _, r := range resp.Responses {
 				if r.ErrorCode != tc.want {
 					t.Errorf("version %d, %s: %v, want %v", version, what, r.ErrorCode.Name(), tc.want.Name())

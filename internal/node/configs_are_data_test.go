@@ -39,6 +39,9 @@ func TestConfigsCannotReadSecrets(t *testing.T) {
 		}
 	}
 	for _, r := range must(admin.DescribeBrokerConfigs(limit(t), 1))(t) {
+		if r.Err != nil || len(r.Configs) == 0 {
+			t.Fatalf("got %d configs and error %v, want the broker's configs", len(r.Configs), r.Err)
+		}
 		for _, c := range r.Configs {
 			if c.Value != nil && strings.Contains(*c.Value, "7654321") {
 				t.Errorf("%s is the secret", c.Key)

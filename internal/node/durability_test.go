@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,10 +78,12 @@ func TestDurabilityIsTheClusters(t *testing.T) {
 			return n.Image().Config(metadata.BrokerResource, "")[durabilityKey] == want && n.fsyncs() == (want == "fsync")
 		})
 		described := must(n.client().DescribeBrokerConfigs(limit(t), 1))(t)
-		for _, c := range described[0].Configs {
-			if c.Key == durabilityKey && (c.MaybeValue() != want || c.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig) {
-				t.Errorf("described as %s from %s", c.MaybeValue(), c.Source)
-			}
+		i := slices.IndexFunc(described[0].Configs, func(c kadm.Config) bool { return c.Key == durabilityKey })
+		if i < 0 {
+			t.Fatalf("got no config %s (error %v), want %s", durabilityKey, described[0].Err, want)
+		}
+		if c := described[0].Configs[i]; c.MaybeValue() != want || c.Source != kmsg.ConfigSourceDynamicDefaultBrokerConfig {
+			t.Errorf("described as %s from %s", c.MaybeValue(), c.Source)
 		}
 	}
 	recorded("fsync")

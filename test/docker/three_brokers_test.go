@@ -71,7 +71,12 @@ func awaitPreferredLeaders(l lab) {
 	l.Helper()
 	begun := time.Now()
 	harness.Eventually(l.T, limit, func() error {
-		for _, m := range leaders.FindAllStringSubmatch(l.tool("", "kafka-topics", "--describe").stdout, -1) {
+		described := l.tool("", "kafka-topics", "--describe")
+		partitions := leaders.FindAllStringSubmatch(described.stdout, -1)
+		if len(partitions) == 0 {
+			return fmt.Errorf("got no partitions, want some: %s%s", described.stdout, described.stderr)
+		}
+		for _, m := range partitions {
 			if m[1] != m[2] {
 				return fmt.Errorf("leader %s of preferred %s", m[1], m[2])
 			}

@@ -107,6 +107,9 @@ func awaitInSync(t *testing.T, ctx context.Context, admin *kadm.Client) {
 			return err
 		}
 		for _, topic := range topics {
+			if len(topic.Partitions) == 0 {
+				return fmt.Errorf("%s has no partitions: %v", topic.Topic, topic.Err)
+			}
 			for _, p := range topic.Partitions {
 				if len(p.ISR) != 3 || p.Leader < 0 {
 					return fmt.Errorf("%s-%d is led by %d, in sync are %v", topic.Topic, p.Partition, p.Leader, p.ISR)

@@ -19,6 +19,9 @@ func TestInvoke(t *testing.T) {
 	second(history.OK, 7)
 	weak(history.OK, 8)
 	want := []history.Produce{{Value: "a"}, {Value: "b", Outcome: history.OK, Offset: 7}, {Value: "c"}}
+	if len(l.H.Produces) != len(want) {
+		t.Fatalf("got %d records, want %d", len(l.H.Produces), len(want))
+	}
 	for i, p := range l.H.Produces {
 		if p.Value != want[i].Value || p.Outcome != want[i].Outcome || p.Offset != want[i].Offset {
 			t.Errorf("%+v, want %+v", p, want[i])
