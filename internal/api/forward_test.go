@@ -46,14 +46,28 @@ func FuzzParsePrincipal(f *testing.F) {
 	})
 }
 
-// forwarding makes the broker forward requests with fn, as if it had no controller.
-func (b *dataBroker) forwarding(fn func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error)) {
+// configure replaces the static configuration of the broker.
+func (b *dataBroker) configure(settings ...string) {
 	b.t.Helper()
-	static, err := config.Load(config.Standalone(), []string{"request.timeout.ms=3000"})
+	static, err := config.Load(config.Standalone(), settings)
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	b.api.Config = func() config.Effective { return config.Effective{Static: static} }
+}
+
+func TestAutomaticTopicCreationUsesRequestTimeout(t *testing.T) {
+	b := newDataBroker(t)
+	b.configure("request.timeout.ms=7000")
+	if got := b.api.autoRequest().TimeoutMs; got != 7000 {
+		t.Errorf("TimeoutMs = %d, want 7000", got)
+	}
+}
+
+// forwarding makes the broker forward requests with fn, as if it had no controller.
+func (b *dataBroker) forwarding(fn func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error)) {
+	b.t.Helper()
+	b.configure("request.timeout.ms=3000")
 	b.api.Forward = fn
 	b.api.AwaitMetadata = func() {}
 }

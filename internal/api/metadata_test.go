@@ -13,6 +13,7 @@ import (
 // Without the group's coordinator in the list, librdkafka's transactions can hang.
 func TestDeadBrokerStaysListedForLibrdkafka(t *testing.T) {
 	b := newDataBroker(t)
+	b.configure("broker.session.timeout.ms=3600000")
 	fence := func(ago time.Duration) {
 		editor := metadata.NewEditor(b.now())
 		editor.TimestampMs = time.Now().Add(-ago).UnixMilli()
@@ -36,7 +37,7 @@ func TestDeadBrokerStaysListedForLibrdkafka(t *testing.T) {
 		ago      time.Duration
 		want     int
 	}{
-		{"librdkafka", 0, 2}, {"confluent-kafka-python", time.Second, 2}, {"librdkafka", 10 * time.Second, 1},
+		{"librdkafka", 0, 2}, {"confluent-kafka-python", time.Minute, 2}, {"librdkafka", 61 * time.Minute, 1},
 		{"apache-kafka-java", 0, 1},
 	} {
 		fence(c.ago)

@@ -4,6 +4,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -11,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"golang.org/x/crypto/bcrypt"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
@@ -195,4 +198,40 @@ func askConsole(t *testing.T, n *running, method, host string) int {
 	resp := must(http.DefaultClient.Do(req))(t)
 	resp.Body.Close()
 	return resp.StatusCode
+}
+
+func TestConsoleQueriesConfiguredConnectClusters(t *testing.T) {
+	t.Parallel()
+	worker := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			io.WriteString(w, `{"version":"7.7.7"}`)
+		} else {
+			io.WriteString(w, `{}`)
+		}
+	}))
+	defer worker.Close()
+	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.connect.urls=etl="+worker.URL)
+	defer n.stop()
+	got := fetchText(t, consoleAddress(t, n.text.String())+"/api/v1/clusters/brolga/connectors")
+	if !strings.Contains(got, `"etl"`) || !strings.Contains(got, `"7.7.7"`) {
+		t.Errorf("connectors = %s, want the cluster etl with version 7.7.7", got)
+	}
+}
+
+func TestConsoleAuthenticatesUsersFromFile(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "users")
+	hash := must(bcrypt.GenerateFromPassword([]byte("pw"), bcrypt.MinCost))(t)
+	if err := os.WriteFile(path, []byte("alice:"+string(hash)+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.users.file="+path)
+	defer n.stop()
+	mustEqual(t, askConsole(t, n, http.MethodGet, "localhost"), http.StatusUnauthorized)
+	for password, want := range map[string]int{"pw": http.StatusOK, "wrong": http.StatusUnauthorized} {
+		body := strings.NewReader(`{"user":"alice","password":"` + password + `"}`)
+		resp := must(http.Post(consoleAddress(t, n.text.String())+"/api/v1/login", "application/json", body))(t)
+		resp.Body.Close()
+		mustEqual(t, resp.StatusCode, want)
+	}
 }

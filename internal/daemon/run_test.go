@@ -99,3 +99,14 @@ func TestLogFormat(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadResolvesConfigProviders(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "values.properties")
+	if err := os.WriteFile(path, []byte("rack=r7\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	cfg := must(Load(override(t.TempDir(), "config.providers=vault", "broker.rack=${vault:"+path+":rack}",
+		"config.providers.vault.class=org.apache.kafka.common.config.provider.FileConfigProvider")))(t)
+	mustEqual(t, cfg.String("broker.rack"), "r7")
+}

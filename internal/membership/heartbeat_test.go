@@ -1,21 +1,30 @@
 package membership
 
 import (
+	"encoding/binary"
+	"io"
+	"log/slog"
+	"net"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // TestAlive: a broker that is fenced, or that has had no contact for the length of a session,
 // does not answer clients with what it remembers (I7 in docs/evidence/torture.md).
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := NewRegistrar(RegistrarOptions{Session: 3 * time.Second})
+		r := NewRegistrar(RegistrarOptions{Session: 7 * time.Second})
 		if r.Alive() {
 			t.Error("alive without an answer")
 		}
 		r.answered(time.Now(), false)
-		time.Sleep(2 * time.Second)
+		time.Sleep(6 * time.Second)
 		if !r.Alive() {
 			t.Error("not alive within the session")
 		}
@@ -44,6 +53,59 @@ func TestUntoldFailure(t *testing.T) {
 	}{{1, 0, false}, {1, 6 * time.Millisecond, false}, {1, 7 * time.Millisecond, true}, {0, time.Hour, false}} {
 		if err := r.unreportedFailure(c.offline, now.Add(c.after)); (err != nil) != c.ends {
 			t.Errorf("%d directories that nobody knows of after %v: %v", c.offline, c.after, err)
+		}
+	}
+}
+
+func TestHeartbeatsAreSentAtTheInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var got []time.Duration
+		begin := time.Now()
+		conn := peer.NewConn(peer.Options{Dial: func(string, time.Duration) (net.Conn, error) {
+			near, far := net.Pipe()
+			go acceptBroker(far, func() { got = append(got, time.Since(begin)) })
+			return near, nil
+		}}, func() (string, bool) { return "controller", true })
+		defer conn.Close()
+		noDirs := func() []wire.UUID { return nil }
+		r := NewRegistrar(RegistrarOptions{
+			Log: slog.New(slog.DiscardHandler), Channel: &Channel{Heartbeats: conn}, Interval: 7 * time.Second, Image: metadata.Empty,
+			RegisteredAs: func(int64) error { return nil }, OfflineDirs: noDirs, CordonedDirs: noDirs, Hangs: func() bool { return false },
+		})
+		go r.Run(noMetadata{}, func(err error) { t.Error(err) })
+		time.Sleep(20 * time.Second)
+		r.Close()
+		if want := []time.Duration{0, 7 * time.Second, 14 * time.Second}; !slices.Equal(got, want) {
+			t.Errorf("heartbeats at %v, want %v", got, want)
+		}
+	})
+}
+
+// noMetadata is a metadataView that never waits.
+type noMetadata struct{ metadataView }
+
+func (noMetadata) Await(time.Duration, func(*metadata.Image) bool) *metadata.Image { return nil }
+
+// acceptBroker is a controller that accepts every registration and heartbeat.
+func acceptBroker(nc net.Conn, onHeartbeat func()) {
+	for size := make([]byte, 4); ; {
+		if _, err := io.ReadFull(nc, size); err != nil {
+			return
+		}
+		frame := make([]byte, binary.BigEndian.Uint32(size))
+		if _, err := io.ReadFull(nc, frame); err != nil {
+			return
+		}
+		h, _ := wire.DecodeRequestHeader(wire.NewReader(frame))
+		var resp wire.Message = &wire.BrokerRegistrationResponse{}
+		if h.APIKey == wire.APIKeyBrokerHeartbeat {
+			onHeartbeat()
+			resp = &wire.BrokerHeartbeatResponse{}
+		}
+		out := resp.Append(wire.AppendResponseHeader(make([]byte, 4), h.APIKey, h.APIVersion, h.CorrelationID), h.APIVersion)
+		binary.BigEndian.PutUint32(out, uint32(len(out)-4))
+		if _, err := nc.Write(out); err != nil {
+			return
 		}
 	}
 }

@@ -170,6 +170,17 @@ func TestClaimNames(t *testing.T) {
 	}
 }
 
+func TestExpiredTokenIsAcceptedWithinClockSkew(t *testing.T) {
+	_, e, c := provided(t)
+	c.Rules.ClockSkew = 100 * time.Second
+	for expired, accepted := range map[int64]bool{99: true, 101: false} {
+		token := signed(t, jose.ES256, e, map[string]any{"kid": "e"}, claims("iat", at.Unix()-500, "exp", at.Unix()-expired))
+		if _, _, err := c.Check(token); (err == nil) != accepted {
+			t.Errorf("expired %d seconds ago: got %v, want success: %t", expired, err, accepted)
+		}
+	}
+}
+
 // verifies checks a signature without the package under test.
 func verifies(key crypto.PublicKey, token string) bool {
 	parsed, err := jose.ParseSignedCompact(token, algorithms)

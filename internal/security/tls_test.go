@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/peer"
 )
 
 // TestCertificatesAreRenewed: clients are identified by their certificates (ssl.client.auth,
@@ -147,5 +148,70 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	if _, err := n.client(kgo.DialTLSConfig(&tls.Config{RootCAs: pool,
 		Certificates: []tls.Certificate{client}})).ListBrokers(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// startTLS starts a node whose certificate is for "node" and the given hosts. It returns the directory of the stores too.
+func startTLS(t *testing.T, hosts []string, settings ...string) (*running, *authtest.Authority, string) {
+	t.Helper()
+	dir, a := t.TempDir(), authtest.NewAuthority(t)
+	a.Store(filepath.Join(dir, "node.pem"), "node", hosts...)
+	a.Trust(filepath.Join(dir, "trust.pem"))
+	return start(t, authtest.TLSSettings(dir, settings...)...), a, dir
+}
+
+// handshake connects to the listener SSL and returns what was negotiated.
+func (r *running) handshake(a *authtest.Authority) tls.ConnectionState {
+	r.t.Helper()
+	pool := x509.NewCertPool()
+	pool.AddCert(a.Cert)
+	c := must(tls.Dial("tcp", r.Address("SSL"), &tls.Config{RootCAs: pool}))(r.t)
+	defer c.Close()
+	return c.ConnectionState()
+}
+
+func TestCertificateNamesChangeOnlyIfAllowed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		setting, name, host string
+		replaced            bool
+	}{
+		{"ssl.allow.dn.changes=true", "other", "a", true},
+		{"ssl.allow.dn.changes=true", "node", "b", false},
+		{"ssl.allow.san.changes=true", "node", "b", true},
+		{"ssl.allow.san.changes=true", "other", "a", false},
+	} {
+		n, a, dir := startTLS(t, []string{"a"}, c.setting)
+		next := a.Store(filepath.Join(dir, "node.pem"), c.name, c.host)
+		n.Security().Reload()
+		if got := n.handshake(a).PeerCertificates[0].Equal(next.Leaf); got != c.replaced {
+			t.Errorf("%s, certificate for %s on host %s: replaced = %t, want %t", c.setting, c.name, c.host, got, c.replaced)
+		}
+	}
+}
+
+func TestHandshakeUsesConfiguredProtocolAndCipherSuite(t *testing.T) {
+	t.Parallel()
+	const want = "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384" // never Go's first choice
+	n, a, _ := startTLS(t, nil, "ssl.enabled.protocols=TLSv1.2", "ssl.cipher.suites="+want+",TLS_AES_128_GCM_SHA256")
+	if state := n.handshake(a); state.Version != tls.VersionTLS12 || tls.CipherSuiteName(state.CipherSuite) != want {
+		t.Errorf("got %s with %s, want TLS 1.2 with %s", tls.VersionName(state.Version), tls.CipherSuiteName(state.CipherSuite), want)
+	}
+}
+
+func TestHostNameVerificationCanBeDisabled(t *testing.T) {
+	t.Parallel()
+	for algorithm, accepted := range map[string]bool{"https": false, "": true} {
+		n, _, _ := startTLS(t, nil, "ssl.endpoint.identification.algorithm="+algorithm)
+		toNode := func(_ string, timeout time.Duration) (net.Conn, error) {
+			return peer.DialTCP(n.Address("SSL"), timeout)
+		}
+		c, err := n.Security().DialBroker(toNode)("other.example:9093", time.Minute)
+		if err == nil {
+			c.Close()
+		}
+		if (err == nil) != accepted {
+			t.Errorf("algorithm %q, another host name: got %v, want success: %t", algorithm, err, accepted)
+		}
 	}
 }

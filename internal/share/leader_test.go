@@ -466,3 +466,14 @@ func TestRenew(t *testing.T) {
 		w.expect(a.poll(result{0, 0, accept}), "1-1:2 ")
 	})
 }
+
+func TestFetchIsLimitedByTheBrokersMaxBytes(t *testing.T) {
+	inWorld(t, func(w *leaderWorld) {
+		w.l.o.MaxBytes = 1 // the first batch is always returned
+		w.produce(2)
+		w.produce(2)
+		a := w.consumer("a")
+		a.wait = time.Second
+		w.expect(a.poll(), "0-1:1 ")
+	})
+}
