@@ -2,56 +2,85 @@ package node
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kadm"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestEveryKey covers all configuration keys. For each key there must be a check of its
-// effect, an error when it is set, or a log line that names it as having no effect.
+// keyTable lists the keys whose tests are not subtests of TestEveryKey. test/mutation reads it too.
+const keyTable = "testdata/key_tests.txt"
+
+// TestEveryKey requires that each broker configuration key either has a test that fails when the
+// key is ignored, or is declared to have no effect. make mutants-keys verifies that they do fail.
 func TestEveryKey(t *testing.T) {
 	t.Parallel()
-	followed := map[string]bool{} // through the settings of topics
-	for _, d := range config.TopicDefs() {
-		for _, key := range d.Synonyms {
-			followed[key] = true
-		}
+	checks := map[string][]check{}
+	for _, c := range slices.Concat(nodeKeys, securityKeys, logKeys, groupKeys, clusterKeys, topicDefaultKeys()) {
+		checks[c.key] = append(checks[c.key], c.check)
 	}
-	var idle []config.Def
+	listed := listedKeys(t)
 	for _, d := range config.BrokerDefs() {
-		_, without := config.NoEffect(d.Name)
-		proof := keyProofs[d.Name]
-		switch {
-		case without && proof != nil:
-			t.Errorf("%s has a proof of its effect and is among those without", d.Name)
-		case proof != nil:
-			t.Run(d.Name, func(t *testing.T) {
-				t.Parallel()
-				proof(t, d.Name)
-			})
-		case without:
-			idle = append(idle, d)
-		case !followed[d.Name]:
-			t.Errorf("%s: nothing proves that it does what it says", d.Name)
+		_, noEffect := config.NoEffect(d.Name)
+		switch tested := checks[d.Name] != nil || listed[d.Name]; {
+		case tested && noEffect:
+			t.Errorf("%s has a test of its effect, but internal/config/idle.go says that it has none", d.Name)
+		case !tested && !noEffect:
+			t.Errorf("%s has no test: see \"A configuration key\" in CONTRIBUTING.md", d.Name)
 		}
 	}
-	for _, key := range []string{"max.connections", "max.connection.creation.rate"} {
-		t.Run(key+" of one listener", func(t *testing.T) { limits("7")(t, "listener.name.plaintext."+key) })
+	for key, checks := range checks {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			for _, check := range checks {
+				check(t, key)
+			}
+		})
 	}
-	t.Run("without effect", func(t *testing.T) { mustTellIdle(t, idle) })
-	t.Run("without effect and read", func(t *testing.T) { mustNotBeRead(t, idle) })
-	t.Run("defaults of topics", mustReachTopics)
 }
 
-// mustTellIdle checks that the log names each key that was set and has no effect.
-func mustTellIdle(t *testing.T, idle []config.Def) {
+// listedKeys returns the keys in keyTable, and checks that their tests exist and need no build tag.
+func listedKeys(t *testing.T) map[string]bool {
+	keys := map[string]bool{}
+	for line := range strings.Lines(string(must(os.ReadFile(keyTable))(t))) {
+		f := strings.Fields(line)
+		if len(f) == 0 || f[0] == "#" {
+			continue
+		}
+		if _, known := config.Broker(f[0]); !known || len(f) != 3 {
+			t.Fatalf("%s: got %q, want a broker key, a package and a test", keyTable, line)
+		}
+		files := must(filepath.Glob(filepath.Join("../..", f[1], "*_test.go")))(t)
+		if !slices.ContainsFunc(files, func(file string) bool {
+			text := string(must(os.ReadFile(file))(t))
+			return strings.Contains(text, "\nfunc "+f[2]+"(") && !strings.Contains(text, "//go:build ")
+		}) {
+			t.Errorf("%s: package %s has no test %s without a build tag", keyTable, f[1], f[2])
+		}
+		keys[f[0]] = true
+	}
+	return keys
+}
+
+// keysWithoutEffect returns the keys that are accepted and declared to have no effect.
+func keysWithoutEffect() []config.Def {
+	return slices.DeleteFunc(config.BrokerDefs(), func(d config.Def) bool {
+		_, noEffect := config.NoEffect(d.Name)
+		return !noEffect
+	})
+}
+
+func TestKeysWithoutEffectAreLogged(t *testing.T) {
+	t.Parallel()
 	var set []string
-	for _, d := range idle {
+	for _, d := range keysWithoutEffect() {
 		value := d.Default
 		switch {
 		case d.Name == "early.start.listeners":
@@ -65,104 +94,156 @@ func mustTellIdle(t *testing.T, idle []config.Def) {
 	}
 	n := start(t, t.TempDir(), set...)
 	defer n.stop()
-	var told []string
+	var logged []string
 	for line := range strings.Lines(n.text.String()) {
 		if _, names, ok := strings.Cut(line, "keys without effect, because "); ok {
 			_, names, _ = strings.Cut(names, ": ")
 			names, _, _ = strings.Cut(names, " (brolga)")
-			told = append(told, strings.Split(strings.TrimSpace(names), ", ")...)
+			logged = append(logged, strings.Split(strings.TrimSpace(names), ", ")...)
 		}
 	}
 	for _, s := range set {
-		if name, _, _ := strings.Cut(s, "="); !slices.Contains(told, name) {
+		if name, _, _ := strings.Cut(s, "="); !slices.Contains(logged, name) {
 			t.Errorf("the log does not say that %s has no effect", name)
 		}
 	}
 }
 
-// mustReachTopics checks that each broker key with a corresponding topic config affects topics
-// that do not set it. If the key is dynamic, this must also work at run time.
-func mustReachTopics(t *testing.T) {
-	other := map[string]string{
-		"log.cleanup.policy": "compact", "compression.type": "gzip", "log.message.timestamp.type": "LogAppendTime",
-		"log.segment.bytes": "1048577", "log.cleaner.min.cleanable.ratio": "0.75", "log.remote.copy.lag.ms": "7", "log.remote.copy.lag.bytes": "7",
-	}
-	n := start(t, t.TempDir())
-	defer n.stop()
-	admin := n.client()
-	must(admin.CreateTopic(limit(t), 1, 1, nil, "t"))(t)
-	settings := func() string { return fmt.Sprint(n.topicSettings(n.publisher.Image(), "t")) }
-	alter := func(op kadm.IncrementalOp, key, value string) {
-		t.Helper()
-		for _, r := range must(admin.AlterBrokerConfigs(limit(t), []kadm.AlterConfig{{Op: op, Name: key, Value: &value}}))(t) {
-			if r.Err != nil {
-				t.Errorf("%s=%s: %v %s", key, value, r.Err, r.ErrMessage)
-			}
-		}
-	}
-	before := settings()
-	for _, topic := range config.TopicDefs() {
-		for _, key := range topic.Synonyms {
-			d, _ := config.Broker(key)
-			value := other[key]
-			switch {
-			case value != "":
-			case d.Type == config.Boolean:
-				value = map[string]string{"true": "false", "false": "true"}[d.Default]
-			default:
-				value = "7"
-			}
-			if d.Update == config.ReadOnly {
-				if static := must(config.Load(config.Standalone(), []string{key + "=" + value}))(t); fmt.Sprint(config.ResolveTopic(nil, static.Lookup)) == before {
-					t.Errorf("%s=%s in the file changes no topic", key, value)
-				}
+func TestKeysWithoutEffectAreNotRead(t *testing.T) {
+	t.Parallel()
+	keys := keysWithoutEffect()
+	for _, pkg := range []string{"daemon", "node", "bootstrap", "security", "api", "server", "replica", "group", "txn", "controller",
+		"logdir", "quorum"} {
+		for _, file := range must(filepath.Glob("../" + pkg + "/*.go"))(t) {
+			if strings.HasSuffix(file, "_test.go") {
 				continue
 			}
-			alter(kadm.SetConfig, key, value)
-			if settings() == before {
-				t.Errorf("%s=%s changes no topic", key, value)
-			}
-			if key == "min.insync.replicas" {
-				alter(kadm.SetConfig, key, "1") // cannot be deleted
-			} else {
-				alter(kadm.DeleteConfig, key, "")
+			text := string(must(os.ReadFile(file))(t))
+			for _, d := range keys {
+				if strings.Contains(text, `"`+d.Name+`"`) {
+					t.Errorf("%s reads %s, but internal/config/idle.go says that it has no effect", file, d.Name)
+				}
 			}
 		}
 	}
 }
 
-// proof checks the effect of a key.
-type proof func(t *testing.T, key string)
-
-// refused checks that a value is rejected with an error message.
-func refused(value, sentence string, more ...string) proof {
-	return func(t *testing.T, key string) {
-		_, err := config.Load(config.Standalone(), append(more, key+"="+value))
-		if err == nil || !strings.Contains(err.Error(), sentence) {
-			t.Errorf("%s=%s: %v, want %q", key, value, err, sentence)
-		}
-	}
+// keyCheck is a row of the tables in keys_*_test.go. A key may have several.
+type keyCheck struct {
+	key   string
+	check check
 }
 
-// reaches checks that a package gets another value than the default. The package has its own
-// tests for the effect.
-func reaches(value string, room func(*config.Static) any, more ...string) proof {
-	return func(t *testing.T, key string) {
-		load := func(overrides ...string) string {
-			return fmt.Sprintf("%+v", room(must(config.Load(config.Standalone(), append(overrides, more...)))(t)))
-		}
-		if before, after := load(), load(key+"="+value); before == after {
-			t.Errorf("%s=%s changes nothing: %s", key, value, before)
-		}
-	}
-}
+// check tests the effect of a key.
+type check func(t *testing.T, key string)
 
-// shows checks the behaviour of a node that is started with the key.
-func shows(value string, check func(t *testing.T, n *running), more ...string) proof {
+// withNode starts a node with key=value and more settings, and observes it. DIR in a setting
+// stands for a temporary directory.
+func withNode(value string, observe func(*testing.T, *running), more ...string) check {
 	return func(t *testing.T, key string) {
 		dir := t.TempDir()
-		n := start(t, dir, append(more, key+"="+strings.ReplaceAll(value, "DIR", filepath.Dir(dir)))...)
+		all := slices.Concat(more, []string{key + "=" + value})
+		for i := range all {
+			all[i] = strings.ReplaceAll(all[i], "DIR", filepath.Dir(dir))
+		}
+		n := start(t, dir, all...)
 		defer n.stop()
-		check(t, n)
+		observe(t, n)
+	}
+}
+
+// withDynamic is like withNode, but sets the key as a dynamic config of the running node.
+func withDynamic(value string, observe func(*testing.T, *running), more ...string) check {
+	return func(t *testing.T, key string) {
+		n := start(t, t.TempDir(), more...)
+		defer n.stop()
+		broker := "1"
+		if key == "min.insync.replicas" {
+			broker = "" // it cannot be set for a single broker
+		}
+		if r := n.alterConfig(metadata.BrokerResource, broker, key, value); r.ErrorCode != wire.None {
+			t.Fatalf("setting %s=%s: %v: %s", key, value, r.ErrorCode, *r.ErrorMessage)
+		}
+		eventually(t, "the dynamic config is applied", func() bool {
+			return n.publisher.Applied().Config(metadata.BrokerResource, broker)[key] == value
+		})
+		observe(t, n)
+	}
+}
+
+// withStaticAndDynamic is withNode and withDynamic, as far as the key allows each of them.
+func withStaticAndDynamic(value string, observe func(*testing.T, *running), more ...string) check {
+	return func(t *testing.T, key string) {
+		_, _, base := config.SplitListenerPrefix(key)
+		d, _ := config.Broker(base)
+		if !d.DynamicOnly {
+			withNode(value, observe, more...)(t, key)
+		}
+		if d.Update != config.ReadOnly {
+			withDynamic(value, observe, more...)(t, key)
+		}
+	}
+}
+
+// passes checks that a component of a running node was given the value: the field at path, starting
+// from Node, prints as want. The effect of that field is tested in the component's package.
+func passes(value, path, want string, more ...string) check {
+	return withStaticAndDynamic(value, fieldIs(path, want), more...)
+}
+
+func fieldIs(path, want string) func(*testing.T, *running) {
+	return func(t *testing.T, n *running) {
+		if got := field(t, n.Node, path); got != want {
+			t.Errorf("%s = %s, want %s", path, got, want)
+		}
+	}
+}
+
+// field formats the field of root at a path such as "dirs.cfg.MoveThreads". It reads unexported
+// fields, so that components need no accessors that only tests would call.
+func field(t *testing.T, root any, path string) string {
+	t.Helper()
+	v := reflect.ValueOf(root)
+	for name := range strings.SplitSeq(path, ".") {
+		if v = reflect.Indirect(v); v.IsValid() {
+			v = v.FieldByName(name)
+		}
+		if !v.IsValid() {
+			t.Fatalf("%s: %s does not exist or is behind a nil pointer", path, name)
+		}
+	}
+	if v.Type() == reflect.TypeFor[time.Duration]() {
+		return time.Duration(v.Int()).String()
+	}
+	if v.Kind() == reflect.Pointer && !v.IsNil() {
+		return "a pointer"
+	}
+	return fmt.Sprint(v)
+}
+
+// rejects checks that a value is rejected with an error message. It does not show that a valid value
+// has an effect, so it is enough only for keys that have no other purpose.
+func rejects(value, message string, more ...string) check {
+	return func(t *testing.T, key string) {
+		_, err := config.Load(config.Standalone(), slices.Concat(more, []string{key + "=" + value}))
+		if err == nil || !strings.Contains(err.Error(), message) {
+			t.Errorf("%s=%s: got %v, want %q", key, value, err, message)
+		}
+	}
+}
+
+// alterConfig sets one dynamic config.
+func (r *running) alterConfig(kind int8, name, key, value string) wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse {
+	r.t.Helper()
+	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+		ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
+	}}}
+	return ask(r, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
+}
+
+func mustEqual[T comparable](t *testing.T, got, want T) {
+	t.Helper()
+	if got != want {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

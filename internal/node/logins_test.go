@@ -174,12 +174,3 @@ func TestNodesLogIn(t *testing.T) {
 		}
 	}
 }
-
-// refusesLogins checks that a SASL key is used: a node with this value does not start.
-func refusesLogins(value, sentence string) proof {
-	return func(t *testing.T, key string) {
-		if _, err := tryStart(t, t.TempDir(), withLogins(key+"="+value)...); err == nil || !strings.Contains(err.Error(), sentence) {
-			t.Errorf("%s=%s: %v, want %q", key, value, err, sentence)
-		}
-	}
-}
