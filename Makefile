@@ -13,7 +13,7 @@ RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console controller d
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/lab ./test/upgrade ./test/torture/cluster ./test/torture/disk
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
-	mutants fuzz simulate-new bench-guard vulncheck
+	mutants mutants-keys fuzz simulate-new bench-guard vulncheck
 
 .PHONY: run build help deps test lint test-race test-integration smoke nightly $(NIGHTLY) dist generate console \
 	bench bench-kafka bench-controller bench-packages soak churn build-torture torture torture-long simulate crash-points clean
@@ -170,6 +170,10 @@ simulate:
 ## mutants: apply each bug in test/mutation/testdata and check that its test fails; MUTANTS="name..." selects some
 mutants:
 	$(GO) run ./test/mutation $(MUTANTS)
+
+## mutants-keys: ignore each configuration key in turn and check that its tests fail; KEYS="key..." selects some
+mutants-keys:
+	$(GO) run ./test/mutation -keys $(KEYS)
 
 ## crash-points: a log and a data directory killed at every file operation of SCRIPTS (20) random scripts
 crash-points:

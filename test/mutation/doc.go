@@ -26,4 +26,14 @@
 // A mutant is caught if its test passes without it, and fails or panics with it. A compile
 // error, a test that is missing or skipped, and a run that is killed or times out are errors.
 // The exit status is 0 only if every mutant is caught.
+//
+// # Configuration keys
+//
+//	go run ./test/mutation -keys [key...]
+//
+// checks that the tests of each configuration key fail when the key is ignored. They are the
+// subtests of TestEveryKey in internal/node and those in internal/node/testdata/key_tests.txt.
+// Each test binary is built once, with an overlay that makes package config ignore the key named in
+// an environment variable. The result "validated" means that the test only detects that an invalid
+// value is accepted, which is enough for keys whose only purpose is to reject a configuration.
 package main

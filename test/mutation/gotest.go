@@ -14,11 +14,15 @@ import (
 // testTimeout limits one run of a test, because a mutant may make it hang.
 const testTimeout = "5m"
 
+// pattern returns the argument of -run that selects only this test.
+func (t target) pattern() string {
+	return "^" + strings.ReplaceAll(regexp.QuoteMeta(t.name), "/", "$/^") + "$"
+}
+
 // goTest runs one test in the module at root, with the overlay file if it is not empty. It
 // returns an error if the run shows neither that the test passes nor that it fails.
 func goTest(ctx context.Context, root string, t target, overlay string) (passed bool, output string, err error) {
-	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.name), "/", "$/^") + "$"
-	args := []string{"test", "-json", "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout, "-run", pattern}
+	args := []string{"test", "-json", "-count=1", "-vet=off", "-failfast", "-timeout", testTimeout, "-run", t.pattern()}
 	if t.tags != "" {
 		args = append(args, "-tags", t.tags)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"os"
@@ -13,8 +14,14 @@ import (
 )
 
 func main() {
+	keys := flag.Bool("keys", false, "ignore configuration keys instead of applying mutants")
+	flag.Parse()
+	check := run
+	if *keys {
+		check = runKeys
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := run(ctx, ".", os.Args[1:], os.Stdout)
+	err := check(ctx, ".", flag.Args(), os.Stdout)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "mutation:", err)

@@ -72,3 +72,9 @@ func TestParseRejectsMalformedFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoreKeyMatchesTheCode(t *testing.T) {
+	if _, err := ignoreKey.apply("../.."); err != nil {
+		t.Errorf("ignoreKey in keys.go: %v", err)
+	}
+}
