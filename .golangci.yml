@@ -33,6 +33,10 @@ linters:
           deny:
             - pkg: github.com/brolga-io/brolga/test
               desc: move the helper to a package under internal/ whose name ends in "test"
+    errcheck:
+      exclude-functions:
+        - (net.Conn).SetReadDeadline
+        - (net.Conn).SetWriteDeadline
     funlen:
       lines: 120
       statements: -1

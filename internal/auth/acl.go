@@ -5,12 +5,16 @@ import (
 	"strings"
 )
 
-// ResourceType, PatternType, Operation and Permission use the numbers of Kafka's protocol.
+// The enums of an ACL use the numbers of Kafka's protocol.
 type (
+	// ResourceType is the kind of resource that an ACL applies to.
 	ResourceType int8
-	PatternType  int8
-	Operation    int8
-	Permission   int8
+	// PatternType says how an ACL's resource name is matched.
+	PatternType int8
+	// Operation is the action that an ACL allows or denies.
+	Operation int8
+	// Permission says whether an ACL allows or denies.
+	Permission int8
 )
 
 // Resource types.

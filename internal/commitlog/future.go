@@ -34,7 +34,7 @@ type segmentCopy struct {
 	whole bool  // complete with its indexes, and synced
 }
 
-// ErrBehind: too much is left to copy while appends wait.
+// ErrBehind means that too much is left to copy while appends wait.
 var ErrBehind = errors.New("the copy is too far behind")
 
 // ErrTarget wraps errors in the directory of a Future.

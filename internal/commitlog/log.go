@@ -137,7 +137,7 @@ func (l *Log) Err() error {
 func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.failLocked("use", err)
+	_ = l.failLocked("use", err)
 	if l.loaded.Load() {
 		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
 	}

@@ -88,7 +88,7 @@ func naturalLine(in *bufio.Reader) (string, int, error) {
 				if next == '\n' {
 					return string(line), n + 1, nil
 				}
-				in.UnreadByte() // cannot fail: the byte was just read
+				_ = in.UnreadByte() // cannot fail: the byte was just read
 			}
 			return string(line), n, nil
 		}

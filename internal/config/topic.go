@@ -73,7 +73,7 @@ func TopicValue(d Def, overrides map[string]string, broker Lookup) (value string
 
 // inMilliseconds converts the value of a key in minutes or hours.
 func inMilliseconds(name, value string) string {
-	factor := int64(1)
+	var factor int64
 	switch {
 	case strings.HasSuffix(name, ".minutes"):
 		factor = 60 * 1000

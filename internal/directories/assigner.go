@@ -189,11 +189,13 @@ func (a *Assigner) removeAnswered(resp *wire.AssignReplicasToDirsResponse) {
 	}
 }
 
+// NewAssigner returns an Assigner that is not running yet.
 func NewAssigner(o AssignerOptions) *Assigner {
 	return &Assigner{AssignerOptions: o, wake: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 		pending: make(map[assignment]wire.UUID)}
 }
 
+// Close stops the running Assigner and waits for it.
 func (a *Assigner) Close() {
 	close(a.stop)
 	<-a.done

@@ -44,6 +44,7 @@ type HangingDiskOptions struct {
 	TellController func()
 }
 
+// NewHangingDisk wraps fs in the watched file systems Data and Meta. Start begins the checks.
 func NewHangingDisk(fs vfs.FS, o HangingDiskOptions) *HangingDisk {
 	return &HangingDisk{HangingDiskOptions: o, Data: vfs.NewWatch(fs), Meta: vfs.NewWatch(fs), limit: max(2, int(o.Session/diskCheckInterval)), stop: make(chan struct{})}
 }
@@ -55,6 +56,7 @@ const (
 	probeChecks = 1
 )
 
+// Start begins the periodic checks in the background.
 func (h *HangingDisk) Start() { h.running.Go(h.run) }
 
 // run checks the disks until it is stopped.
@@ -120,6 +122,7 @@ func (h *HangingDisk) replaceable() bool {
 
 func ableToLead(b *metadata.Broker) bool { return !b.Fenced && !b.InControlledShutdown }
 
+// Close stops the checks and waits for them.
 func (h *HangingDisk) Close() {
 	close(h.stop)
 	h.running.Wait()

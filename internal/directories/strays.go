@@ -21,6 +21,7 @@ type strays struct {
 	done   bool
 }
 
+// NewStrays returns the handler for logs in dirs whose partitions are no longer assigned to the broker.
 func NewStrays(log *slog.Logger, dirs *logdir.Dirs, broker int32) *strays {
 	return &strays{log: log, dirs: dirs, broker: broker}
 }

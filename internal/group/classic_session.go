@@ -30,14 +30,14 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 
 // expired removes a member whose session has expired. A member waiting in a join or a sync
 // counts as alive. A new one does not: it could not have sent a heartbeat.
-func (mem *member) expired(t *shard.Turn) {
-	g := mem.group
-	if g.members.byID[mem.id] != mem || !mem.isNew && (mem.join != nil || mem.sync != nil) {
+func (m *member) expired(t *shard.Turn) {
+	g := m.group
+	if g.members.byID[m.id] != m || !m.isNew && (m.join != nil || m.sync != nil) {
 		return
 	}
-	g.m.log.Info("a member's session is over", "group", g.id, "member", mem.id)
-	g.removeMember(t, mem)
-	g.afterRemoval(t, "the session of "+mem.id+" is over")
+	g.m.log.Info("a member's session is over", "group", g.id, "member", m.id)
+	g.removeMember(t, m)
+	g.afterRemoval(t, "the session of "+m.id+" is over")
 	if g.state == preparingRebalance && g.allJoined() {
 		g.completeJoin(t)
 	}

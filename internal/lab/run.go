@@ -121,7 +121,7 @@ func runLab(o Options, stdout io.Writer) error {
 	select {
 	case <-signals:
 		cancel()
-		<-started
+		<-started //nolint:errcheck // the start was cancelled
 		return l.Close()
 	case err = <-started:
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// ErrDuplicate: the partition is in two directories, and it is not known yet which one is valid.
+// ErrDuplicate means that the partition is in two directories, and it is not known yet which one is valid.
 // Create decides it with the help of the metadata.
 var ErrDuplicate = errors.New("partition found in two data directories")
 

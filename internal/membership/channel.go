@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
+// Timeouts of requests to the controller: for a heartbeat, for a broker's other requests, and for a
+// forwarded client request.
 const (
-	// HeartbeatTimeout is how long a heartbeat may take, RequestTimeout what else a
-	// broker asks the controller, ForwardTimeout a client's request.
 	HeartbeatTimeout = time.Second
 	RequestTimeout   = 5 * time.Second
 	ForwardTimeout   = 30 * time.Second
@@ -70,18 +70,22 @@ func (c *Channel) heartbeat(req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeart
 	return askController(c, c.Heartbeats, req, c.Local.BrokerHeartbeat)
 }
 
+// AlterPartition sends the request to the active controller, which may be this node.
 func (c *Channel) AlterPartition(req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	return askController(c, c.Requests, req, c.Local.AlterPartition)
 }
 
+// AllocateProducerIDs sends the request to the active controller, which may be this node.
 func (c *Channel) AllocateProducerIDs(req *wire.AllocateProducerIdsRequest) (*wire.AllocateProducerIdsResponse, error) {
 	return askController(c, c.Requests, req, c.Local.AllocateProducerIDs)
 }
 
+// AssignDirs sends the request to the active controller, which may be this node.
 func (c *Channel) AssignDirs(req *wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error) {
 	return askController(c, c.Requests, req, c.Local.AssignReplicasToDirs)
 }
 
+// AlterConfigs sends the request to the active controller, which may be this node.
 func (c *Channel) AlterConfigs(req *wire.IncrementalAlterConfigsRequest) (*wire.IncrementalAlterConfigsResponse, error) {
 	return askController(c, c.Requests, req, c.Local.IncrementalAlterConfigs)
 }

@@ -53,11 +53,13 @@ func (r *ControllerRegistrar) Run() {
 	}
 }
 
+// Close stops the running ControllerRegistrar and waits for it.
 func (r *ControllerRegistrar) Close() {
 	close(r.stop)
 	<-r.done
 }
 
+// NewControllerRegistrar returns a ControllerRegistrar for the request that is not running yet.
 func NewControllerRegistrar(log *slog.Logger, c *Channel, image metadataView, request wire.ControllerRegistrationRequest) *ControllerRegistrar {
 	return &ControllerRegistrar{log: log, channel: c, image: image, request: request, stop: make(chan struct{}), done: make(chan struct{})}
 }

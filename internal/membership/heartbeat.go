@@ -58,6 +58,7 @@ type RegistrarOptions struct {
 	Wake        <-chan struct{} // there is something to tell at once
 }
 
+// NewRegistrar returns a Registrar that is not running yet. Its broker epoch is -1 until it has registered.
 func NewRegistrar(o RegistrarOptions) *Registrar {
 	r := &Registrar{RegistrarOptions: o, begin: time.Now(), leaving: make(chan struct{}), left: make(chan struct{}),
 		stop: make(chan struct{}), done: make(chan struct{})}
@@ -256,6 +257,7 @@ func (r *Registrar) heartbeat(epoch int64) *wire.BrokerHeartbeatRequest {
 	return hb
 }
 
+// Close stops the running Registrar and waits for it.
 func (r *Registrar) Close() {
 	close(r.stop)
 	<-r.done

@@ -54,6 +54,7 @@ type VoterOptions struct {
 	Removed func()
 }
 
+// NewVoter returns a Voter that is not running yet.
 func NewVoter(o VoterOptions) *Voter {
 	return &Voter{VoterOptions: o, stop: make(chan struct{}), done: make(chan struct{})}
 }
@@ -83,6 +84,7 @@ func (v *Voter) Run() {
 	}
 }
 
+// Close interrupts the current request, stops the running Voter and waits for it.
 func (v *Voter) Close() {
 	close(v.stop)
 	v.mu.Lock()

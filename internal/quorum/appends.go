@@ -77,7 +77,7 @@ func (q *Quorum) writeAll(todo []appendWork) error {
 // answerAll tells raft and the other voters what is durable now. The write began at the tick
 // began.
 func (q *Quorum) answerAll(todo []appendWork, began int) {
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		q.noteAppendLocked(began)
 		for _, w := range todo {
 			switch {

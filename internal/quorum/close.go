@@ -47,7 +47,7 @@ func (q *Quorum) Close() error {
 // waits until that is done.
 func (q *Quorum) handOver() {
 	var handed chan struct{}
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		to := q.successorLocked()
 		if to == 0 {
 			return nil

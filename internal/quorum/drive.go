@@ -212,7 +212,7 @@ func (q *Quorum) notifyRole() {
 
 // fail ends this node's part in the quorum.
 func (q *Quorum) fail(err error) {
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		q.failLocked(err)
 		return nil
 	})

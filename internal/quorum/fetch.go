@@ -61,7 +61,7 @@ func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
 	if err != nil {
 		q.log.Warn("cannot fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
 	}
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		f.done = true
 		if err != nil || q.fetching != f {
 			return nil

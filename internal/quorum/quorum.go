@@ -217,7 +217,7 @@ func (q *Quorum) Start() {
 	}
 	q.mu.Unlock()
 	go q.runAppends()
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		q.campaignLocked()
 		return nil
 	})

@@ -15,7 +15,7 @@ const snapshotPatienceTicks = 200
 // tick advances raft's clock and sets the timer again. A late timer counts as one tick. A
 // leader without followers needs no clock.
 func (q *Quorum) tick(rang bool) {
-	q.drive(func() error {
+	_ = q.drive(func() error {
 		if rang && !q.hard.Lost {
 			if q.checkDiskLocked() && !q.holding && !q.backsOffLocked() {
 				q.rn.Tick()

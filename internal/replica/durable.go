@@ -108,7 +108,7 @@ func (f *fetcher) syncFilled() {
 	f.filled = f.filled[:0]
 	for ; w.n > 0; w.n-- {
 		select {
-		case <-w.done: // a failed sync is not durable, and the log knows it
+		case <-w.done: //nolint:errcheck // a failed sync is not durable, and the log knows it
 		case <-f.stop:
 			return
 		}

@@ -82,7 +82,7 @@ func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint64, nowMs, untilMs int64) {
 	p.mu.Lock()
 	l := p.lead.Load()
-	code := wire.None
+	var code wire.ErrorCode
 	switch {
 	case l == nil || l.epoch != epoch:
 		code = ErrNotLeader

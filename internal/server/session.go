@@ -65,7 +65,7 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	}
 }
 
-// TakeTokens(true) accepts frames that are shorter than a request, because tokens without a
+// TakeTokens with true accepts frames that are shorter than a request, because tokens without a
 // header follow the first version of SaslHandshake. TakeTokens(false) ends that.
 func (c *Conn) TakeTokens(bare bool) {
 	c.in.leastBytes = minFrameBytes

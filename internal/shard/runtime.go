@@ -36,8 +36,10 @@ type Timer interface {
 // SystemClock is the real clock, or the fake one of a testing/synctest bubble.
 type SystemClock struct{}
 
+// Now returns the current time.
 func (SystemClock) Now() time.Time { return time.Now() }
 
+// AfterFunc calls f in its own goroutine after d, like time.AfterFunc.
 func (SystemClock) AfterFunc(d time.Duration, f func()) Timer { return time.AfterFunc(d, f) }
 
 // Runtime runs any number of shards. It owns their timers, in one heap behind one timer of the

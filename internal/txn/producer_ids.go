@@ -66,7 +66,7 @@ func (p *ProducerIDs) TryNext() int64 {
 	}
 	if p.fetching == nil {
 		p.fetching = make(chan struct{})
-		go p.fetch()
+		go func() { _ = p.fetch() }() // the error is kept in p.err
 	}
 	return noProducerID
 }

@@ -38,7 +38,7 @@ func (o Op) Changes() bool {
 	return false
 }
 
-// ErrTorn, returned by an injector for OpWrite, makes the write fail after
+// ErrTorn can be returned by an injector for OpWrite. The write then fails after
 // half of its bytes were written.
 var ErrTorn = errors.New("torn write")
 

@@ -215,7 +215,8 @@ func (k *keeper) trespass() {
 	if present() < 2 {
 		return
 	}
-	what, code := "the group", wire.None
+	what := "the group"
+	var code wire.ErrorCode
 	if k.rng.IntN(2) == 0 {
 		code = k.remove(consumersID)
 	} else {

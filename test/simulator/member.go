@@ -40,12 +40,12 @@ func (m *member) ask(what string, handle func(g *group.Coordinator) any, done fu
 
 // askCoordinator asks the leader of the partition of __consumer_offsets that a broker has named, or any
 // broker.
-func (m *client) askCoordinator(id string, partition *int32, what string, handle func(g *group.Coordinator) any, done func(answer any)) {
-	to := m.anyNode()
-	if t := m.image.TopicByName(metadata.OffsetsTopic); t != nil && t.Partition(*partition).Leader > 0 && m.rng.IntN(8) > 0 {
+func (c *client) askCoordinator(id string, partition *int32, what string, handle func(g *group.Coordinator) any, done func(answer any)) {
+	to := c.anyNode()
+	if t := c.image.TopicByName(metadata.OffsetsTopic); t != nil && t.Partition(*partition).Leader > 0 && c.rng.IntN(8) > 0 {
 		to = t.Partition(*partition).Leader
 	}
-	m.w.ask(m.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
+	c.w.ask(c.id, nil, to, what, groupWait, func(p *process, reply func(any)) {
 		*partition = p.groups.PartitionFor(id)
 		p.call(func() {
 			answer := handle(p.groups)

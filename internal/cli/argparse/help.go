@@ -152,6 +152,7 @@ func (p *Parser) choices() string {
 	return "{" + strings.Join(names, ",") + "}"
 }
 
+// PrintHelp writes the usage, the description and all arguments in the format of argparse4j.
 func (p *Parser) PrintHelp(w io.Writer) {
 	p.printUsage(w)
 	var b strings.Builder

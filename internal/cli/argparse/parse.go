@@ -77,6 +77,7 @@ type Result struct {
 	Values map[*Argument][]string
 }
 
+// Has reports whether the argument has a value.
 func (r *Result) Has(a *Argument) bool { return len(r.Values[a]) > 0 }
 
 // Value returns the last value given, like argparse4j, or the default.
@@ -140,6 +141,7 @@ func (p *Parser) Parse(args []string) (*Result, error) {
 	return nil, p.Wrong("too few arguments")
 }
 
+// Wrong returns a usage error of this parser with the given message.
 func (p *Parser) Wrong(text string) error { return &Error{parser: p, Text: text} }
 
 func isHelp(arg string) bool { return arg == "-h" || arg == "--help" }

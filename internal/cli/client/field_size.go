@@ -70,6 +70,7 @@ func longField(v reflect.Value) error {
 	return nil
 }
 
+// FieldTooLong returns the error for a string of size bytes, which exceeds the protocol's limit of 32,767.
 func FieldTooLong(what string, size int) error {
 	return &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s is too long: it has %d bytes, and Kafka's protocol takes %d.", what, size, math.MaxInt16)}
 }

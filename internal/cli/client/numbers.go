@@ -15,6 +15,7 @@ type Numbers struct {
 	Err   error
 }
 
+// Number returns the integer value of key, or def if it is not set. The first invalid value is recorded in n.Err.
 func (n *Numbers) Number(key string, def int64) int64 {
 	v, err := n.Props.number(key, def)
 	n.Err = cmp.Or(n.Err, err)
@@ -37,10 +38,12 @@ func (n *Numbers) Int(key string, def, lowest int64) int64 {
 	return v
 }
 
+// Millis is like Number for a duration in milliseconds. It saturates at the largest time.Duration.
 func (n *Numbers) Millis(key string, defMs int64) time.Duration {
 	return time.Duration(min(n.Number(key, defMs), math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 }
 
+// Boolean returns the boolean value of key, or def if it is not set. The first invalid value is recorded in n.Err.
 func (n *Numbers) Boolean(key string, def bool) bool {
 	v, err := n.Props.boolean(key, def)
 	n.Err = cmp.Or(n.Err, err)

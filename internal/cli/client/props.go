@@ -78,6 +78,7 @@ func ReadPropsOption(set *joptsimple.OptionSet, o *joptsimple.Option) (Props, er
 	return ReadProps(path)
 }
 
+// Merge copies other into p, replacing existing keys, and returns p.
 func (p Props) Merge(other map[string]string) Props {
 	maps.Copy(p, other)
 	return p
@@ -143,6 +144,7 @@ func (p Props) boolean(key string, def bool) (bool, error) {
 	}
 }
 
+// OneOf returns the value of key, or def if it is not set. A value that is not allowed is an error.
 func (p Props) OneOf(key, def string, allowed ...string) (string, error) {
 	text, set := p[key]
 	if !set {
@@ -156,6 +158,7 @@ func (p Props) OneOf(key, def string, allowed ...string) (string, error) {
 	return "", ConfigError("Invalid value " + text + " for configuration " + key + ": String must be one of: " + strings.Join(allowed, ", "))
 }
 
+// ConfigError returns Kafka's ConfigException with the given message.
 func ConfigError(text string) error {
 	return &java.Exception{Class: "org.apache.kafka.common.config.ConfigException", Text: text}
 }

@@ -58,6 +58,7 @@ func (f DateFormat) literal(text string) DateFormat {
 	return append(f, datePart{text: text})
 }
 
+// Format formats t like Java's SimpleDateFormat.
 func (f DateFormat) Format(t time.Time) string {
 	var b strings.Builder
 	for _, part := range f {

@@ -22,6 +22,7 @@ func (e *Exception) Error() string { return e.Text }
 
 func (e *Exception) Unwrap() error { return e.Cause }
 
+// ErrorsPackage is the prefix of the class names of Kafka's API exceptions.
 const ErrorsPackage = "org.apache.kafka.common.errors."
 
 // ExceptionLine returns the result of Throwable.toString.
@@ -33,6 +34,7 @@ func ExceptionLine(err error) string {
 	return class + ": " + err.Error()
 }
 
+// ExceptionClass returns the Java class of the Exception in err's chain, or KafkaException if there is none.
 func ExceptionClass(err error) string {
 	var e *Exception
 	if errors.As(err, &e) {
@@ -41,10 +43,12 @@ func ExceptionClass(err error) string {
 	return "org.apache.kafka.common.KafkaException"
 }
 
+// IllegalArgument returns an IllegalArgumentException with the given message.
 func IllegalArgument(text string) error {
 	return &Exception{Class: "java.lang.IllegalArgumentException", Text: text}
 }
 
+// TimedOut returns Kafka's TimeoutException with the given message.
 func TimedOut(text string) error {
 	return &Exception{Class: ErrorsPackage + "TimeoutException", Text: text, Code: wire.RequestTimedOut}
 }
@@ -72,6 +76,7 @@ func BrokerError(code int16, message *string) error {
 	return e
 }
 
+// HasCode reports whether err's chain has an Exception with this Kafka error code.
 func HasCode(err error, code wire.ErrorCode) bool {
 	var e *Exception
 	return errors.As(err, &e) && e.Code == code
@@ -145,10 +150,12 @@ func CauseLine(err error) string {
 	return "Caused by: " + ExceptionLine(e.Cause) + "\n"
 }
 
+// NumberFormat returns the NumberFormatException for the invalid input text.
 func NumberFormat(text string) error {
 	return &Exception{Class: "java.lang.NumberFormatException", Text: "For input string: \"" + text + "\""}
 }
 
+// UnsupportedVersion returns Kafka's UnsupportedVersionException with the given message.
 func UnsupportedVersion(text string) error {
 	return &Exception{Class: ErrorsPackage + "UnsupportedVersionException", Text: text, Code: wire.UnsupportedVersion}
 }

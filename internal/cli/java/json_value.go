@@ -26,6 +26,7 @@ func (v JSONValue) String() string {
 	return b.String()
 }
 
+// Object returns the fields of a JSON object, or an error if v has another type.
 func (v JSONValue) Object() (JSONFields, error) {
 	var fields map[string]json.RawMessage
 	if v.Raw[0] != '{' || json.Unmarshal(v.Raw, &fields) != nil {
@@ -34,6 +35,7 @@ func (v JSONValue) Object() (JSONFields, error) {
 	return fields, nil
 }
 
+// Array returns the elements of a JSON array, or an error if v has another type.
 func (v JSONValue) Array() ([]JSONValue, error) {
 	var items []json.RawMessage
 	if v.Raw[0] != '[' || json.Unmarshal(v.Raw, &items) != nil {
@@ -46,6 +48,7 @@ func (v JSONValue) Array() ([]JSONValue, error) {
 	return values, nil
 }
 
+// Text returns a JSON string, or an error if v has another type.
 func (v JSONValue) Text() (string, error) {
 	var s string
 	if v.Raw[0] != '"' || json.Unmarshal(v.Raw, &s) != nil {
@@ -54,6 +57,7 @@ func (v JSONValue) Text() (string, error) {
 	return s, nil
 }
 
+// Int32 returns a JSON number, or an error if v is not an integer that fits in 32 bits.
 func (v JSONValue) Int32() (int32, error) {
 	n, err := strconv.ParseInt(string(v.Raw), 10, 32)
 	if err != nil {
@@ -62,6 +66,7 @@ func (v JSONValue) Int32() (int32, error) {
 	return int32(n), nil
 }
 
+// Int64 returns a JSON number, or an error if v is not an integer that fits in 64 bits.
 func (v JSONValue) Int64() (int64, error) {
 	n, err := strconv.ParseInt(string(v.Raw), 10, 64)
 	if err != nil {
@@ -70,6 +75,7 @@ func (v JSONValue) Int64() (int64, error) {
 	return n, nil
 }
 
+// JSONFields holds the undecoded fields of a JSON object by name.
 type JSONFields map[string]json.RawMessage
 
 // Field returns a required field.
@@ -85,6 +91,7 @@ func jsonMapping(text string) error {
 	return &Exception{Class: "com.fasterxml.jackson.databind.JsonMappingException", Text: text}
 }
 
+// Int32s returns a JSON array whose elements are all valid for Int32.
 func (v JSONValue) Int32s() ([]int32, error) {
 	items, err := v.Array()
 	if err != nil {
@@ -99,6 +106,7 @@ func (v JSONValue) Int32s() ([]int32, error) {
 	return list, nil
 }
 
+// Texts returns a JSON array whose elements are all strings.
 func (v JSONValue) Texts() ([]string, error) {
 	items, err := v.Array()
 	if err != nil {

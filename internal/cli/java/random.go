@@ -9,6 +9,7 @@ const (
 	randomMask       = 1<<48 - 1
 )
 
+// NewRandom returns a generator with the same sequence as java.util.Random for this seed.
 func NewRandom(seed int64) *Random {
 	return &Random{(seed ^ randomMultiplier) & randomMask}
 }

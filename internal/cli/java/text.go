@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 )
 
+// ParseInt32 parses a decimal number like Integer.parseInt. The error is a NumberFormatException.
 func ParseInt32(text string) (int32, error) {
 	n, err := strconv.ParseInt(text, 10, 32)
 	if err != nil {

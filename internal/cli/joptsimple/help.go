@@ -100,6 +100,7 @@ func widths(rows []helpRow) (optionWidth, descWidth int) {
 	return optionWidth, min(both-optionWidth, descWidth)
 }
 
+// Pad appends spaces to s until it has at least width characters.
 func Pad(s string, width int) string {
 	if n := width - utf8.RuneCountInString(s); n > 0 {
 		return s + strings.Repeat(" ", n)

@@ -24,18 +24,22 @@ const (
 // String returns the option's name in brackets, as in Kafka's error messages.
 func (o *Option) String() string { return "[" + o.Name + "]" }
 
+// WithRequired makes the option require a string argument, which the help calls argName.
 func (o *Option) WithRequired(argName string) *Option {
 	o.argument, o.argName, o.ArgType = requiredArgument, argName, "String"
 	return o
 }
 
+// WithOptional lets the option take a string argument, which the help calls argName.
 func (o *Option) WithOptional(argName string) *Option {
 	o.argument, o.argName, o.ArgType = optionalArgument, argName, "String"
 	return o
 }
 
+// OfType sets the Java type of the argument, such as "Integer".
 func (o *Option) OfType(javaType string) *Option { o.ArgType = javaType; return o }
 
+// DefaultsTo sets the default value of the argument.
 func (o *Option) DefaultsTo(value string) *Option { o.defaults = value; return o }
 
 // Mandatory makes the parser return an error if the option is missing.
@@ -60,6 +64,7 @@ func NewParser() *Parser {
 	return p
 }
 
+// Accepts declares an option without an argument. The name has no leading dashes.
 func (p *Parser) Accepts(name, desc string) *Option {
 	o := &Option{Name: name, desc: desc}
 	p.options = append(p.options, o)

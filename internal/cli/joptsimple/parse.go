@@ -135,8 +135,10 @@ func (p *Parser) checkAvailable(set *OptionSet) error {
 		"Option(s) [" + strings.Join(missing, ", ") + "] are unavailable given other options on the command line"}
 }
 
+// Has reports whether the option is on the command line.
 func (s *OptionSet) Has(o *Option) bool { return s.seen[o] }
 
+// HasAny reports whether at least one of the options is on the command line.
 func (s *OptionSet) HasAny(options []*Option) bool {
 	for _, o := range options {
 		if s.seen[o] {
@@ -146,6 +148,7 @@ func (s *OptionSet) HasAny(options []*Option) bool {
 	return false
 }
 
+// All returns all arguments given for the option, in order.
 func (s *OptionSet) All(o *Option) []string { return s.values[o] }
 
 // Value returns the option's only value, or its default. More than one value is an error.

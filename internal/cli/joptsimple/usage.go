@@ -14,6 +14,7 @@ type UsageError struct{ text string }
 
 func (e *UsageError) Error() string { return e.text }
 
+// Usage returns a UsageError. Without args, format is used literally.
 func Usage(format string, args ...any) error {
 	if len(args) == 0 {
 		return &UsageError{format}
@@ -58,6 +59,7 @@ func (p *Parser) HelpOrVersion(env *process.Env, args []string, set *OptionSet, 
 	return nil
 }
 
+// RequireOptions returns a UsageError for the first required option that is missing.
 func RequireOptions(set *OptionSet, required ...*Option) error {
 	for _, o := range required {
 		if !set.Has(o) {
@@ -80,6 +82,7 @@ func RefuseOptions(set *OptionSet, used *Option, others ...*Option) error {
 	return nil
 }
 
+// RequireOneOf returns a UsageError unless exactly one of the options is given.
 func RequireOneOf(set *OptionSet, options ...*Option) error {
 	if CountGiven(set, options...) == 1 {
 		return nil
@@ -87,6 +90,7 @@ func RequireOneOf(set *OptionSet, options ...*Option) error {
 	return Usage("Exactly one of the following arguments is required: %s", JoinOptions(options))
 }
 
+// CountGiven returns how many of the options are on the command line.
 func CountGiven(set *OptionSet, options ...*Option) int {
 	n := 0
 	for _, o := range options {
@@ -97,6 +101,7 @@ func CountGiven(set *OptionSet, options ...*Option) int {
 	return n
 }
 
+// JoinOptions returns the options as a comma-separated list for messages.
 func JoinOptions(options []*Option) string {
 	names := make([]string, len(options))
 	for i, o := range options {

@@ -95,7 +95,7 @@ func (t *clusterView) topicSettings(names []string) (map[string]topicSettings, e
 		for _, c := range r.Configs {
 			switch value := admin.TextOrNull(c.Value); c.Name {
 			case "min.insync.replicas":
-				fmt.Sscan(value, &s.minISR)
+				_, _ = fmt.Sscan(value, &s.minISR) // stays 0 if the value is null
 			case "unclean.leader.election.enable":
 				s.unclean = value == "true" && c.Source == kmsg.ConfigSourceDynamicTopicConfig
 			}

@@ -19,6 +19,7 @@ type TerseError struct{ text string }
 
 func (e *TerseError) Error() string { return e.text }
 
+// Terse returns a TerseError with the given message.
 func Terse(text string) error { return &TerseError{text} }
 
 // Fail prints a message and the result of Throwable.toString, and returns the exit code. Most

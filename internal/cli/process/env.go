@@ -83,10 +83,13 @@ func isTerminal(f *os.File) bool {
 	return err == nil
 }
 
+// Outf prints formatted text to standard output.
 func (e *Env) Outf(format string, args ...any) { fmt.Fprintf(e.Stdout, format, args...) }
 
+// Outln prints a line to standard output.
 func (e *Env) Outln(text string) { fmt.Fprintln(e.Stdout, text) }
 
+// Errln prints a line to standard error.
 func (e *Env) Errln(text string) { fmt.Fprintln(e.Stderr, text) }
 
 // Log writes a line in the format of the Java tools' log configuration, which prints WARN and
@@ -101,4 +104,5 @@ func (e *Env) LogException(level, text, logger string, err error) {
 	e.Errln(java.ExceptionLine(err))
 }
 
+// Errf prints formatted text to standard error.
 func (e *Env) Errf(format string, args ...any) { fmt.Fprintf(e.Stderr, format, args...) }

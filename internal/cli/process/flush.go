@@ -81,7 +81,7 @@ func Run(env *Env, run func(*Env) int) int {
 	go func() { flushed <- out.Flush() }()
 	if !ended { // the tool may be blocked in a write that nobody reads
 		select {
-		case <-flushed:
+		case <-flushed: //nolint:errcheck // the tool was interrupted, and its exit code says so
 		case <-time.After(closePeriod / 2):
 		}
 		return code
