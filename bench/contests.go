@@ -17,7 +17,8 @@ func timesKafka() map[string]float64 {
 		"b1": 1.5, "b2": 2.5, "b2x10": 2.5, "b3": 2, "b3p99": 2,
 		"c1p50": 2, "c1p99": 2, "c1p999": 3.3, "c2p50": 2.5, "c2p99": 2, "c2all50": 2.5, "c2all99": 2,
 		"d": 50, "e2": 5, "e3": 3, "f1": 5, "f2": 5, "f2kill": 5,
-		"g1wait": 2, "g1x10w": 2.5, "g1wall": 2.5, "g2": 2, "h": 5, "i": 3, "imany": 3, "t1": 2, "t100": 2, "tcpu": 3, "q": 3, "j": 1.5, "jwide": 1.5,
+		"g1wait": 2, "g1x10w": 2.5, "g1wall": 2.5, "g2": 2, "h": 5, "i": 3, "imany": 3, "t1": 2, "t100": 2, "tcpu": 3,
+		"q": 3, "j": 1.5, "jwide": 1.5,
 		"l1": 1 / 0.6, "l2": 1 / 0.6,
 	}
 }
@@ -28,7 +29,9 @@ func timesKafka() map[string]float64 {
 func contests(others clients) []contest {
 	var one, three, cold []contest
 	for _, r := range rows() {
-		c := contest{rows: []contestRow{{name: r.name, what: r.what, unit: r.unit, most: r.goal, absolute: r.absolute}}, nodes: max(1, r.nodes), floor: true}
+		c := contest{
+			rows: []contestRow{{name: r.name, what: r.what, unit: r.unit, most: r.goal, absolute: r.absolute}}, nodes: max(1, r.nodes), floor: true,
+		}
 		switch r.name {
 		case "a4":
 			// A broker that takes twenty times as long shall not take minutes.
@@ -51,7 +54,8 @@ func contests(others clients) []contest {
 			three = append(three, c)
 		}
 	}
-	one = append(one, lossContest(), latencyContest(), endToEndContest("c2p", 1, load.Leader), franzContest(), rdkafkaContest(others.python), javaContest(others.java), committedContest(), groupContest(), nextGroupContest(), shareContest())
+	one = append(one, lossContest(), latencyContest(), endToEndContest("c2p", 1, load.Leader), franzContest(),
+		rdkafkaContest(others.python), javaContest(others.java), committedContest(), groupContest(), nextGroupContest(), shareContest())
 	three = append(three, endToEndContest("c2all", 3, load.All), transactionContest())
 	all := append(append(one, three...), cold...)
 	all = append(all, tlsContest(), scenarioContest(manyPartitions(), 1, 1),
@@ -127,7 +131,9 @@ func lossContest() contest {
 			beside, err := load.RoundTrips(b.addr, load.Leader, size, d)
 			close(stop)
 			err = errors.Join(err, <-done)
-			return []float64{100 * (1 - float64(len(beside))/float64(len(alone))), quantile(beside, 0.99) / quantile(alone, 0.99), quantile(beside, 0.5)}, err
+			return []float64{
+				100 * (1 - float64(len(beside))/float64(len(alone))), quantile(beside, 0.99) / quantile(alone, 0.99), quantile(beside, 0.5),
+			}, err
 		}}
 }
 

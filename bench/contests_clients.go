@@ -124,7 +124,8 @@ func javaContest(tools javaTools) contest {
 			if err != nil {
 				return nil, err
 			}
-			text, err = tools.run("org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", b.addr, "--topic", load.Topic, "--num-records", strconv.Itoa(records), "--hide-header")
+			text, err = tools.run("org.apache.kafka.tools.ConsumerPerformance", "--bootstrap-server", b.addr, "--topic", load.Topic,
+				"--num-records", strconv.Itoa(records), "--hide-header")
 			if err != nil {
 				return nil, err
 			}

@@ -99,7 +99,8 @@ func (b *broker) describeGroups(groups int) (seconds float64, err error) {
 		}
 	}
 	begin := time.Now()
-	out, err := exec.CommandContext(ctx, "bin/kafka-consumer-groups", "--bootstrap-server", b.addr, "--describe", "--all-groups").CombinedOutput()
+	out, err := exec.CommandContext(ctx, "bin/kafka-consumer-groups", "--bootstrap-server", b.addr,
+		"--describe", "--all-groups").CombinedOutput()
 	seconds = time.Since(begin).Seconds()
 	if n := strings.Count(string(out), prefix); err == nil && n < groups {
 		err = fmt.Errorf("the tool shows %d of %d groups", n, groups)

@@ -39,7 +39,8 @@ func shareContest() contest {
 
 // fillShareTopic writes the records and lets the group begin with the first.
 func (b *broker) fillShareTopic(ctx context.Context, group string) error {
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(shareTopic), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.DefaultProduceTopic(shareTopic),
+		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	if err != nil {
 		return err
 	}

@@ -27,7 +27,8 @@ func (p *place) secure() (err error) {
 	if err != nil {
 		return err
 	}
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...)
+	text := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}),
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.Certificate[0]})...)
 	return os.WriteFile(p.keystore(), text, 0o600)
 }
 
@@ -46,7 +47,10 @@ func (p place) security() []string {
 	if p.tls == "" {
 		return nil
 	}
-	return []string{"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT", "ssl.keystore.type=PEM", "ssl.keystore.location=" + p.keystore()}
+	return []string{
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT", "ssl.keystore.type=PEM",
+		"ssl.keystore.location=" + p.keystore(),
+	}
 }
 
 // tlsContest measures what connections with TLS cost: produce as in a2, fetch as in b1, and
@@ -75,7 +79,8 @@ func tlsContest() contest {
 				// The first rounds are for the JVM, which only compiles what it runs often.
 				for range 4 {
 					b.addr = load.TLS + b.at[0].tls
-					if produce, err = producing(load.Produce{Conns: 2, InFlight: 5, Records: 16, Size: 1000, Bytes: 400e6, Acks: load.Leader})(b); err != nil {
+					if produce, err = producing(load.Produce{Conns: 2, InFlight: 5, Records: 16, Size: 1000, Bytes: 400e6,
+						Acks: load.Leader})(b); err != nil {
 						return err
 					}
 					if fetch, err = fetching(b); err != nil {

@@ -49,7 +49,8 @@ func (b *broker) failover(s syscall.Signal) (seconds float64, err error) {
 	}
 	// The pauses are those of Kafka's own client: retry.backoff.ms.
 	const pause = 100 * time.Millisecond
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic(load.Topic), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.DefaultProduceTopic(load.Topic),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MetadataMinAge(pause), kgo.RetryBackoffFn(func(int) time.Duration { return pause }))
 	if err != nil {
 		return 0, err

@@ -63,7 +63,8 @@ func guard(args []string) error {
 	// second yardstick.
 	slow := now.EchoMicros > recorded["echo"]*slowerMachine
 	if slow {
-		fmt.Printf("a TCP echo takes %.0f µs here and %.0f where the ratios were recorded: what looks worse is compared with the last release\n", now.EchoMicros, recorded["echo"])
+		fmt.Printf("a TCP echo takes %.0f µs here and %.0f where the ratios were recorded: what looks worse is compared with the last release\n",
+			now.EchoMicros, recorded["echo"])
 	}
 	var failed []error
 	for _, r := range rows() {
@@ -76,7 +77,8 @@ func guard(args []string) error {
 			if err != nil {
 				return err
 			}
-			fmt.Printf("%-4s %-42s ratios %.2f, recorded %.2f, limit %.2f: %d of %d worse\n", r.name, r.what, rounds, recorded[r.name], limit, worse, len(rounds))
+			fmt.Printf("%-4s %-42s ratios %.2f, recorded %.2f, limit %.2f: %d of %d worse\n",
+				r.name, r.what, rounds, recorded[r.name], limit, worse, len(rounds))
 			if worse < guardFailures {
 				break
 			}

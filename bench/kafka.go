@@ -68,7 +68,8 @@ func formatKafka(jars string, at []place) error {
 		if _, err := os.Stat(filepath.Join(p.dir, "meta.properties")); err == nil {
 			continue
 		}
-		cmd := exec.Command("java", "-cp", filepath.Join(jars, "*"), "kafka.tools.StorageTool", "format", "-t", kafkaClusterID, "-c", p.properties())
+		cmd := exec.Command("java", "-cp", filepath.Join(jars, "*"), "kafka.tools.StorageTool", "format", "-t", kafkaClusterID,
+			"-c", p.properties())
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return errors.Join(fmt.Errorf("format %s: %s", filepath.Base(p.dir), out), err)
 		}

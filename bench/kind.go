@@ -103,7 +103,8 @@ func formatAll(binary string, at []place) error {
 		if err := os.WriteFile(p.properties(), []byte(text), 0o600); err != nil {
 			return err
 		}
-		cmd := exec.Command(binary, "storage", "format", "--ignore-formatted", "--cluster-id", "4L6g3nShT-eMCtK--X86sw", "--config", p.properties())
+		cmd := exec.Command(binary, "storage", "format", "--ignore-formatted", "--cluster-id", "4L6g3nShT-eMCtK--X86sw",
+			"--config", p.properties())
 		if out, err := cmd.CombinedOutput(); err != nil {
 			return errors.Join(fmt.Errorf("format %s: %s", filepath.Base(p.dir), out), err)
 		}

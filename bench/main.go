@@ -97,7 +97,8 @@ func table(args []string) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d processors, load %s\n", c.EchoMicros, c.CRCGBs, runtime.NumCPU(), loadAverage())
+	fmt.Printf("calibration: TCP echo %.1f µs, CRC-32C %.1f GB/s; %d processors, load %s\n",
+		c.EchoMicros, c.CRCGBs, runtime.NumCPU(), loadAverage())
 	fmt.Printf("%-7s %-42s %-15s %9s %9s %7s %7s %6s %8s %s\n", "row", "what", "unit", "floor", "brolga", "ratio", "±", "goal", "dropped", "")
 	names := o.flags.Args()
 	for _, r := range rows() {

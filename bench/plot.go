@@ -65,15 +65,21 @@ func drawable(value float64) bool { return value > 0 && !math.IsInf(value, 0) }
 func (p plot) SVG() string {
 	var b strings.Builder
 	height := plotHead + len(p.rows)*rowHeight
-	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" role="img" aria-label="Rows %[3]c: brolga, Kafka and the floor; shorter is better">`+"\n", plotWidth, height, p.group)
-	b.WriteString(`<style>text{font:12px system-ui,sans-serif;fill:#1b2330}.small{font-size:10px;fill:#5b6678}.brolga{fill:#1d6fd1}.kafka{fill:#9aa5b5}.floor{fill:#d7dde6}.goal{stroke:#c2410c;stroke-width:2}.grid{stroke:#e4e8ee}` +
-		`@media(prefers-color-scheme:dark){text{fill:#e6ebf2}.small{fill:#9aa5b5}.brolga{fill:#62a8ff}.kafka{fill:#6b7686}.floor{fill:#3a4351}.goal{stroke:#fb923c}.grid{stroke:#2a313c}}</style>` + "\n")
+	fmt.Fprintf(&b, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" viewBox="0 0 %[1]d %[2]d" `+
+		`role="img" aria-label="Rows %[3]c: brolga, Kafka and the floor; shorter is better">`+"\n", plotWidth, height, p.group)
+	b.WriteString(
+		`<style>text{font:12px system-ui,` +
+			`sans-serif;fill:#1b2330}.small{font-size:10px;fill:#5b6678}.brolga{fill:#1d6fd1}.kafka{fill:#9aa5b5}` +
+			`.floor{fill:#d7dde6}.goal{stroke:#c2410c;stroke-width:2}.grid{stroke:#e4e8ee}` +
+			`@media(prefers-color-scheme:dark){text{fill:#e6ebf2}.small{fill:#9aa5b5}.brolga{fill:#62a8ff}.kafka{fill:#6b7686}` +
+			`.floor{fill:#3a4351}.goal{stroke:#fb923c}.grid{stroke:#2a313c}}</style>` + "\n")
 	x := 0.0
 	for _, side := range []string{"brolga", "kafka", "floor"} {
 		fmt.Fprintf(&b, `<rect class="%s" x="%.0f" y="10" width="11" height="11"/><text x="%.0f" y="20">%[1]s</text>`+"\n", side, x, x+16)
 		x += 80
 	}
-	fmt.Fprintf(&b, `<line class="goal" x1="%.0f" x2="%[1]f" y1="9" y2="22"/><text x="%.0f" y="20">goal: Kafka's bar ends behind it</text>`+"\n", x+4, x+12)
+	fmt.Fprintf(&b,
+		`<line class="goal" x1="%.0f" x2="%[1]f" y1="9" y2="22"/><text x="%.0f" y="20">goal: Kafka's bar ends behind it</text>`+"\n", x+4, x+12)
 	fmt.Fprintf(&b, `<text class="small" x="%d" y="20">shorter is better; from line to line twice as much</text>`+"\n", plotLabels+170)
 	least, doubling := p.scale()
 	for x := plotLabels + doubling*-math.Mod(least, 1); x < plotWidth-plotValues/2; x += doubling {
@@ -102,7 +108,8 @@ func (p plot) scale() (least, doubling float64) {
 }
 
 func (r plotRow) draw(b *strings.Builder, top, least, doubling float64) {
-	fmt.Fprintf(b, `<text x="0" y="%.0f">%s</text><text class="small" x="0" y="%.0f">%s</text>`+"\n", top+14, r.name, top+28, html.EscapeString(r.what+", "+r.unit))
+	fmt.Fprintf(b, `<text x="0" y="%.0f">%s</text><text class="small" x="0" y="%.0f">%s</text>`+"\n", top+14, r.name,
+		top+28, html.EscapeString(r.what+", "+r.unit))
 	at := func(ratio float64) float64 { return plotLabels + doubling*(math.Log2(ratio)-least) }
 	for i, side := range []struct {
 		name  string

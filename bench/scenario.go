@@ -41,7 +41,9 @@ type value struct {
 
 // scenarios returns the scenarios of the table.
 func scenarios() []scenario {
-	return []scenario{manyPartitions(), veryManyPartitions(), manyReplicas(), failovers(), manyMembers(), recoveries(), compactions(), hostile()}
+	return []scenario{
+		manyPartitions(), veryManyPartitions(), manyReplicas(), failovers(), manyMembers(), recoveries(), compactions(), hostile(),
+	}
 }
 
 // wants reports whether one of the names selects one of the rows.

@@ -61,7 +61,8 @@ func (b *broker) createTxnTopic() error {
 	}
 	defer client.Close()
 	admin := kadm.NewClient(client)
-	if _, err := admin.CreateTopic(context.Background(), txnPartitions, int16(len(b.at)), nil, txnTopic); err != nil && !errors.Is(err, kerr.TopicAlreadyExists) {
+	if _, err := admin.CreateTopic(context.Background(), txnPartitions, int16(len(b.at)), nil, txnTopic); err != nil &&
+		!errors.Is(err, kerr.TopicAlreadyExists) {
 		return err
 	}
 	time.Sleep(2 * time.Second) // until the directories are made
@@ -71,7 +72,8 @@ func (b *broker) createTxnTopic() error {
 // transactions commits some, each with a record for so many partitions, and returns how long
 // each took, without the first: that one finds its way.
 func (b *broker) transactions(id string, wide, count int) ([]time.Duration, error) {
-	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.addr), kgo.TransactionalID(id), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerLinger(0))
 	if err != nil {
 		return nil, err
 	}
@@ -147,7 +149,8 @@ func (b *broker) abortSome(count int) error {
 		for p := range partitions {
 			records = append(records, &kgo.Record{Topic: load.Topic, Partition: int32(p), Value: make([]byte, 100)})
 		}
-		if err := errors.Join(client.BeginTransaction(), client.ProduceSync(ctx, records...).FirstErr(), client.EndTransaction(ctx, kgo.TryAbort)); err != nil {
+		if err := errors.Join(client.BeginTransaction(), client.ProduceSync(ctx, records...).FirstErr(),
+			client.EndTransaction(ctx, kgo.TryAbort)); err != nil {
 			return err
 		}
 	}

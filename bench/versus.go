@@ -88,7 +88,8 @@ func (t *versusTable) add(c contest, st *runningBrokers, s sides, repeats int) e
 		b, _ := o.values(i, brolgasOf)
 		k, _ := o.values(i, kafkasOf)
 		f, _ := o.values(i, floorsOf)
-		fmt.Fprintf(os.Stderr, "%-9s %-42s brolga %s, Kafka %s, floor %s %s\n", r.name, r.what, short(medianOrNaN(b)), short(medianOrNaN(k)), short(medianOrNaN(f)), r.unit)
+		fmt.Fprintf(os.Stderr, "%-9s %-42s brolga %s, Kafka %s, floor %s %s\n",
+			r.name, r.what, short(medianOrNaN(b)), short(medianOrNaN(k)), short(medianOrNaN(f)), r.unit)
 	}
 	fmt.Fprintf(os.Stderr, "          %d repeats, %v\n", len(o.repetitions), time.Since(begin).Round(time.Second))
 	return t.write()

@@ -165,7 +165,8 @@ func machine() string {
 		return "an unknown machine"
 	}
 	release := strings.SplitN(unix.ByteSliceToString(u.Release[:]), ".", 3)
-	return fmt.Sprintf("%s %s %s, %d processors (%s), %d GiB", unix.ByteSliceToString(u.Sysname[:]), strings.Join(release[:min(2, len(release))], "."),
+	return fmt.Sprintf("%s %s %s, %d processors (%s), %d GiB",
+		unix.ByteSliceToString(u.Sysname[:]), strings.Join(release[:min(2, len(release))], "."),
 		unix.ByteSliceToString(u.Machine[:]), runtime.NumCPU(), processor(), (m.Totalram*uint64(m.Unit)+1<<29)>>30)
 }
 

@@ -116,12 +116,14 @@ func TestBar(t *testing.T) {
 
 func TestPerfLines(t *testing.T) {
 	const produced = "120000 records sent, 24000.0 records/sec (2.29 MB/sec), 1.5 ms avg latency, 900.0 ms max latency.\n" +
-		"1000000 records sent, 312500.0 records/sec (29.80 MB/sec), 55.17 ms avg latency, 417.00 ms max latency, 2 ms 50th, 371 ms 95th, 403 ms 99th, 416 ms 99.9th.\n"
+		"1000000 records sent, 312500.0 records/sec (29.80 MB/sec), 55.17 ms avg latency, 417.00 ms max latency, 2 " +
+		"ms 50th, 371 ms 95th, 403 ms 99th, 416 ms 99.9th.\n"
 	perSecond, p99, err := producerPerf(produced)
 	if err != nil || perSecond != 312500 || p99 != 403 {
 		t.Errorf("%v, %v, %v", perSecond, p99, err)
 	}
-	const consumed = "2026-11-23 08:00:00:000, 2026-11-23 08:00:02:000, 95.3674, 47.6837, 1000000, 500000.0000, 400, 1600, 59.6046, 625000.0000\n"
+	const consumed = "2026-11-23 08:00:00:000, 2026-11-23 08:00:02:000, 95.3674, 47.6837, 1000000, 500000.0000, " +
+		"400, 1600, 59.6046, 625000.0000\n"
 	if got, err := consumerPerf(consumed); err != nil || got != 625000 {
 		t.Errorf("%v, %v", got, err)
 	}
@@ -150,9 +152,12 @@ func TestMeasureOnce(t *testing.T) {
 func TestVersusTable(t *testing.T) {
 	row := contestRow{name: "a1", what: "produce", unit: "CPU s/GB", times: 3, most: 1.5}
 	table := versusTable{version: "4.4.0", begun: time.Now(), repeats: 2, outcomes: []outcome{{
-		contest:     contest{rows: []contestRow{row}},
-		repetitions: []repetition{{brolga: []float64{1}, kafka: []float64{8}, floor: []float64{0.8}, steady: true}, {brolga: []float64{1.2}, kafka: []float64{8}, floor: []float64{0.8}}},
-		failed:      map[string]error{"floor": errors.New("no more\nof it")},
+		contest: contest{rows: []contestRow{row}},
+		repetitions: []repetition{
+			{brolga: []float64{1}, kafka: []float64{8}, floor: []float64{0.8}, steady: true},
+			{brolga: []float64{1.2}, kafka: []float64{8}, floor: []float64{0.8}},
+		},
+		failed: map[string]error{"floor": errors.New("no more\nof it")},
 	}}}
 	table.noise.calibrations = []calibration{{EchoMicros: 10, CRCGBs: 30}, {EchoMicros: 12, CRCGBs: 29}}
 	text := table.String()

@@ -50,8 +50,10 @@ func churn(args []string) error {
 	r.addr = b.addr
 	err = r.run(ctx)
 	cpu := b.stop()
-	fmt.Printf("%d members, %d changes in %v, %d of them crashes; %d records read, %d commits\n", r.members, r.changed, r.length, r.crashed, r.ledger.read.Load(), r.ledger.commits.Load())
-	fmt.Printf("at rest %.1f s after the last change (allowed: %v); the broker used %.1f CPU s in %v\n", r.settled.Seconds(), 2*sessionTimeout, cpu.Seconds(), time.Since(r.begun).Round(time.Second))
+	fmt.Printf("%d members, %d changes in %v, %d of them crashes; %d records read, %d commits\n",
+		r.members, r.changed, r.length, r.crashed, r.ledger.read.Load(), r.ledger.commits.Load())
+	fmt.Printf("at rest %.1f s after the last change (allowed: %v); the broker used %.1f CPU s in %v\n",
+		r.settled.Seconds(), 2*sessionTimeout, cpu.Seconds(), time.Since(r.begun).Round(time.Second))
 	if err != nil {
 		return fmt.Errorf("%w (see %s)", err, dir)
 	}
@@ -80,7 +82,9 @@ func startBroker(ctx context.Context, binary, dir string) (*broker, error) {
 	}
 	defer log.Close()
 	args := []string{"server"}
-	for _, o := range []string{"listeners=PLAINTEXT://" + b.addr, "log.dirs=" + filepath.Join(dir, "data"), "console.listener=none", "metrics.listener=none"} {
+	for _, o := range []string{
+		"listeners=PLAINTEXT://" + b.addr, "log.dirs=" + filepath.Join(dir, "data"), "console.listener=none", "metrics.listener=none",
+	} {
 		args = append(args, "--override", o)
 	}
 	b.cmd = exec.Command(binary, args...)

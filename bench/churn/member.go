@@ -30,7 +30,8 @@ func (r *round) newMember(ctx context.Context) (*member, error) {
 	m := &member{r: r, done: make(chan struct{}), conns: map[net.Conn]struct{}{}, owned: map[int32]bool{}}
 	gone := func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.own(p[topic], false) }
 	client, err := kgo.NewClient(kgo.SeedBrokers(r.addr), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.ServerSideBalancer(),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.MetadataMinAge(10*time.Second),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+		kgo.MetadataMinAge(10*time.Second),
 		kgo.Dialer(m.dial), kgo.OnPartitionsRevoked(gone), kgo.OnPartitionsLost(gone),
 		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, p map[string][]int32) { m.own(p[topic], true) }))
 	if err != nil {

@@ -193,7 +193,8 @@ func (r *round) restless(ctx context.Context, client *kgo.Client, live []*member
 		return err
 	}
 	if g.State != "Stable" || g.Epoch != g.AssignmentEpoch || len(g.Members) != len(live) {
-		return fmt.Errorf("the group is %s in epoch %d with targets of %d, and has %d of %d members", g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), len(live))
+		return fmt.Errorf("the group is %s in epoch %d with targets of %d, and has %d of %d members",
+			g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), len(live))
 	}
 	told, held := make([]int, r.partitions()), make([]int, r.partitions())
 	for i := range g.Members {

@@ -67,7 +67,8 @@ func (p *partition) append(staged []staged, vec []syscall.Iovec, out []byte) []s
 }
 
 func (p *partition) write(vec []syscall.Iovec, want int64) {
-	n, _, errno := syscall.Syscall6(syscall.SYS_PWRITEV, uintptr(p.fd), uintptr(unsafe.Pointer(&vec[0])), uintptr(len(vec)), uintptr(p.size), 0, 0)
+	n, _, errno := syscall.Syscall6(syscall.SYS_PWRITEV, uintptr(p.fd), uintptr(unsafe.Pointer(&vec[0])), uintptr(len(vec)),
+		uintptr(p.size), 0, 0)
 	if errno != 0 || int64(n) != want {
 		fail("pwritev: %d of %d bytes, %v", n, want, errno)
 	}

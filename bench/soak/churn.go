@@ -59,7 +59,8 @@ func (r *run) churn(ctx context.Context, admin *kadm.Client, name string, number
 	if _, err := admin.UpdatePartitions(ctx, 6, name); err != nil {
 		return err
 	}
-	if _, err := admin.AlterBrokerConfigs(ctx, []kadm.AlterConfig{{Name: "message.max.bytes", Value: kadm.StringPtr(fmt.Sprint(2_000_000 + number%2))}}); err != nil {
+	if _, err := admin.AlterBrokerConfigs(ctx,
+		[]kadm.AlterConfig{{Name: "message.max.bytes", Value: kadm.StringPtr(fmt.Sprint(2_000_000 + number%2))}}); err != nil {
 		return err
 	}
 	record := &kgo.Record{Topic: name, Value: padded("churn")}

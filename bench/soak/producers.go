@@ -64,7 +64,9 @@ func (r *run) createTopics(ctx context.Context) error {
 
 // codecs returns the codecs that the producers of the kept topic use in turn.
 func codecs() []kgo.CompressionCodec {
-	return []kgo.CompressionCodec{kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression()}
+	return []kgo.CompressionCodec{
+		kgo.NoCompression(), kgo.GzipCompression(), kgo.SnappyCompression(), kgo.Lz4Compression(), kgo.ZstdCompression(),
+	}
 }
 
 // runKept writes to the kept topic with an idempotent producer and acks=all, in batches of ten

@@ -63,7 +63,8 @@ func (r *run) report(whole time.Duration) (text string, ok bool) {
 	if !ok {
 		verdict = "**The cluster did not stay as it was.**"
 	}
-	line("%s %s, %v from %s, %d processors, %s.", verdict, r.version, whole, r.begun.UTC().Format("2006-01-02 15:04 UTC"), runtime.NumCPU(), r.loads())
+	line("%s %s, %v from %s, %d processors, %s.",
+		verdict, r.version, whole, r.begun.UTC().Format("2006-01-02 15:04 UTC"), runtime.NumCPU(), r.loads())
 	line("")
 	for _, p := range r.problems {
 		line("- **%s**", p)
@@ -80,7 +81,8 @@ func (r *run) report(whole time.Duration) (text string, ok bool) {
 		case f.exceeded:
 			word = "**grew**"
 		}
-		line("| %s | %s | %s | %+.3g | %+.3g | %.3g | %s |", f.name, with(f.begin, f.unit), with(f.end, f.unit), f.slope, f.growth, f.allowed, word)
+		line("| %s | %s | %s | %+.3g | %+.3g | %.3g | %s |",
+			f.name, with(f.begin, f.unit), with(f.end, f.unit), f.slope, f.growth, f.allowed, word)
 	}
 	line("")
 	r.course(line, whole)
@@ -94,8 +96,10 @@ func (r *run) counts(line func(string, ...any)) {
 	l := &r.load
 	kept, audited, keys := r.ledger.counts()
 	line("- %d records acknowledged, %d refused to their producers", l.produced.Load(), l.refused.Load())
-	line("- %d acknowledged records of the kept topic looked for, %d of them %v after they were written, the others at the end; the last values of %d keys compared", kept, audited, auditAge, keys)
-	line("- %d records read by groups; %d groups came and went; %d topics created and deleted, %d admin requests refused", l.consumed.Load(), l.groups.Load(), l.topics.Load(), l.adminFailures.Load())
+	line("- %d acknowledged records of the kept topic looked for, %d of them %v after they were written, the others at the end; "+
+		"the last values of %d keys compared", kept, audited, auditAge, keys)
+	line("- %d records read by groups; %d groups came and went; %d topics created and deleted, %d admin requests refused",
+		l.consumed.Load(), l.groups.Load(), l.topics.Load(), l.adminFailures.Load())
 	line("- %d pages read, %d of them not answered; %d events of live streams", l.pages.Load(), l.pageFailures.Load(), l.events.Load())
 	line("- %d orderly restarts, %d by kill -9", l.restarts.Load(), l.kills.Load())
 	for _, n := range r.fleet.nodes {
@@ -128,7 +132,8 @@ func (r *run) loads() string {
 // course prints the values of node 1 and the latencies over time.
 func (r *run) course(line func(string, ...any), whole time.Duration) {
 	const rows = 12
-	line("| minutes | node 1: memory, MB | heap, MB | goroutines | descriptors | disk, MB | produce p50, µs | p99 | end to end p50 | p99 | echo p50 | p99 |")
+	line("| minutes | node 1: memory, MB | heap, MB | goroutines | descriptors | disk, MB | produce p50, µs | " +
+		"p99 | end to end p50 | p99 | echo p50 | p99 |")
 	line("|---|---|---|---|---|---|---|---|---|---|---|---|")
 	for i := range rows {
 		from, to := whole*time.Duration(i)/rows, whole*time.Duration(i+1)/rows

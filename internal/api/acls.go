@@ -51,7 +51,9 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 		if !known {
 			i = len(resp.Resources)
 			at[r] = i
-			resp.Resources = append(resp.Resources, wire.DescribeAclsResponseDescribeAclsResource{ResourceType: r.kind, ResourceName: r.name, PatternType: r.pattern})
+			resp.Resources = append(resp.Resources, wire.DescribeAclsResponseDescribeAclsResource{
+				ResourceType: r.kind, ResourceName: r.name, PatternType: r.pattern,
+			})
 		}
 		resp.Resources[i].Acls = append(resp.Resources[i].Acls, wire.DescribeAclsResponseAclDescription{
 			Principal: acl.Principal, Host: acl.Host, Operation: acl.Operation, PermissionType: acl.Permission,

@@ -65,7 +65,9 @@ func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire
 }
 
 // addedResults builds the results of all partitions, in the order of the request.
-func addedResults(topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {
+func addedResults(
+	topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic, missing []bool, codes []wire.ErrorCode,
+) []wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult {
 	results, k := make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult, len(topics)), 0
 	for i := range topics {
 		results[i].Name = topics[i].Name

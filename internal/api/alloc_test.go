@@ -89,7 +89,9 @@ func TestDescribingManyTopics(t *testing.T) {
 		} else {
 			b.topic(name, 1, "retention.ms", "1000")
 		}
-		configs.Resources = append(configs.Resources, wire.DescribeConfigsRequestDescribeConfigsResource{ResourceType: resourceTopic, ResourceName: name})
+		configs.Resources = append(configs.Resources, wire.DescribeConfigsRequestDescribeConfigsResource{
+			ResourceType: resourceTopic, ResourceName: name,
+		})
 		partitions.Topics = append(partitions.Topics, wire.DescribeTopicPartitionsRequestTopicRequest{Name: name})
 	}
 	c := &Call{Image: b.now()}

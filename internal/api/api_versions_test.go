@@ -50,7 +50,8 @@ func TestApiVersionsInEveryVersion(t *testing.T) {
 			if _, ok := supported["kraft.version"]; ok != (version >= 4) {
 				t.Errorf("version %d: kraft.version listed %v", version, ok)
 			}
-			if len(resp.FinalizedFeatures) != 1 || resp.FinalizedFeatures[0].MaxVersionLevel != 25 || resp.FinalizedFeaturesEpoch != b.now().Offset() {
+			if len(resp.FinalizedFeatures) != 1 || resp.FinalizedFeatures[0].MaxVersionLevel != 25 ||
+				resp.FinalizedFeaturesEpoch != b.now().Offset() {
 				t.Errorf("version %d: finalised %+v at %d", version, resp.FinalizedFeatures, resp.FinalizedFeaturesEpoch)
 			}
 		}

@@ -31,14 +31,16 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Ve
 	host, rule := hostText(q.Host), ruleText(v)
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", word), slog.String("operation", q.Operation.String()),
-		slog.String("host", host), slog.String("listener", listener), slog.String("resourceType", q.Resource.String()), slog.String("resourceName", q.Name),
+		slog.String("host", host), slog.String("listener", listener), slog.String("resourceType", q.Resource.String()),
+		slog.String("resourceName", q.Name),
 		slog.String("request", api.Name), slog.String("rule", rule),
 	}
 	if event {
 		a.Events.LogAttrs(context.Background(), slog.LevelInfo, "decision", fields...)
 	}
 	log.LogAttrs(context.Background(), level,
-		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = %s with resourceRefCount = 1 based on rule %s",
+		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = "+
+			"%s with resourceRefCount = 1 based on rule %s",
 			q.Principal, word, q.Operation, host, q.Resource, q.Name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
@@ -64,7 +66,8 @@ func (s *Logins) logLogin(who auth.Principal, from netip.Addr, listener, mechani
 	if again {
 		what += " again" // on its connection (KIP-368)
 	}
-	s.Audit.LogAttrs(context.Background(), slog.LevelDebug, fmt.Sprintf("Principal = %s %s from host = %s on listener = %s with mechanism = %s", who, what, host, listener, mechanism),
+	s.Audit.LogAttrs(context.Background(), slog.LevelDebug,
+		fmt.Sprintf("Principal = %s %s from host = %s on listener = %s with mechanism = %s", who, what, host, listener, mechanism),
 		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 

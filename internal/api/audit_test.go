@@ -15,7 +15,10 @@ import (
 // TestAuditLog: decisions have the words of Kafka's authorizer, and fields for programs. What is
 // allowed is logged at DEBUG, unless it is a change.
 func TestAuditLog(t *testing.T) {
-	rule := auth.ACL{ResourceType: auth.Topic, PatternType: auth.Prefixed, ResourceName: "ord", Principal: "User:*", Host: "*", Operation: auth.Read, Permission: auth.Deny}
+	rule := auth.ACL{
+		ResourceType: auth.Topic, PatternType: auth.Prefixed, ResourceName: "ord", Principal: "User:*", Host: "*",
+		Operation: auth.Read, Permission: auth.Deny,
+	}
 	const from = " from host = 10.0.0.7 on resource = Topic:LITERAL:orders for request = Fetch with resourceRefCount = 1 based on rule "
 	for _, c := range []struct {
 		op    auth.Operation
@@ -24,15 +27,19 @@ func TestAuditLog(t *testing.T) {
 		want  string
 	}{
 		{auth.Read, auth.Verdict{By: &rule}, "INFO", "Principal = User:bob is Denied operation = READ" + from +
-			"MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=ord, patternType=PREFIXED, principal=User:*, host=*, operation=READ, permissionType=DENY])"},
+			"MatchingAcl(acl=StandardAcl[resourceType=TOPIC, resourceName=ord, patternType=PREFIXED, principal=User:*, " +
+			"host=*, operation=READ, permissionType=DENY])"},
 		{auth.Read, auth.Verdict{}, "INFO", "Principal = User:bob is Denied operation = READ" + from + "DefaultDeny"},
 		{auth.Delete, auth.Verdict{Allowed: true}, "INFO", "Principal = User:bob is Allowed operation = DELETE" + from + "SuperUser"},
-		{auth.Read, auth.Verdict{Allowed: true, Unruled: true}, "DEBUG", "Principal = User:bob is Allowed operation = READ" + from + "DefaultAllow"},
+		{auth.Read, auth.Verdict{Allowed: true, Unruled: true},
+			"DEBUG", "Principal = User:bob is Allowed operation = READ" + from + "DefaultAllow"},
 	} {
 		var out bytes.Buffer
 		a := &API{}
 		a.Audit = slog.New(slog.NewJSONHandler(&out, &slog.HandlerOptions{Level: slog.LevelDebug}))
-		q := auth.Request{Principal: auth.User("bob"), Host: netip.MustParseAddr("10.0.0.7"), Operation: c.op, Resource: auth.Topic, Name: "orders"}
+		q := auth.Request{
+			Principal: auth.User("bob"), Host: netip.MustParseAddr("10.0.0.7"), Operation: c.op, Resource: auth.Topic, Name: "orders",
+		}
 		a.logDecision("SASL", wire.APIKeyFetch, &q, c.v)
 		var line struct {
 			Level, Msg string
@@ -44,7 +51,8 @@ func TestAuditLog(t *testing.T) {
 		if line.Level != c.level || line.Msg != c.want {
 			t.Errorf("%s %s\nwant %s %s", line.Level, line.Msg, c.level, c.want)
 		}
-		if f := line.Audit; f["principal"] != "User:bob" || f["host"] != "10.0.0.7" || f["listener"] != "SASL" || f["resourceName"] != "orders" || !strings.HasSuffix(c.want, f["rule"]) {
+		if f := line.Audit; f["principal"] != "User:bob" || f["host"] != "10.0.0.7" || f["listener"] != "SASL" ||
+			f["resourceName"] != "orders" || !strings.HasSuffix(c.want, f["rule"]) {
 			t.Errorf("fields %v", f)
 		}
 		out.Reset()

@@ -24,7 +24,9 @@ func (a *API) mayConfigs(c *Call, op auth.Operation, kind int8, name string) wir
 	return wire.None
 }
 
-func authorizeDescribeConfigs(a *API, c *Call, req *wire.DescribeConfigsRequest) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
+func authorizeDescribeConfigs(
+	a *API, c *Call, req *wire.DescribeConfigsRequest,
+) (*wire.DescribeConfigsResponse, func(*wire.DescribeConfigsResponse)) {
 	var rows []wire.DescribeConfigsResponseDescribeConfigsResult
 	req.Resources, _ = split(req.Resources, func(r *wire.DescribeConfigsRequestDescribeConfigsResource) bool {
 		code := a.mayConfigs(c, auth.DescribeConfigs, r.ResourceType, r.ResourceName)
@@ -46,7 +48,9 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()
-			rows = append(rows, wire.AlterConfigsResponseAlterConfigsResourceResponse{ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName})
+			rows = append(rows, wire.AlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			})
 		}
 		return code == wire.None
 	})
@@ -56,13 +60,17 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 // authorizeIncrementalAlterConfigs runs on the broker that received the request, because the broker
 // changes its log levels itself. The active controller authorizes forwarded requests again, like
 // Kafka.
-func authorizeIncrementalAlterConfigs(a *API, c *Call, req *wire.IncrementalAlterConfigsRequest) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
+func authorizeIncrementalAlterConfigs(
+	a *API, c *Call, req *wire.IncrementalAlterConfigsRequest,
+) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
 	var rows []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = split(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
 		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
 		if code != wire.None {
 			message := code.Error()
-			rows = append(rows, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName})
+			rows = append(rows, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: code, ErrorMessage: &message, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			})
 		}
 		return code == wire.None
 	})
@@ -71,7 +79,9 @@ func authorizeIncrementalAlterConfigs(a *API, c *Call, req *wire.IncrementalAlte
 
 // authorizeDescribeCluster allows all requests to brokers. Requests to controllers require ALTER, like
 // in Kafka.
-func authorizeDescribeCluster(a *API, c *Call, req *wire.DescribeClusterRequest) (*wire.DescribeClusterResponse, func(*wire.DescribeClusterResponse)) {
+func authorizeDescribeCluster(
+	a *API, c *Call, req *wire.DescribeClusterRequest,
+) (*wire.DescribeClusterResponse, func(*wire.DescribeClusterResponse)) {
 	if a.listenerKind(c.Conn.Listener()) == wire.ControllerListener && !a.mayCluster(c, auth.Alter) {
 		resp := &wire.DescribeClusterResponse{}
 		resp.SetDefaults()
@@ -84,7 +94,9 @@ func authorizeDescribeCluster(a *API, c *Call, req *wire.DescribeClusterRequest)
 	}
 }
 
-func authorizeAlterReplicaLogDirs(a *API, c *Call, req *wire.AlterReplicaLogDirsRequest) (*wire.AlterReplicaLogDirsResponse, func(*wire.AlterReplicaLogDirsResponse)) {
+func authorizeAlterReplicaLogDirs(
+	a *API, c *Call, req *wire.AlterReplicaLogDirsRequest,
+) (*wire.AlterReplicaLogDirsResponse, func(*wire.AlterReplicaLogDirsResponse)) {
 	if a.mayCluster(c, auth.Alter) {
 		return nil, nil
 	}
@@ -93,7 +105,9 @@ func authorizeAlterReplicaLogDirs(a *API, c *Call, req *wire.AlterReplicaLogDirs
 		for _, t := range d.Topics {
 			row := wire.AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult{TopicName: t.Name}
 			for _, p := range t.Partitions {
-				row.Partitions = append(row.Partitions, wire.AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult{PartitionIndex: p, ErrorCode: wire.ClusterAuthorizationFailed})
+				row.Partitions = append(row.Partitions, wire.AlterReplicaLogDirsResponseAlterReplicaLogDirPartitionResult{
+					PartitionIndex: p, ErrorCode: wire.ClusterAuthorizationFailed,
+				})
 			}
 			resp.Results = append(resp.Results, row)
 		}

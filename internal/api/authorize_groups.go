@@ -9,7 +9,9 @@ import (
 
 // onGroup authorizes APIs that require one operation on a single group. The response must have an
 // error code for the whole request.
-func onGroup[Q, R any, PR response[R]](op auth.Operation, group func(*Q) string, refuse func(*R, wire.ErrorCode), method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
+func onGroup[Q, R any, PR response[R]](
+	op auth.Operation, group func(*Q) string, refuse func(*R, wire.ErrorCode), method func(*API, *Call, *Q) *R,
+) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, req *Q) (*R, func(*R)) {
 		if a.may(c, op, auth.Group, group(req)) {
 			return nil, nil
@@ -80,7 +82,8 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 				for i := range t.Partitions {
 					metadata := ""
 					t.Partitions[i] = wire.OffsetFetchResponsePartition{
-						PartitionIndex: t.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata, ErrorCode: wire.TopicAuthorizationFailed,
+						PartitionIndex: t.Partitions[i].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
+						ErrorCode: wire.TopicAuthorizationFailed,
 					}
 				}
 				if !all {
@@ -89,7 +92,9 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 		}
 	}
-	groups, refusedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool { return a.may(c, auth.Describe, auth.Group, g.GroupId) })
+	groups, refusedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
+		return a.may(c, auth.Describe, auth.Group, g.GroupId)
+	})
 	everything := make([]bool, len(groups)) // by place, because a group may be named twice
 	for i, g := range groups {
 		everything[i] = g.Topics == nil
@@ -104,7 +109,8 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 				for j := range t.Partitions {
 					metadata := ""
 					t.Partitions[j] = wire.OffsetFetchResponsePartitions{
-						PartitionIndex: t.Partitions[j].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata, ErrorCode: wire.TopicAuthorizationFailed,
+						PartitionIndex: t.Partitions[j].PartitionIndex, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: &metadata,
+						ErrorCode: wire.TopicAuthorizationFailed,
 					}
 				}
 				if !everything[i] {
@@ -113,12 +119,16 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 		}
 		for _, g := range refusedGroups {
-			resp.Groups = append(resp.Groups, wire.OffsetFetchResponseGroup{GroupId: g.GroupId, ErrorCode: wire.GroupAuthorizationFailed, Topics: []wire.OffsetFetchResponseTopics{}})
+			resp.Groups = append(resp.Groups, wire.OffsetFetchResponseGroup{
+				GroupId: g.GroupId, ErrorCode: wire.GroupAuthorizationFailed, Topics: []wire.OffsetFetchResponseTopics{},
+			})
 		}
 	}
 }
 
-func authorizeFindCoordinator(a *API, c *Call, req *wire.FindCoordinatorRequest) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
+func authorizeFindCoordinator(
+	a *API, c *Call, req *wire.FindCoordinatorRequest,
+) (*wire.FindCoordinatorResponse, func(*wire.FindCoordinatorResponse)) {
 	kind, code := auth.Group, wire.GroupAuthorizationFailed
 	may := func(key string) bool { return a.may(c, auth.Describe, kind, key) }
 	switch req.KeyType {
@@ -147,7 +157,9 @@ func authorizeFindCoordinator(a *API, c *Call, req *wire.FindCoordinatorRequest)
 	}
 }
 
-func authorizeDescribeGroups(a *API, c *Call, req *wire.DescribeGroupsRequest) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
+func authorizeDescribeGroups(
+	a *API, c *Call, req *wire.DescribeGroupsRequest,
+) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
 	kept, refused := split(req.Groups, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.Groups = kept
 	return nil, func(resp *wire.DescribeGroupsResponse) {
@@ -196,14 +208,18 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 		for _, t := range refused {
 			row := wire.OffsetDeleteResponseTopic{Name: t.Name}
 			for _, p := range t.Partitions {
-				row.Partitions = append(row.Partitions, wire.OffsetDeleteResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: wire.TopicAuthorizationFailed})
+				row.Partitions = append(row.Partitions, wire.OffsetDeleteResponsePartition{
+					PartitionIndex: p.PartitionIndex, ErrorCode: wire.TopicAuthorizationFailed,
+				})
 			}
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
 }
 
-func authorizeConsumerGroupDescribe(a *API, c *Call, req *wire.ConsumerGroupDescribeRequest) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
+func authorizeConsumerGroupDescribe(
+	a *API, c *Call, req *wire.ConsumerGroupDescribeRequest,
+) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
 	kept, refused := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	return nil, func(resp *wire.ConsumerGroupDescribeResponse) {

@@ -42,7 +42,9 @@ func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.
 }
 
 // authorizeOffsetForLeaderEpoch allows brokers to request all topics.
-func authorizeOffsetForLeaderEpoch(a *API, c *Call, req *wire.OffsetForLeaderEpochRequest) (*wire.OffsetForLeaderEpochResponse, func(*wire.OffsetForLeaderEpochResponse)) {
+func authorizeOffsetForLeaderEpoch(
+	a *API, c *Call, req *wire.OffsetForLeaderEpochRequest,
+) (*wire.OffsetForLeaderEpochResponse, func(*wire.OffsetForLeaderEpochResponse)) {
 	if a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {
 		return nil, nil
 	}
@@ -100,7 +102,9 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			resp.Topics = nil
 		}
 		if all {
-			resp.Topics = slices.DeleteFunc(resp.Topics, func(t wire.MetadataResponseTopic) bool { return !a.isAllowed(c, auth.Describe, auth.Topic, *t.Name) })
+			resp.Topics = slices.DeleteFunc(resp.Topics, func(t wire.MetadataResponseTopic) bool {
+				return !a.isAllowed(c, auth.Describe, auth.Topic, *t.Name)
+			})
 		}
 		for i := range resp.Topics {
 			if t := &resp.Topics[i]; req.IncludeTopicAuthorizedOperations && t.ErrorCode == wire.None {
@@ -117,7 +121,9 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 	}
 }
 
-func authorizeDescribeTopicPartitions(a *API, c *Call, req *wire.DescribeTopicPartitionsRequest) (*wire.DescribeTopicPartitionsResponse, func(*wire.DescribeTopicPartitionsResponse)) {
+func authorizeDescribeTopicPartitions(
+	a *API, c *Call, req *wire.DescribeTopicPartitionsRequest,
+) (*wire.DescribeTopicPartitionsResponse, func(*wire.DescribeTopicPartitionsResponse)) {
 	type response = wire.DescribeTopicPartitionsResponse
 	all := len(req.Topics) == 0
 	if all {
@@ -139,7 +145,8 @@ func authorizeDescribeTopicPartitions(a *API, c *Call, req *wire.DescribeTopicPa
 		}
 		for _, t := range refused {
 			resp.Topics = append(resp.Topics, wire.DescribeTopicPartitionsResponseTopic{
-				ErrorCode: wire.TopicAuthorizationFailed, Name: &t.Name, TopicAuthorizedOperations: noOperations, Partitions: []wire.DescribeTopicPartitionsResponsePartition{},
+				ErrorCode: wire.TopicAuthorizationFailed, Name: &t.Name, TopicAuthorizedOperations: noOperations,
+				Partitions: []wire.DescribeTopicPartitionsResponsePartition{},
 			})
 		}
 	}
@@ -195,15 +202,21 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 	}
 	return nil, func(resp *wire.DeleteTopicsResponse) {
 		for i := range refusedNames {
-			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{Name: &refusedNames[i], ErrorCode: code(&refusedNames[i])})
+			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
+				Name: &refusedNames[i], ErrorCode: code(&refusedNames[i]),
+			})
 		}
 		for _, t := range refused {
-			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{Name: t.Name, TopicId: t.TopicId, ErrorCode: code(t.Name)})
+			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
+				Name: t.Name, TopicId: t.TopicId, ErrorCode: code(t.Name),
+			})
 		}
 	}
 }
 
-func authorizeDeleteRecords(a *API, c *Call, req *wire.DeleteRecordsRequest) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
+func authorizeDeleteRecords(
+	a *API, c *Call, req *wire.DeleteRecordsRequest,
+) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
 	kept, refused := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool { return a.mayTopic(c, auth.Delete, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.DeleteRecordsResponse) {
@@ -219,26 +232,34 @@ func authorizeDeleteRecords(a *API, c *Call, req *wire.DeleteRecordsRequest) (*w
 	}
 }
 
-func authorizeCreatePartitions(a *API, c *Call, req *wire.CreatePartitionsRequest) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
+func authorizeCreatePartitions(
+	a *API, c *Call, req *wire.CreatePartitionsRequest,
+) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
 	kept, refused := split(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
 		return a.mayTopic(c, auth.Alter, t.Name)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.CreatePartitionsResponse) {
 		for _, t := range refused {
-			resp.Results = append(resp.Results, wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: t.Name, ErrorCode: wire.TopicAuthorizationFailed})
+			resp.Results = append(resp.Results, wire.CreatePartitionsResponseCreatePartitionsTopicResult{
+				Name: t.Name, ErrorCode: wire.TopicAuthorizationFailed,
+			})
 		}
 	}
 }
 
-func authorizeDescribeProducers(a *API, c *Call, req *wire.DescribeProducersRequest) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
+func authorizeDescribeProducers(
+	a *API, c *Call, req *wire.DescribeProducersRequest,
+) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
 	kept, refused := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool { return a.mayTopic(c, auth.Read, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.DescribeProducersResponse) {
 		for _, t := range refused {
 			row := wire.DescribeProducersResponseTopicResponse{Name: t.Name}
 			for _, p := range t.PartitionIndexes {
-				row.Partitions = append(row.Partitions, wire.DescribeProducersResponsePartitionResponse{PartitionIndex: p, ErrorCode: wire.TopicAuthorizationFailed})
+				row.Partitions = append(row.Partitions, wire.DescribeProducersResponsePartitionResponse{
+					PartitionIndex: p, ErrorCode: wire.TopicAuthorizationFailed,
+				})
 			}
 			resp.Topics = append(resp.Topics, row)
 		}

@@ -9,7 +9,9 @@ func (a *API) mayTransaction(c *Call, op auth.Operation, id string) bool {
 	return a.may(c, op, auth.TransactionalID, id)
 }
 
-func authorizeInitProducerID(a *API, c *Call, req *wire.InitProducerIdRequest) (*wire.InitProducerIdResponse, func(*wire.InitProducerIdResponse)) {
+func authorizeInitProducerID(
+	a *API, c *Call, req *wire.InitProducerIdRequest,
+) (*wire.InitProducerIdResponse, func(*wire.InitProducerIdResponse)) {
 	resp := &wire.InitProducerIdResponse{}
 	resp.SetDefaults()
 	resp.ProducerEpoch = noProducerEpoch
@@ -28,7 +30,9 @@ func authorizeInitProducerID(a *API, c *Call, req *wire.InitProducerIdRequest) (
 	return resp, nil
 }
 
-func authorizeAddPartitionsToTxn(a *API, c *Call, req *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, func(*wire.AddPartitionsToTxnResponse)) {
+func authorizeAddPartitionsToTxn(
+	a *API, c *Call, req *wire.AddPartitionsToTxnRequest,
+) (*wire.AddPartitionsToTxnResponse, func(*wire.AddPartitionsToTxnResponse)) {
 	if c.Version >= addPartitionsForLeaders {
 		if a.mayCluster(c, auth.ClusterAction) {
 			return nil, nil
@@ -58,14 +62,18 @@ func authorizeAddPartitionsToTxn(a *API, c *Call, req *wire.AddPartitionsToTxnRe
 	for i, t := range req.V3AndBelowTopics {
 		row := wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult{Name: t.Name}
 		for _, p := range t.Partitions {
-			row.ResultsByPartition = append(row.ResultsByPartition, wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: p, PartitionErrorCode: codes[i]})
+			row.ResultsByPartition = append(row.ResultsByPartition, wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{
+				PartitionIndex: p, PartitionErrorCode: codes[i],
+			})
 		}
 		resp.ResultsByTopicV3AndBelow = append(resp.ResultsByTopicV3AndBelow, row)
 	}
 	return resp, nil
 }
 
-func authorizeAddOffsetsToTxn(a *API, c *Call, req *wire.AddOffsetsToTxnRequest) (*wire.AddOffsetsToTxnResponse, func(*wire.AddOffsetsToTxnResponse)) {
+func authorizeAddOffsetsToTxn(
+	a *API, c *Call, req *wire.AddOffsetsToTxnRequest,
+) (*wire.AddOffsetsToTxnResponse, func(*wire.AddOffsetsToTxnResponse)) {
 	switch {
 	case !a.mayTransaction(c, auth.Write, req.TransactionalId):
 		return &wire.AddOffsetsToTxnResponse{ErrorCode: wire.TransactionalIdAuthorizationFailed}, nil
@@ -85,7 +93,9 @@ func authorizeEndTxn(a *API, c *Call, req *wire.EndTxnRequest) (*wire.EndTxnResp
 	return resp, nil
 }
 
-func authorizeTxnOffsetCommit(a *API, c *Call, req *wire.TxnOffsetCommitRequest) (*wire.TxnOffsetCommitResponse, func(*wire.TxnOffsetCommitResponse)) {
+func authorizeTxnOffsetCommit(
+	a *API, c *Call, req *wire.TxnOffsetCommitRequest,
+) (*wire.TxnOffsetCommitResponse, func(*wire.TxnOffsetCommitResponse)) {
 	whole := wire.None
 	switch {
 	case !a.mayTransaction(c, auth.Write, req.TransactionalId):
@@ -119,7 +129,9 @@ func authorizeTxnOffsetCommit(a *API, c *Call, req *wire.TxnOffsetCommitRequest)
 	return resp, nil
 }
 
-func authorizeDescribeTransactions(a *API, c *Call, req *wire.DescribeTransactionsRequest) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
+func authorizeDescribeTransactions(
+	a *API, c *Call, req *wire.DescribeTransactionsRequest,
+) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
 	kept, refused := split(req.TransactionalIds, func(id *string) bool { return a.mayTransaction(c, auth.Describe, *id) })
 	req.TransactionalIds = kept
 	return nil, func(resp *wire.DescribeTransactionsResponse) {
@@ -137,7 +149,9 @@ func authorizeDescribeTransactions(a *API, c *Call, req *wire.DescribeTransactio
 	}
 }
 
-func authorizeListTransactions(a *API, c *Call, _ *wire.ListTransactionsRequest) (*wire.ListTransactionsResponse, func(*wire.ListTransactionsResponse)) {
+func authorizeListTransactions(
+	a *API, c *Call, _ *wire.ListTransactionsRequest,
+) (*wire.ListTransactionsResponse, func(*wire.ListTransactionsResponse)) {
 	return nil, func(resp *wire.ListTransactionsResponse) {
 		resp.TransactionStates, _ = split(resp.TransactionStates, func(t *wire.ListTransactionsResponseTransactionState) bool {
 			return a.isAllowed(c, auth.Describe, auth.TransactionalID, t.TransactionalId)
@@ -145,7 +159,9 @@ func authorizeListTransactions(a *API, c *Call, _ *wire.ListTransactionsRequest)
 	}
 }
 
-func authorizeWriteTxnMarkers(a *API, c *Call, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, func(*wire.WriteTxnMarkersResponse)) {
+func authorizeWriteTxnMarkers(
+	a *API, c *Call, req *wire.WriteTxnMarkersRequest,
+) (*wire.WriteTxnMarkersResponse, func(*wire.WriteTxnMarkersResponse)) {
 	if a.isAllowed(c, auth.Alter, auth.Cluster, auth.ClusterName) || a.mayCluster(c, auth.ClusterAction) {
 		return nil, nil
 	}
@@ -155,7 +171,9 @@ func authorizeWriteTxnMarkers(a *API, c *Call, req *wire.WriteTxnMarkersRequest)
 		for _, t := range m.Topics {
 			row := wire.WriteTxnMarkersResponseWritableTxnMarkerTopicResult{Name: t.Name}
 			for _, p := range t.PartitionIndexes {
-				row.Partitions = append(row.Partitions, wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult{PartitionIndex: p, ErrorCode: wire.ClusterAuthorizationFailed})
+				row.Partitions = append(row.Partitions, wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult{
+					PartitionIndex: p, ErrorCode: wire.ClusterAuthorizationFailed,
+				})
 			}
 			marker.Topics = append(marker.Topics, row)
 		}

@@ -25,7 +25,8 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 	for i := range resp.Topics {
 		switch code := resp.Topics[i].ErrorCode; code {
 		case wire.InvalidReplicationFactor, wire.InvalidTopicException:
-			a.log.Info("A topic that a client asked for was not created", "topic", resp.Topics[i].Name, "client", c.ClientID(), "err", refusalText(code, resp.Topics[i].ErrorMessage))
+			a.log.Info("A topic that a client asked for was not created", "topic", resp.Topics[i].Name, "client", c.ClientID(),
+				"err", refusalText(code, resp.Topics[i].ErrorMessage))
 			refused[resp.Topics[i].Name] = code
 		}
 	}

@@ -119,8 +119,13 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 	streams = append(streams,
 		stream{"lz4 wrong checksum", batch.LZ4, withStream(batch.LZ4, badChecksum)},
 		stream{"xerial header cut", batch.Snappy, withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00"))},
-		stream{"xerial block of 2 GB", batch.Snappy, withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\x7f\xff\xff\xff"))},
-		stream{"xerial negative block", batch.Snappy, withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\xff\xff\xff\xff"))},
+		stream{
+			"xerial block of 2 GB", batch.Snappy, withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\x7f\xff\xff\xff")),
+		},
+		stream{
+			"xerial negative block", batch.Snappy,
+			withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00\x00\x01\x00\x00\x00\x01\xff\xff\xff\xff")),
+		},
 	)
 	b := newDataBroker(t)
 	b.topic("t", 1, "cleanup.policy", "compact")

@@ -142,14 +142,17 @@ func TestMalformedHeaderOrBodyClosesConnection(t *testing.T) {
 		"client id of length -2":                     rawFrame(rawHeader(18, 0, 0xff, 0xfe)),
 		"client id longer than the frame":            rawFrame(rawHeader(18, 0, 0x7f, 0xff, 'a')),
 		"23 2^28-1 tags":                             rawFrame(rawHeader(18, 3, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f)),
-		"23 2^32-1 tags":                             rawFrame(rawHeader(18, 3, noClientNoTags...), body(2, 'a', 2, '1', 0xff, 0xff, 0xff, 0xff, 0x0f)),
-		"tags twice":                                 rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 5, 0)),
-		"tags descending":                            rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 4, 0)),
-		"varint of six bytes":                        rawFrame(rawHeader(18, 3, noClientNoTags...), body(0x80, 0x80, 0x80, 0x80, 0x80, 1)),
-		"varint above 32 bits":                       rawFrame(rawHeader(18, 3, noClientNoTags...), body(0xff, 0xff, 0xff, 0xff, 0x7f)),
-		"string of length -5":                        rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb)),
-		"array of length -2":                         rawFrame(rawHeader(2, 1, noClient...), body(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe)),
-		"null for a string that cannot be null":      rawFrame(rawHeader(18, 3, noClientNoTags...), body(0, 2, '1', 0)),
+		"23 2^32-1 tags": rawFrame(rawHeader(18, 3, noClientNoTags...),
+			body(2, 'a', 2, '1', 0xff, 0xff, 0xff, 0xff, 0x0f)),
+		"tags twice":           rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 5, 0)),
+		"tags descending":      rawFrame(rawHeader(18, 3, 0xff, 0xff, 2, 5, 0, 4, 0)),
+		"varint of six bytes":  rawFrame(rawHeader(18, 3, noClientNoTags...), body(0x80, 0x80, 0x80, 0x80, 0x80, 1)),
+		"varint above 32 bits": rawFrame(rawHeader(18, 3, noClientNoTags...), body(0xff, 0xff, 0xff, 0xff, 0x7f)),
+		"string of length -5": rawFrame(rawHeader(2, 1, noClient...),
+			body(0xff, 0xff, 0xff, 0xff, 0, 0, 0, 1, 0xff, 0xfb)),
+		"array of length -2": rawFrame(rawHeader(2, 1, noClient...),
+			body(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xfe)),
+		"null for a string that cannot be null": rawFrame(rawHeader(18, 3, noClientNoTags...), body(0, 2, '1', 0)),
 	})
 }
 
@@ -330,7 +333,8 @@ func TestInvalidClientSoftwareNameIsRejected(t *testing.T) {
 					var resp wire.ApiVersionsResponse
 					c.ask(req, version, &resp)
 					if resp.ErrorCode != want || (want == 0) != (len(resp.ApiKeys) > 0) {
-						t.Errorf("version %d, software %q %q: %v with %d APIs", version, req.ClientSoftwareName, req.ClientSoftwareVersion, resp.ErrorCode.Name(), len(resp.ApiKeys))
+						t.Errorf("version %d, software %q %q: %v with %d APIs",
+							version, req.ClientSoftwareName, req.ClientSoftwareVersion, resp.ErrorCode.Name(), len(resp.ApiKeys))
 					}
 				}
 			}

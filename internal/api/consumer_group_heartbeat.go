@@ -28,7 +28,9 @@ func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRe
 }
 
 // authorizeConsumerGroupHeartbeat refuses a member that subscribes to a topic which it may not see.
-func authorizeConsumerGroupHeartbeat(a *API, c *Call, req *wire.ConsumerGroupHeartbeatRequest) (*wire.ConsumerGroupHeartbeatResponse, func(*wire.ConsumerGroupHeartbeatResponse)) {
+func authorizeConsumerGroupHeartbeat(
+	a *API, c *Call, req *wire.ConsumerGroupHeartbeatRequest,
+) (*wire.ConsumerGroupHeartbeatResponse, func(*wire.ConsumerGroupHeartbeatResponse)) {
 	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
 		return &wire.ConsumerGroupHeartbeatResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}

@@ -26,14 +26,17 @@ func TestConsumerGroupsWaitForAllBrokers(t *testing.T) {
 	c := b.client()
 	heartbeat := func(epoch int32) wire.ErrorCode {
 		var resp wire.ConsumerGroupHeartbeatResponse
-		c.ask(&wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, RebalanceTimeoutMs: 1000, SubscribedTopicNames: []string{},
-			TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}}, 1, &resp)
+		c.ask(&wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, RebalanceTimeoutMs: 1000,
+			SubscribedTopicNames: []string{},
+			TopicPartitions:      []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}}, 1, &resp)
 		return resp.ErrorCode
 	}
 	listed := func() bool {
 		var resp wire.ApiVersionsResponse
 		c.ask(&wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}, 3, &resp)
-		return slices.ContainsFunc(resp.ApiKeys, func(v wire.ApiVersionsResponseApiVersion) bool { return v.ApiKey == wire.APIKeyConsumerGroupHeartbeat })
+		return slices.ContainsFunc(resp.ApiKeys, func(v wire.ApiVersionsResponseApiVersion) bool {
+			return v.ApiKey == wire.APIKeyConsumerGroupHeartbeat
+		})
 	}
 	if listed() {
 		t.Error("clients are told of the protocol beside an earlier release")

@@ -18,7 +18,8 @@ func TestFetchSnapshotOfNothing(t *testing.T) {
 	for _, topics := range [][]wire.FetchSnapshotRequestTopicSnapshot{{}, {{Name: metadata.ClusterMetadataTopic}}} {
 		for version := int16(0); version <= 1; version++ {
 			var resp wire.FetchSnapshotResponse
-			if c.ask(&wire.FetchSnapshotRequest{ReplicaId: -1, MaxBytes: 1000, Topics: topics}, version, &resp); resp.ErrorCode != wire.None || len(resp.Topics) != len(topics) {
+			if c.ask(&wire.FetchSnapshotRequest{ReplicaId: -1, MaxBytes: 1000, Topics: topics}, version, &resp); resp.ErrorCode != wire.None ||
+				len(resp.Topics) != len(topics) {
 				t.Errorf("version %d, %+v: %+v", version, topics, resp)
 			}
 		}

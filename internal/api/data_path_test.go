@@ -113,8 +113,10 @@ func newDataBrokerWith(t testing.TB, fs vfs.FS, limits replica.FetchLimits) *dat
 			next += 1000
 			return txn.Block{First: next, Count: 1000}, nil
 		}),
-		Config:   func() config.Effective { return config.Effective{Static: static} },
-		Verifier: txn.NewVerifier(txn.VerifierOptions{Image: b.now, Sender: &b.coordinator, Pause: 20 * time.Millisecond, GiveUpAfter: 100 * time.Millisecond}),
+		Config: func() config.Effective { return config.Effective{Static: static} },
+		Verifier: txn.NewVerifier(txn.VerifierOptions{
+			Image: b.now, Sender: &b.coordinator, Pause: 20 * time.Millisecond, GiveUpAfter: 100 * time.Millisecond,
+		}),
 	})
 	b.srv = server.New(server.Config{}, b.api)
 	l := newPipeListener()

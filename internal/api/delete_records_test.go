@@ -12,7 +12,9 @@ import (
 type deletion = wire.DeleteRecordsRequestDeleteRecordsPartition
 
 // deleteRecords sends a request in one version and returns the results by partition.
-func (c *client) deleteRecords(version int16, topic string, parts ...deletion) map[int32]wire.DeleteRecordsResponseDeleteRecordsPartitionResult {
+func (c *client) deleteRecords(
+	version int16, topic string, parts ...deletion,
+) map[int32]wire.DeleteRecordsResponseDeleteRecordsPartitionResult {
 	c.t.Helper()
 	req := &wire.DeleteRecordsRequest{TimeoutMs: 1000}
 	req.Topics = []wire.DeleteRecordsRequestDeleteRecordsTopic{{Name: topic, Partitions: parts}}
@@ -105,7 +107,9 @@ func TestDeletedRecordsAreSavedFirst(t *testing.T) {
 		for p := range int32(3) {
 			c.produce(9, produceTo("t", p, 1, records("a", "b", "c")))
 		}
-		all := []deletion{{PartitionIndex: 0, Offset: 1}, {PartitionIndex: 1, Offset: 2}, {PartitionIndex: 2, Offset: 3}, {PartitionIndex: 7, Offset: 1}}
+		all := []deletion{
+			{PartitionIndex: 0, Offset: 1}, {PartitionIndex: 1, Offset: 2}, {PartitionIndex: 2, Offset: 3}, {PartitionIndex: 7, Offset: 1},
+		}
 		c.deleteRecords(2, "t", all...)
 		if got := fmt.Sprint(b.logs.saves); got != "[3]" {
 			t.Errorf("starts were saved %s at a time", got)

@@ -20,7 +20,8 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 		return nil, refuse(wire.InvalidRequest, fmt.Sprintf("Broker id must be an integer, but it is: %s", name))
 	}
 	if int32(id) != d.a.BrokerID {
-		return nil, refuse(wire.InvalidRequest, fmt.Sprintf("Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name))
+		return nil, refuse(wire.InvalidRequest,
+			fmt.Sprintf("Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name))
 	}
 	broker, stored := d.a.Config(), d.c.Image.Config(resourceBroker, name)
 	rows := []configRow{}

@@ -61,7 +61,8 @@ func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData
 		seen[f.EntityType] = true
 	}
 	if seen["ip"] && len(seen) > 1 {
-		return refuse(wire.InvalidRequest, "Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
+		return refuse(wire.InvalidRequest,
+			"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
 	}
 	return nil
 }

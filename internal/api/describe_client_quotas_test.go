@@ -68,11 +68,16 @@ func TestBadQuotaFilters(t *testing.T) {
 			{[]quotaFilter{filterOf("bogus", matchSpecified, nil)}, wire.UnsupportedVersion, "Unsupported entity type bogus"},
 			{[]quotaFilter{filterOf("", matchSpecified, nil)}, wire.InvalidRequest, "Invalid empty entity type."},
 			{[]quotaFilter{filterOf("user", 7, nil)}, wire.InvalidRequest, "Unknown match type 7"},
-			{[]quotaFilter{filterOf("user", matchExact, nil)}, wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null."},
-			{[]quotaFilter{filterOf("user", matchDefault, ptr("x"))}, wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string."},
-			{[]quotaFilter{filterOf("user", matchSpecified, ptr("x"))}, wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string."},
-			{[]quotaFilter{filterOf("user", matchSpecified, nil), filterOf("user", matchSpecified, nil)}, wire.InvalidRequest, "Entity type user cannot appear more than once in the filter."},
-			{[]quotaFilter{filterOf("ip", matchSpecified, nil), filterOf("user", matchSpecified, nil)}, wire.InvalidRequest, "Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component."},
+			{[]quotaFilter{filterOf("user", matchExact, nil)}, wire.InvalidRequest,
+				"Request specified MATCH_TYPE_EXACT, but set match string to null."},
+			{[]quotaFilter{filterOf("user", matchDefault, ptr("x"))}, wire.InvalidRequest,
+				"Request specified MATCH_TYPE_DEFAULT, but also specified a match string."},
+			{[]quotaFilter{filterOf("user", matchSpecified, ptr("x"))}, wire.InvalidRequest,
+				"Request specified MATCH_TYPE_SPECIFIED, but also specified a match string."},
+			{[]quotaFilter{filterOf("user", matchSpecified, nil), filterOf("user", matchSpecified, nil)}, wire.InvalidRequest,
+				"Entity type user cannot appear more than once in the filter."},
+			{[]quotaFilter{filterOf("ip", matchSpecified, nil), filterOf("user", matchSpecified, nil)}, wire.InvalidRequest,
+				"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component."},
 		} {
 			var resp wire.DescribeClientQuotasResponse
 			c.ask(&wire.DescribeClientQuotasRequest{Components: tc.filter}, 1, &resp)

@@ -27,7 +27,8 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 	switch req.EndpointType {
 	case endpointBrokers:
 	case endpointControllers:
-		return refuseCluster(resp, wire.MismatchedEndpointType, "The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER")
+		return refuseCluster(resp, wire.MismatchedEndpointType,
+			"The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER")
 	default:
 		return refuseCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}
@@ -51,11 +52,14 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 
 // describeControllers responds on a controller listener with the registered controllers
 // (KIP-919).
-func (a *API) describeControllers(c *Call, req *wire.DescribeClusterRequest, resp *wire.DescribeClusterResponse) *wire.DescribeClusterResponse {
+func (a *API) describeControllers(
+	c *Call, req *wire.DescribeClusterRequest, resp *wire.DescribeClusterResponse,
+) *wire.DescribeClusterResponse {
 	switch req.EndpointType {
 	case endpointControllers:
 	case endpointBrokers:
-		return refuseCluster(resp, wire.MismatchedEndpointType, "The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER")
+		return refuseCluster(resp, wire.MismatchedEndpointType,
+			"The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER")
 	default:
 		return refuseCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}

@@ -45,7 +45,8 @@ func TestDescribeQuorum(t *testing.T) {
 			if version >= 1 && (p.CurrentVoters[0].LastFetchTimestamp != 7 || p.CurrentVoters[0].LastCaughtUpTimestamp != 6) {
 				t.Errorf("version %d: times %+v", version, p.CurrentVoters[0])
 			}
-			if version >= 2 && (p.CurrentVoters[0].ReplicaDirectoryId != (wire.UUID{5}) || len(resp.Nodes) != 1 || resp.Nodes[0].Listeners[0].Port != 9093) {
+			if version >= 2 &&
+				(p.CurrentVoters[0].ReplicaDirectoryId != (wire.UUID{5}) || len(resp.Nodes) != 1 || resp.Nodes[0].Listeners[0].Port != 9093) {
 				t.Errorf("version %d: %+v", version, resp)
 			}
 		}

@@ -6,7 +6,9 @@ import "github.com/brolga-io/brolga/internal/wire"
 //
 // Returns the mechanisms and iterations of users, but never salts or keys. An empty or null
 // list means all users.
-func (a *API) describeUserScramCredentials(c *Call, req *wire.DescribeUserScramCredentialsRequest) *wire.DescribeUserScramCredentialsResponse {
+func (a *API) describeUserScramCredentials(
+	c *Call, req *wire.DescribeUserScramCredentialsRequest,
+) *wire.DescribeUserScramCredentialsResponse {
 	resp := &wire.DescribeUserScramCredentialsResponse{}
 	resp.SetDefaults()
 	resp.ErrorMessage = noMessage()

@@ -68,7 +68,9 @@ func registrationOf(id int32) *wire.BrokerRegistrationRequest {
 	req.SetDefaults()
 	req.BrokerId, req.ClusterId, req.IncarnationId, req.LogDirs = id, "c", wire.UUID{9, byte(id)}, []wire.UUID{{8, byte(id)}}
 	for _, f := range metadata.Features() {
-		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{
+			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
+		})
 	}
 	return req
 }
@@ -132,7 +134,8 @@ func TestEnvelope(t *testing.T) {
 	if end := r.Int64(); end != n.now().EndOffset() || r.Remaining() > 0 {
 		t.Errorf("true of the metadata up to %d, and %d bytes more", end, r.Remaining())
 	}
-	if resp.ErrorCode != wire.None || id != 77 || err != nil || r.Err() != nil || len(created.Topics) != 1 || created.Topics[0].ErrorCode != wire.None {
+	if resp.ErrorCode != wire.None || id != 77 || err != nil || r.Err() != nil || len(created.Topics) != 1 ||
+		created.Topics[0].ErrorCode != wire.None {
 		t.Fatalf("%+v: %+v", resp, created)
 	}
 }

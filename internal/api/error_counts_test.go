@@ -12,7 +12,9 @@ import (
 func TestErrorsOfAnAnswerAreCounted(t *testing.T) {
 	listed := &wire.ListOffsetsResponse{Topics: []wire.ListOffsetsResponseListOffsetsTopicResponse{
 		{Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{{}, {ErrorCode: wire.OffsetOutOfRange}}},
-		{Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{{ErrorCode: wire.OffsetOutOfRange}, {ErrorCode: wire.InvalidRequest}}},
+		{Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{
+			{ErrorCode: wire.OffsetOutOfRange}, {ErrorCode: wire.InvalidRequest},
+		}},
 	}}
 	fields := errorFieldsOf(reflect.TypeFor[wire.ListOffsetsResponse]())
 	var tally errorTally
@@ -53,7 +55,8 @@ func TestRequestTimesAreSplit(t *testing.T) {
 		if got := fetch.Remote.Sum(); got != 2*time.Second {
 			t.Errorf("waited %v", got)
 		}
-		if fetch.Total.Sum() < 2*time.Second || fetch.Local.Sum() > time.Second || fetch.Total.Count() != 2 || fetch.Send.Count() != 2 || produce.Total.Count() != 2 {
+		if fetch.Total.Sum() < 2*time.Second || fetch.Local.Sum() > time.Second || fetch.Total.Count() != 2 ||
+			fetch.Send.Count() != 2 || produce.Total.Count() != 2 {
 			t.Errorf("total %v of %d, local %v", fetch.Total.Sum(), fetch.Total.Count(), fetch.Local.Sum())
 		}
 	})

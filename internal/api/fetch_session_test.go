@@ -125,7 +125,8 @@ func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 				var resp wire.FetchResponse
 				c.ask(req, version, &resp)
 				if resp.ErrorCode != want || want != 0 && (resp.SessionId != 0 || len(resp.Responses) > 0) {
-					t.Errorf("version %d, %s: %v, session %d, %d topics; want %v", version, what, resp.ErrorCode.Name(), resp.SessionId, len(resp.Responses), want.Name())
+					t.Errorf("version %d, %s: %v, session %d, %d topics; want %v",
+						version, what, resp.ErrorCode.Name(), resp.SessionId, len(resp.Responses), want.Name())
 				}
 			}
 			expect("unknown session", nextFetch(id+1, 1), version, wire.FetchSessionIdNotFound)

@@ -37,7 +37,9 @@ func (a *API) fetchSnapshot(_ *Call, req *wire.FetchSnapshotRequest) *wire.Fetch
 // maxSnapshotPart limits the size of a response, whatever is requested.
 const maxSnapshotPart = 8 << 20
 
-func (a *API) snapshotPart(topic string, req *wire.FetchSnapshotRequestPartitionSnapshot, maxBytes int) wire.FetchSnapshotResponsePartitionSnapshot {
+func (a *API) snapshotPart(
+	topic string, req *wire.FetchSnapshotRequestPartitionSnapshot, maxBytes int,
+) wire.FetchSnapshotResponsePartitionSnapshot {
 	var p wire.FetchSnapshotResponsePartitionSnapshot
 	p.SetDefaults()
 	p.Index, p.Position = req.Partition, req.Position

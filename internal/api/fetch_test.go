@@ -143,7 +143,8 @@ func TestInvalidIsolationLevelIsRejected(t *testing.T) {
 			req.IsolationLevel = 7
 			var resp wire.FetchResponse
 			c.ask(req, version, &resp)
-			if version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest || version >= 7 && resp.ErrorCode != wire.InvalidRequest {
+			if version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest ||
+				version >= 7 && resp.ErrorCode != wire.InvalidRequest {
 				t.Errorf("version %d: %+v, want INVALID_REQUEST", version, resp)
 			}
 			req.IsolationLevel = 1
@@ -329,7 +330,8 @@ func TestDeletedTopicEndsAWaitingFetch(t *testing.T) {
 			var resp wire.FetchResponse
 			c.answer(&resp, 1, version)
 			// A fetch uses the metadata image from its start, so it still knows the topic.
-			if got := resp.Responses[0].Partitions[0].ErrorCode; got != wire.NotLeaderOrFollower && got != wire.UnknownTopicOrPartition && got != wire.UnknownTopicId {
+			if got := resp.Responses[0].Partitions[0].ErrorCode; got != wire.NotLeaderOrFollower && got != wire.UnknownTopicOrPartition &&
+				got != wire.UnknownTopicId {
 				t.Errorf("version %d: %v", version, got.Name())
 			}
 			if time.Since(begin) != 0 {

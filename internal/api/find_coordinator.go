@@ -130,7 +130,8 @@ func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 		}
 		remedy := ""
 		if t.ErrorCode == wire.InvalidReplicationFactor {
-			remedy = fmt.Sprintf(" Start as many brokers as %s says, which is %d, or set it lower on every broker and restart them; 1 is enough to try things out.",
+			remedy = fmt.Sprintf(" Start as many brokers as %s says, which is %d, or set it lower on every broker and restart them; "+
+				"1 is enough to try things out.",
 				factor, a.Config().Static.Int(factor))
 		}
 		a.log.Warn(fmt.Sprintf("%s cannot be created, and %s without it: %s%s", t.Name, users, why, remedy))

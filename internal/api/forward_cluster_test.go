@@ -34,9 +34,10 @@ func TestForwardedRequests(t *testing.T) {
 	}
 	var moved wire.AlterPartitionReassignmentsResponse
 	move := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: true}
-	move.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: "new", Partitions: []wire.AlterPartitionReassignmentsRequestReassignablePartition{
-		{Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}},
-	}}}
+	move.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: "new",
+		Partitions: []wire.AlterPartitionReassignmentsRequestReassignablePartition{
+			{Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}},
+		}}}
 	c.ask(move, 1, &moved)
 	if got := moved.Responses[0].Partitions; got[0].ErrorCode != wire.None || got[1].ErrorCode != wire.UnknownTopicOrPartition {
 		t.Fatalf("%+v", moved)
@@ -112,7 +113,8 @@ func TestBrokerCreatesItsOwnTopics(t *testing.T) {
 	var resp wire.MetadataResponse
 	name := "wanted"
 	b.client().ask(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 12, &resp)
-	if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition && resp.Topics[0].ErrorCode != wire.LeaderNotAvailable {
+	if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition &&
+		resp.Topics[0].ErrorCode != wire.LeaderNotAvailable {
 		t.Fatalf("%+v", resp)
 	}
 	again := &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}}

@@ -13,7 +13,9 @@ import (
 )
 
 func TestPrincipalsTravel(t *testing.T) {
-	for _, principal := range []auth.Principal{auth.User("alice"), auth.User("CN=a:b,OU=c"), auth.User(""), {Type: "Group", Name: "é", Token: true}} {
+	for _, principal := range []auth.Principal{
+		auth.User("alice"), auth.User("CN=a:b,OU=c"), auth.User(""), {Type: "Group", Name: "é", Token: true},
+	} {
 		got, broker, err := parsePrincipal(appendPrincipal(nil, principal, 7))
 		if err != nil || got != principal || broker != 7 {
 			t.Errorf("%s became %s from broker %d, %v", principal, got, broker, err)

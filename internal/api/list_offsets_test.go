@@ -10,7 +10,9 @@ import (
 )
 
 // listOffset requests a single offset.
-func (c *client) listOffset(version int16, topic string, partition int32, timestamp int64) wire.ListOffsetsResponseListOffsetsPartitionResponse {
+func (c *client) listOffset(
+	version int16, topic string, partition int32, timestamp int64,
+) wire.ListOffsetsResponseListOffsetsPartitionResponse {
 	c.t.Helper()
 	req := &wire.ListOffsetsRequest{}
 	req.SetDefaults()
@@ -116,7 +118,9 @@ func TestListOffsetsRejectsInvalidTimestampsAndDuplicates(t *testing.T) {
 			q.Timestamp = -1
 			once := q
 			once.PartitionIndex = 1
-			req.Topics = []wire.ListOffsetsRequestListOffsetsTopic{{Name: "t", Partitions: []wire.ListOffsetsRequestListOffsetsPartition{q, once, q}}}
+			req.Topics = []wire.ListOffsetsRequestListOffsetsTopic{
+				{Name: "t", Partitions: []wire.ListOffsetsRequestListOffsetsPartition{q, once, q}},
+			}
 			var resp wire.ListOffsetsResponse
 			c.ask(req, version, &resp)
 			for i, want := range []wire.ErrorCode{wire.InvalidRequest, 0, wire.InvalidRequest} {

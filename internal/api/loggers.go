@@ -181,7 +181,8 @@ func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsReque
 		return refuse(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
 	case opSet, opUnset:
 	default:
-		return refuse(wire.InvalidRequest, fmt.Sprintf("Unknown operation type %d is not allowed for the BROKER_LOGGER resource", op.ConfigOperation))
+		return refuse(wire.InvalidRequest, fmt.Sprintf("Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
+			op.ConfigOperation))
 	}
 	_, exists := levels[op.Name]
 	switch {

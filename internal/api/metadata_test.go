@@ -125,7 +125,9 @@ func TestRepeatedMetadataOfCreatedTopic(t *testing.T) {
 			b.apply(&wire.RemoveTopicRecord{TopicId: topicID("again")})
 		}
 		var resp wire.MetadataResponse
-		client.ask(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: new("large")}, {Name: new("again")}}}, 12, &resp)
+		client.ask(&wire.MetadataRequest{
+			AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: new("large")}, {Name: new("again")}},
+		}, 12, &resp)
 		if len(resp.Topics) != 2 || resp.Topics[1].ErrorCode != wire.None {
 			t.Fatalf("request %d: %d topics, the last %+v", i, len(resp.Topics), resp.Topics[len(resp.Topics)-1])
 		}

@@ -18,7 +18,9 @@ func TestACLsWithoutAnAuthorizer(t *testing.T) {
 			if described.ErrorCode != wire.SecurityDisabled || described.ErrorMessage == nil {
 				t.Errorf("version %d: described %+v", version, described)
 			}
-			acl := wire.CreateAclsRequestAclCreation{ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}
+			acl := wire.CreateAclsRequestAclCreation{
+				ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3,
+			}
 			var created wire.CreateAclsResponse
 			c.ask(&wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{acl, acl}}, version, &created)
 			if len(created.Results) != 2 || created.Results[1].ErrorCode != wire.SecurityDisabled {
@@ -44,8 +46,12 @@ func TestUnknownACLEnumValueClosesConnection(t *testing.T) {
 			for _, req := range []wire.Request{
 				&wire.DescribeAclsRequest{ResourceTypeFilter: 0, PatternTypeFilter: 3, Operation: 1, PermissionType: 1},
 				&wire.DescribeAclsRequest{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 0, PermissionType: 1},
-				&wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{{ResourceType: 2, ResourcePatternType: 0, Operation: 3, PermissionType: 3}}},
-				&wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 1, PermissionType: 0}}},
+				&wire.CreateAclsRequest{
+					Creations: []wire.CreateAclsRequestAclCreation{{ResourceType: 2, ResourcePatternType: 0, Operation: 3, PermissionType: 3}},
+				},
+				&wire.DeleteAclsRequest{
+					Filters: []wire.DeleteAclsRequestDeleteAclsFilter{{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 1, PermissionType: 0}},
+				},
 			} {
 				c := b.client()
 				c.write(c.encode(req, version))
@@ -86,7 +92,9 @@ func TestDescribeUserScramCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		for _, mechanism := range []int8{1, 2} {
-			b.apply(&wire.UserScramCredentialRecord{Name: "alice", Mechanism: mechanism, Salt: []byte("s"), StoredKey: []byte("k"), ServerKey: []byte("v"), Iterations: 4096})
+			b.apply(&wire.UserScramCredentialRecord{
+				Name: "alice", Mechanism: mechanism, Salt: []byte("s"), StoredKey: []byte("k"), ServerKey: []byte("v"), Iterations: 4096,
+			})
 		}
 		c := b.client()
 		type user = wire.DescribeUserScramCredentialsRequestUserName
@@ -97,7 +105,8 @@ func TestDescribeUserScramCredentials(t *testing.T) {
 			{nil, map[string]wire.ErrorCode{"alice": 0}},
 			{[]user{}, map[string]wire.ErrorCode{"alice": 0}},
 			{[]user{{Name: "alice"}, {Name: "bob"}}, map[string]wire.ErrorCode{"alice": 0, "bob": wire.ResourceNotFound}},
-			{[]user{{Name: "alice"}, {Name: ""}, {Name: "alice"}}, map[string]wire.ErrorCode{"alice": wire.DuplicateResource, "": wire.ResourceNotFound}},
+			{[]user{{Name: "alice"}, {Name: ""}, {Name: "alice"}},
+				map[string]wire.ErrorCode{"alice": wire.DuplicateResource, "": wire.ResourceNotFound}},
 		} {
 			var resp wire.DescribeUserScramCredentialsResponse
 			c.ask(&wire.DescribeUserScramCredentialsRequest{Users: tc.users}, 0, &resp)

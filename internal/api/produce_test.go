@@ -81,7 +81,8 @@ func TestProduceFailsOnFollowerAndBelowMinISR(t *testing.T) {
 				if got.ErrorCode != want || got.BaseOffset != -1 {
 					t.Errorf("%s, version %d: %v at %d, want %v at -1", tc.name, version, got.ErrorCode.Name(), got.BaseOffset, want.Name())
 				}
-				if tc.name == "no key" && version >= 8 && (len(got.RecordErrors) != 1 || got.RecordErrors[0].BatchIndex != 1 || got.ErrorMessage == nil) {
+				if tc.name == "no key" && version >= 8 &&
+					(len(got.RecordErrors) != 1 || got.RecordErrors[0].BatchIndex != 1 || got.ErrorMessage == nil) {
 					t.Errorf("version %d: record errors %+v, message %v; want record 1 named", version, got.RecordErrors, got.ErrorMessage)
 				}
 				if c.produce(version, produceTo("t", 0, 1, records("next"))).ErrorCode != 0 {

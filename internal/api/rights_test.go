@@ -93,7 +93,10 @@ func TestForwardedRequestIsAuthorizedAsItsClient(t *testing.T) {
 		want wire.ErrorCode
 	}{{auth.User("alice"), wire.TopicAuthorizationFailed}, {auth.Anonymous, wire.None}} {
 		var resp wire.EnvelopeResponse
-		c.ask(&wire.EnvelopeRequest{RequestData: createRequest().Append(h.Append(nil), 7), RequestPrincipal: appendPrincipal(nil, tc.who, 1), ClientHostAddress: []byte{10, 0, 0, 1}}, 0, &resp)
+		c.ask(&wire.EnvelopeRequest{
+			RequestData: createRequest().Append(h.Append(nil), 7), RequestPrincipal: appendPrincipal(nil, tc.who, 1),
+			ClientHostAddress: []byte{10, 0, 0, 1},
+		}, 0, &resp)
 		r := wire.NewReader(resp.ResponseData)
 		var created wire.CreateTopicsResponse
 		if _, err := wire.DecodeResponseHeader(r, wire.APIKeyCreateTopics, 7); err != nil || resp.ErrorCode != wire.None {

@@ -27,7 +27,8 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	var hints []int32
 	for _, r := range results {
 		row := wire.ShareAcknowledgeResponsePartitionData{PartitionIndex: r.Number, ErrorCode: errorCode(r.Err), ErrorMessage: whyRefused(r.Err),
-			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}} // the default, 0, is a broker
+			// the default, 0, is a broker
+			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
 		if leader := a.newLeader(c, r.Topic, r.Number, row.ErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
@@ -40,7 +41,9 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 		resp.Responses[n-1].Partitions = append(resp.Responses[n-1].Partitions, row)
 	}
 	for _, e := range nodeEndpoints(c.Image, c.Conn.Listener(), hints) {
-		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareAcknowledgeResponseNodeEndpoint{NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack})
+		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareAcknowledgeResponseNodeEndpoint{
+			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,
+		})
 	}
 	return resp
 }

@@ -70,28 +70,35 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 	var hints []int32
 	for i := range got.Parts {
 		p := &got.Parts[i]
-		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err), AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: whyRefused(p.ResultErr), Records: noRecords,
+		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err),
+			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: whyRefused(p.ResultErr), Records: noRecords,
 			CurrentLeader: wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
 		tally.add(row.ErrorCode)
 		if n := p.Records.Len(); n > 0 {
 			row.Records, row.RecordsSize = nil, int32(n) // they are in the file
 		}
 		for _, q := range p.Acquired {
-			row.AcquiredRecords = append(row.AcquiredRecords, wire.ShareFetchResponseAcquiredRecords{FirstOffset: q.First, LastOffset: q.Last, DeliveryCount: q.Count})
+			row.AcquiredRecords = append(row.AcquiredRecords, wire.ShareFetchResponseAcquiredRecords{
+				FirstOffset: q.First, LastOffset: q.Last, DeliveryCount: q.Count,
+			})
 		}
 		if leader := a.newLeader(c, p.Topic, p.Number, row.ErrorCode, row.AcknowledgeErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
 		// One topic for each partition: the files are sent in this order.
-		resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: p.Topic, Partitions: []wire.ShareFetchResponsePartitionData{row}})
+		resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{
+			TopicId: p.Topic, Partitions: []wire.ShareFetchResponsePartitionData{row},
+		})
 	}
 	if len(got.Parts) == 0 {
 		tally.add(wire.None)
 	}
 	c.row.countErrors(&tally)
 	for _, e := range nodeEndpoints(c.Image, c.Conn.Listener(), hints) {
-		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareFetchResponseNodeEndpoint{NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack})
+		resp.NodeEndpoints = append(resp.NodeEndpoints, wire.ShareFetchResponseNodeEndpoint{
+			NodeId: e.id, Host: e.host, Port: e.port, Rack: e.rack,
+		})
 	}
 }
 

@@ -35,7 +35,9 @@ func noShareGroup(id string, code wire.ErrorCode, message *string) wire.ShareGro
 	return g
 }
 
-func authorizeShareGroupDescribe(a *API, c *Call, req *wire.ShareGroupDescribeRequest) (*wire.ShareGroupDescribeResponse, func(*wire.ShareGroupDescribeResponse)) {
+func authorizeShareGroupDescribe(
+	a *API, c *Call, req *wire.ShareGroupDescribeRequest,
+) (*wire.ShareGroupDescribeResponse, func(*wire.ShareGroupDescribeResponse)) {
 	kept, refused := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	hidden := func(t wire.ShareGroupDescribeResponseTopicPartitions) bool {

@@ -36,7 +36,9 @@ func isLongMemberID(id string) bool { return utf8.RuneCountInString(id) > 36 }
 func servesShareGroups(c *Call) bool { return c.Image.Feature(metadata.ShareVersion) >= 1 }
 
 // authorizeShareGroupHeartbeat refuses a member that subscribes to a topic which it may not see.
-func authorizeShareGroupHeartbeat(a *API, c *Call, req *wire.ShareGroupHeartbeatRequest) (*wire.ShareGroupHeartbeatResponse, func(*wire.ShareGroupHeartbeatResponse)) {
+func authorizeShareGroupHeartbeat(
+	a *API, c *Call, req *wire.ShareGroupHeartbeatRequest,
+) (*wire.ShareGroupHeartbeatResponse, func(*wire.ShareGroupHeartbeatResponse)) {
 	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}

@@ -25,7 +25,9 @@ func noShareOffsets(group string, code wire.ErrorCode) wire.DescribeShareGroupOf
 	return wire.DescribeShareGroupOffsetsResponseGroup{GroupId: group, ErrorCode: code, ErrorMessage: &message}
 }
 
-func authorizeDescribeShareGroupOffsets(a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
+func authorizeDescribeShareGroupOffsets(
+	a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest,
+) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
 	kept, refused := split(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
 		return a.may(c, auth.Describe, auth.Group, g.GroupId)
 	})
@@ -50,7 +52,9 @@ func authorizeDescribeShareGroupOffsets(a *API, c *Call, req *wire.DescribeShare
 			for _, t := range hidden[i] {
 				row, message := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName}, wire.TopicAuthorizationFailed.Error()
 				for _, p := range t.Partitions {
-					row.Partitions = append(row.Partitions, wire.DescribeShareGroupOffsetsResponsePartition{PartitionIndex: p, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message})
+					row.Partitions = append(row.Partitions, wire.DescribeShareGroupOffsetsResponsePartition{
+						PartitionIndex: p, Lag: -1, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
+					})
 				}
 				g.Topics = append(g.Topics, row)
 			}
@@ -73,7 +77,9 @@ func (a *API) alterShareGroupOffsets(c *Call, req *wire.AlterShareGroupOffsetsRe
 	return a.Groups.AlterShareGroupOffsets(req)
 }
 
-func authorizeAlterShareGroupOffsets(a *API, c *Call, req *wire.AlterShareGroupOffsetsRequest) (*wire.AlterShareGroupOffsetsResponse, func(*wire.AlterShareGroupOffsetsResponse)) {
+func authorizeAlterShareGroupOffsets(
+	a *API, c *Call, req *wire.AlterShareGroupOffsetsRequest,
+) (*wire.AlterShareGroupOffsetsResponse, func(*wire.AlterShareGroupOffsetsResponse)) {
 	if !a.may(c, auth.Read, auth.Group, req.GroupId) {
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
@@ -87,7 +93,9 @@ func authorizeAlterShareGroupOffsets(a *API, c *Call, req *wire.AlterShareGroupO
 		for _, t := range refused {
 			row, message := wire.AlterShareGroupOffsetsResponseTopic{TopicName: t.TopicName}, wire.TopicAuthorizationFailed.Error()
 			for _, p := range t.Partitions {
-				row.Partitions = append(row.Partitions, wire.AlterShareGroupOffsetsResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message})
+				row.Partitions = append(row.Partitions, wire.AlterShareGroupOffsetsResponsePartition{
+					PartitionIndex: p.PartitionIndex, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
+				})
 			}
 			resp.Responses = append(resp.Responses, row)
 		}
@@ -103,7 +111,9 @@ func (a *API) deleteShareGroupOffsets(c *Call, req *wire.DeleteShareGroupOffsets
 	return a.Groups.DeleteShareGroupOffsets(req)
 }
 
-func authorizeDeleteShareGroupOffsets(a *API, c *Call, req *wire.DeleteShareGroupOffsetsRequest) (*wire.DeleteShareGroupOffsetsResponse, func(*wire.DeleteShareGroupOffsetsResponse)) {
+func authorizeDeleteShareGroupOffsets(
+	a *API, c *Call, req *wire.DeleteShareGroupOffsetsRequest,
+) (*wire.DeleteShareGroupOffsetsResponse, func(*wire.DeleteShareGroupOffsetsResponse)) {
 	if !a.may(c, auth.Delete, auth.Group, req.GroupId) {
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
@@ -116,7 +126,9 @@ func authorizeDeleteShareGroupOffsets(a *API, c *Call, req *wire.DeleteShareGrou
 		}
 		for _, t := range refused {
 			message := wire.TopicAuthorizationFailed.Error()
-			resp.Responses = append(resp.Responses, wire.DeleteShareGroupOffsetsResponseTopic{TopicName: t.TopicName, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message})
+			resp.Responses = append(resp.Responses, wire.DeleteShareGroupOffsetsResponseTopic{
+				TopicName: t.TopicName, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,
+			})
 		}
 	}
 }

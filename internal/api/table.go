@@ -24,10 +24,18 @@ func table() []row {
 		{8, 2, 10, here, typed(authorized(authorizeOffsetCommit, (*API).offsetCommit))},
 		{9, 1, 10, here, typed(authorized(authorizeOffsetFetch, (*API).offsetFetch))},
 		{10, 0, 6, here, typed(authorized(authorizeFindCoordinator, (*API).findCoordinator))},
-		{11, 0, 9, here, typed(onGroup(auth.Read, func(q *wire.JoinGroupRequest) string { return q.GroupId }, func(r *wire.JoinGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).joinGroup))},
-		{12, 0, 4, here, typed(onGroup(auth.Read, func(q *wire.HeartbeatRequest) string { return q.GroupId }, func(r *wire.HeartbeatResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).heartbeat))},
-		{13, 0, 5, here, typed(onGroup(auth.Read, func(q *wire.LeaveGroupRequest) string { return q.GroupId }, func(r *wire.LeaveGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).leaveGroup))},
-		{14, 0, 5, here, typed(onGroup(auth.Read, func(q *wire.SyncGroupRequest) string { return q.GroupId }, func(r *wire.SyncGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).syncGroup))},
+		{11, 0, 9, here, typed(onGroup(auth.Read, func(q *wire.JoinGroupRequest) string {
+			return q.GroupId
+		}, func(r *wire.JoinGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).joinGroup))},
+		{12, 0, 4, here, typed(onGroup(auth.Read, func(q *wire.HeartbeatRequest) string {
+			return q.GroupId
+		}, func(r *wire.HeartbeatResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).heartbeat))},
+		{13, 0, 5, here, typed(onGroup(auth.Read, func(q *wire.LeaveGroupRequest) string {
+			return q.GroupId
+		}, func(r *wire.LeaveGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).leaveGroup))},
+		{14, 0, 5, here, typed(onGroup(auth.Read, func(q *wire.SyncGroupRequest) string {
+			return q.GroupId
+		}, func(r *wire.SyncGroupResponse, code wire.ErrorCode) { r.ErrorCode = code }, (*API).syncGroup))},
 		{15, 0, 6, here, typed(authorized(authorizeDescribeGroups, (*API).describeGroups))},
 		{16, 0, 5, here, typed(authorized(authorizeListGroups, (*API).listGroups))},
 		{17, 0, 1, here, saslHandshake},

@@ -20,7 +20,9 @@ func clientConn(c *Call) uint64 { return state(c.Conn).number }
 
 // addition converts the topics of a request and returns which of their partitions do not
 // exist, in the same order.
-func (a *API) addition(c *Call, id string, producer txn.Producer, topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic) (add txn.Addition, missing []bool, anyMissing bool) {
+func (a *API) addition(
+	c *Call, id string, producer txn.Producer, topics []wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic,
+) (add txn.Addition, missing []bool, anyMissing bool) {
 	add = txn.Addition{TransactionalID: id, Producer: producer}
 	for i := range topics {
 		t := c.Image.TopicByName(topics[i].Name)

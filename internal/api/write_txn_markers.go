@@ -101,11 +101,14 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 }
 
 // writeMarker writes one marker; waits gets the result.
-func (a *API) writeMarker(m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerWaits, ticket uint64) {
+func (a *API) writeMarker(
+	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerWaits, ticket uint64,
+) {
 	bumped := m.TransactionVersion >= 2
 	if topic == metadata.OffsetsTopic {
 		marker := group.Marker{
-			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult, CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
+			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
+			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
 		}
 		a.Groups.EndTransaction(number, marker, func(code wire.ErrorCode) { waits.Complete(ticket, int16(code)) })
 		return
@@ -115,7 +118,8 @@ func (a *API) writeMarker(m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic
 	var epoch int32
 	if err == nil {
 		required, epoch, err = p.AppendMarker(replica.Marker{
-			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult, CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
+			ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
+			CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped,
 		}, nowMs)
 	}
 	if err != nil {

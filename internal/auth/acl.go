@@ -154,7 +154,10 @@ type Verdict struct {
 
 // String writes the type as Kafka's authorizer does.
 func (t ResourceType) String() string {
-	names := [...]string{Topic: "Topic", Group: "Group", Cluster: "Cluster", TransactionalID: "TransactionalId", DelegationToken: "DelegationToken", UserResource: "User"}
+	names := [...]string{
+		Topic: "Topic", Group: "Group", Cluster: "Cluster", TransactionalID: "TransactionalId", DelegationToken: "DelegationToken",
+		UserResource: "User",
+	}
 	if t < Topic || int(t) >= len(names) {
 		return "Unknown"
 	}
@@ -164,7 +167,8 @@ func (t ResourceType) String() string {
 // String writes the operation as Kafka's authorizer does.
 func (o Operation) String() string {
 	names := [...]string{
-		All: "ALL", Read: "READ", Write: "WRITE", Create: "CREATE", Delete: "DELETE", Alter: "ALTER", Describe: "DESCRIBE", ClusterAction: "CLUSTER_ACTION",
+		All: "ALL", Read: "READ", Write: "WRITE", Create: "CREATE", Delete: "DELETE", Alter: "ALTER", Describe: "DESCRIBE",
+		ClusterAction:   "CLUSTER_ACTION",
 		DescribeConfigs: "DESCRIBE_CONFIGS", AlterConfigs: "ALTER_CONFIGS", IdempotentWrite: "IDEMPOTENT_WRITE", CreateTokens: "CREATE_TOKENS",
 		DescribeTokens: "DESCRIBE_TOKENS", TwoPhaseCommit: "TWO_PHASE_COMMIT",
 	}

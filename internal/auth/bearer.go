@@ -30,7 +30,8 @@ func (s *bearerServer) step(message []byte) (answer []byte, user string, err err
 		return nil, "", &LoginError{text: refusedToken, Reason: err, Answer: []byte(refusedToken)}
 	}
 	if onBehalf != "" && onBehalf != user {
-		return nil, "", loginError("Authentication failed: Client requested an authorization id that is different from the token's principal name")
+		return nil, "",
+			loginError("Authentication failed: Client requested an authorization id that is different from the token's principal name")
 	}
 	s.untilMs = untilMs
 	return []byte{}, user, nil

@@ -52,14 +52,16 @@ func TestBearerLogin(t *testing.T) {
 		"n,a=alice,\x01auth=Bearer right\x01\x01": {"alice", "", ""},
 		"n,a=admin,\x01auth=Bearer right\x01\x01": {"", "", "Authentication failed: Client requested an authorization id"},
 		"n,,\x01auth=Bearer x\x01\x01":            {"", refusedToken, refusedToken},
-		"x":                                       {"", "", "Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER"},
+		"x": {"", "",
+			"Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER"},
 	} {
 		x := logins.Begin(OAuthBearer, nil, Strangers{})
 		answer, user, err := x.Step([]byte(message))
 		if e := (*LoginError)(nil); errors.As(err, &e) {
 			answer = append(answer, e.Answer...)
 		}
-		if user != want.user || string(answer) != want.answer || (err == nil) != (want.err == "") || err != nil && !strings.HasPrefix(err.Error(), want.err) {
+		if user != want.user || string(answer) != want.answer || (err == nil) != (want.err == "") ||
+			err != nil && !strings.HasPrefix(err.Error(), want.err) {
 			t.Errorf("%q: %q, %q, %v", message, answer, user, err)
 		}
 		if err == nil && x.UntilMs() != 1234 {

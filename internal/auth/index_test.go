@@ -31,8 +31,9 @@ func randomName(r *rand.Rand) string {
 
 func randomACL(r *rand.Rand) ACL {
 	a := ACL{
-		ResourceType: Topic, ResourceName: randomName(r), PatternType: pick(r, []PatternType{Literal, Prefixed}), Principal: pick(r, testPrincipals),
-		Host: pick(r, testHosts), Operation: pick(r, testOperations), Permission: Allow,
+		ResourceType: Topic, ResourceName: randomName(r), PatternType: pick(r, []PatternType{Literal, Prefixed}),
+		Principal: pick(r, testPrincipals),
+		Host:      pick(r, testHosts), Operation: pick(r, testOperations), Permission: Allow,
 	}
 	if r.IntN(3) == 0 {
 		a.Operation, a.Host = All, Wildcard
@@ -133,12 +134,16 @@ func TestHosts(t *testing.T) {
 		host, client string
 		applies      bool
 	}{
-		{"10.0.0.7", "10.0.0.7", true}, {"::ffff:10.0.0.7", "10.0.0.7", true}, {"10.1.2.3/8", "10.9.9.9", true}, {"10.0.0.0/8", "11.0.0.1", false},
+		{"10.0.0.7", "10.0.0.7", true}, {"::ffff:10.0.0.7", "10.0.0.7", true}, {"10.1.2.3/8", "10.9.9.9", true},
+		{"10.0.0.0/8", "11.0.0.1", false},
 		{"::ffff:10.0.0.0/104", "10.9.9.9", true}, {"::ffff:10.0.0.0/104", "11.0.0.1", false}, {"::ffff:10.0.0.7/128", "10.0.0.7", true},
 		{"FE80::/10", "fe80::1", true}, {"0.0.0.0/0", "10.0.0.7", true}, {"0.0.0.0/0", "::1", false}, {"localhost", "127.0.0.1", false},
 	} {
-		x := new(Index).Change(nil, []ACL{{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:*", Host: tc.host, Operation: Read, Permission: Deny}})
-		if v := x.Verdict(&Request{Principal: User("a"), Host: netip.MustParseAddr(tc.client), Operation: Read, Resource: Topic, Name: "t"}); (v.By != nil) != tc.applies {
+		x := new(Index).Change(nil, []ACL{
+			{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:*", Host: tc.host, Operation: Read, Permission: Deny},
+		})
+		if v := x.Verdict(&Request{Principal: User("a"), Host: netip.MustParseAddr(tc.client), Operation: Read,
+			Resource: Topic, Name: "t"}); (v.By != nil) != tc.applies {
 			t.Errorf("an ACL for %s applies to %s: %v", tc.host, tc.client, v.By != nil)
 		}
 	}
@@ -163,7 +168,9 @@ func TestRemovedACLsLeaveNothing(t *testing.T) {
 
 func TestAnyAllowed(t *testing.T) {
 	acl := func(pattern PatternType, name string, permission Permission) ACL {
-		return ACL{ResourceType: Topic, PatternType: pattern, ResourceName: name, Principal: "User:a", Host: "*", Operation: Write, Permission: permission}
+		return ACL{
+			ResourceType: Topic, PatternType: pattern, ResourceName: name, Principal: "User:a", Host: "*", Operation: Write, Permission: permission,
+		}
 	}
 	for _, tc := range []struct {
 		acls []ACL
@@ -192,7 +199,10 @@ func manySets() map[string][]ACL {
 	const n = 10_000
 	sets := map[string][]ACL{}
 	add := func(set string, pattern PatternType, name, principal string) {
-		sets[set] = append(sets[set], ACL{ResourceType: Topic, PatternType: pattern, ResourceName: name, Principal: "User:" + principal, Host: "*", Operation: Write, Permission: Allow})
+		sets[set] = append(sets[set], ACL{
+			ResourceType: Topic, PatternType: pattern, ResourceName: name, Principal: "User:" + principal, Host: "*",
+			Operation: Write, Permission: Allow,
+		})
 	}
 	for i := range n {
 		add("topics", []PatternType{Literal, Prefixed}[i%2], fmt.Sprintf("orders-%06d", i/2), fmt.Sprintf("service-%d", i%100))
@@ -207,7 +217,9 @@ func allowedBy(acls []ACL) []Request {
 	var all []Request
 	for i := 0; i < len(acls); i += len(acls) / 1000 {
 		_, user, _ := strings.Cut(acls[i].Principal, ":")
-		all = append(all, Request{Principal: User(user), Host: netip.MustParseAddr("10.0.0.1"), Operation: Write, Resource: Topic, Name: acls[i].ResourceName})
+		all = append(all, Request{
+			Principal: User(user), Host: netip.MustParseAddr("10.0.0.1"), Operation: Write, Resource: Topic, Name: acls[i].ResourceName,
+		})
 	}
 	return all
 }

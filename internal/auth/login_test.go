@@ -83,14 +83,16 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			user, password string
 			change         func(int, string) string
 		}{
-			"wrong password":     {"a,b=c", "pass", nil},
-			"unknown user":       {"z", "päss", nil},
-			"somebody else":      {"a,b=c", "päss", replace(0, "n,,", "n,a=admin,")},
-			"another nonce":      {"a,b=c", "päss", replace(1, "r=", "r=x")},
-			"half a proof":       {"a,b=c", "päss", func(step int, token string) string { return token[:len(token)-step*30] }},
-			"channel binding":    {"a,b=c", "päss", replace(0, "n,,", "p=tls-unique,,")},
-			"an extension":       {"a,b=c", "päss", replace(0, "n,,", "n,,m=x,")},
-			"a delegation token": {"a,b=c", "päss", func(step int, token string) string { return token + map[int]string{0: ",tokenauth=true"}[step] }},
+			"wrong password":  {"a,b=c", "pass", nil},
+			"unknown user":    {"z", "päss", nil},
+			"somebody else":   {"a,b=c", "päss", replace(0, "n,,", "n,a=admin,")},
+			"another nonce":   {"a,b=c", "päss", replace(1, "r=", "r=x")},
+			"half a proof":    {"a,b=c", "päss", func(step int, token string) string { return token[:len(token)-step*30] }},
+			"channel binding": {"a,b=c", "päss", replace(0, "n,,", "p=tls-unique,,")},
+			"an extension":    {"a,b=c", "päss", replace(0, "n,,", "n,,m=x,")},
+			"a delegation token": {"a,b=c", "päss", func(step int, token string) string {
+				return token + map[int]string{0: ",tokenauth=true"}[step]
+			}},
 			"an empty user":      {"", "päss", nil},
 			"another gs2 header": {"a,b=c", "päss", replace(1, "c=biws", "c=eSws")},
 			"the client's proof": {"a,b=c", "päss", func(step int, token string) string {
@@ -100,7 +102,8 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 		} {
 			who, err := login(t, server(), mechanism, tc.user, tc.password, tc.change)
 			var refused *LoginError
-			if who != "" || !errors.As(err, &refused) || err.Error() != "Authentication failed during authentication due to invalid credentials with SASL mechanism "+mechanism {
+			if who != "" || !errors.As(err, &refused) ||
+				err.Error() != "Authentication failed during authentication due to invalid credentials with SASL mechanism "+mechanism {
 				t.Errorf("%s, %s: %q, %v", mechanism, what, who, err)
 			}
 		}
@@ -132,7 +135,9 @@ func TestScramRejectsReplayedExchange(t *testing.T) {
 
 // TestScramClientLimitsItsWork: a server cannot have a client compute a weak proof, or for hours.
 func TestScramClientLimitsItsWork(t *testing.T) {
-	for iterations, accepted := range map[string]bool{"1": false, "4095": false, "4096": true, "2000000000": false, "99999999999999999999": false} {
+	for iterations, accepted := range map[string]bool{
+		"1": false, "4095": false, "4096": true, "2000000000": false, "99999999999999999999": false,
+	} {
 		c := must(NewScramClient(ScramSHA256, "alice", "pw"))(t)
 		first := must(c.Step(nil))(t)
 		_, nonce, _ := strings.Cut(string(first), ",r=")
@@ -146,7 +151,9 @@ func TestScramClientLimitsItsWork(t *testing.T) {
 // not. Unknown users have the numbers of others.
 func TestMadeUpSaltIsSteady(t *testing.T) {
 	ask := func(user, secret string, iterations ...int) string {
-		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) { return ScramCredential{}, false }, Strangers{Secret: []byte(secret), Iterations: iterations})
+		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) {
+			return ScramCredential{}, false
+		}, Strangers{Secret: []byte(secret), Iterations: iterations})
 		answer, _, err := s.Step([]byte("n,,n=" + user + ",r=nonce"))
 		if err != nil {
 			t.Fatal(err)

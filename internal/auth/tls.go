@@ -51,7 +51,8 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 	case set && how == "":
 		t.checkHost = false
 	case set && !strings.EqualFold(how, "https"):
-		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: it must be https, or empty for no check of host names", how)
+		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: "+
+			"it must be https, or empty for no check of host names", how)
 	}
 	return t, nil
 }
@@ -126,7 +127,8 @@ func (t *TLS) loadVersions(value func(string) string) error {
 			case "TLSv1.3":
 				found = append(found, tls.VersionTLS13)
 			default:
-				return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: %s is not available, only TLSv1.2 and TLSv1.3 are", enabled, name)
+				return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: %s is not available, only TLSv1.2 and TLSv1.3 are",
+					enabled, name)
 			}
 		}
 		t.min, t.max = slices.Min(found), slices.Max(found)
@@ -179,7 +181,8 @@ func (t *TLS) loadSuites(names string) error {
 // Server returns the TLS configuration of a listener.
 func (t *TLS) Server() (*tls.Config, error) {
 	if t.own == nil {
-		return nil, errors.New("a listener with TLS needs a certificate: set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain")
+		return nil, errors.New("a listener with TLS needs a certificate: " +
+			"set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain")
 	}
 	return &tls.Config{
 		Certificates: []tls.Certificate{*t.own}, ClientCAs: t.roots, ClientAuth: t.clientAuth,

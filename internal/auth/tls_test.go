@@ -40,7 +40,8 @@ func TestVersionsAndSuites(t *testing.T) {
 		{"", "", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", tls.VersionTLS12, tls.VersionTLS12, ""},
 		{"TLSv1.3", "", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", 0, 0, "has no suite for the versions"},
 	} {
-		got, err := LoadTLS(settingsOf("ssl.enabled.protocols", tc.versions, "ssl.protocol", tc.protocol, "ssl.cipher.suites", tc.suites), os.ReadFile)
+		got, err := LoadTLS(settingsOf("ssl.enabled.protocols", tc.versions, "ssl.protocol", tc.protocol, "ssl.cipher.suites", tc.suites),
+			os.ReadFile)
 		switch {
 		case tc.wrong != "":
 			if err == nil || !strings.Contains(err.Error(), tc.wrong) {
@@ -56,7 +57,9 @@ func TestVersionsAndSuites(t *testing.T) {
 func certified(t *testing.T, name string, hosts ...string) *TLS {
 	t.Helper()
 	key := must(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))(t)
-	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: hosts, NotAfter: time.Now().Add(time.Hour)}
+	template := &x509.Certificate{
+		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, DNSNames: hosts, NotAfter: time.Now().Add(time.Hour),
+	}
 	der := must(x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key))(t)
 	leaf := must(x509.ParseCertificate(der))(t)
 	x := &TLS{own: &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, roots: x509.NewCertPool(), checkHost: true}
@@ -78,7 +81,8 @@ func TestReplacedCertificates(t *testing.T) {
 		{certified(t, "node", "a"), false, false, "ssl.allow.san.changes"},
 		{certified(t, "node", "a"), false, true, ""},
 	} {
-		if err := tc.next.Replaces(old, tc.names, tc.hosts); (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+		if err := tc.next.Replaces(old, tc.names, tc.hosts); (err == nil) != (tc.want == "") ||
+			err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%v, %v: %v, want %q", tc.names, tc.hosts, err, tc.want)
 		}
 	}
@@ -92,7 +96,8 @@ func TestHostsOfCertificates(t *testing.T) {
 		host string
 		want bool
 	}{
-		{certified(t, "x", "a"), "a", true}, {certified(t, "x", "a"), "x", false}, {certified(t, "x"), "X", true}, {certified(t, "x"), "a", false},
+		{certified(t, "x", "a"), "a", true}, {certified(t, "x", "a"), "x", false}, {certified(t, "x"), "X", true},
+		{certified(t, "x"), "a", false},
 	} {
 		if err := tc.cert.verify([]*x509.Certificate{tc.cert.own.Leaf}, tc.host); (err == nil) != tc.want {
 			t.Errorf("%s: %v", tc.host, err)

@@ -36,7 +36,8 @@ func (c *recordCheck) check(b []byte) error {
 		case c.requireKeys && !r.hasKey:
 			keyless = appendRecordError(keyless, i, NoKey)
 		case ts != NoTimestamp && (ts < c.lo || ts > c.hi):
-			late = appendRecordError(late, i, fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]", ts, i, c.lo, c.hi))
+			late = appendRecordError(late, i,
+				fmt.Sprintf("Timestamp %d of message with offset %d is out of range. The timestamp should be within [%d, %d]", ts, i, c.lo, c.hi))
 		}
 	})
 	if err != nil {

@@ -60,7 +60,9 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	if err := checkProduced(h, o.RefuseZstd); err != nil {
 		return err
 	}
-	c := recordCheck{h: h, maxRecordBytes: o.MaxRecordBytes, requireKeys: o.RequireKeys, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64}
+	c := recordCheck{
+		h: h, maxRecordBytes: o.MaxRecordBytes, requireKeys: o.RequireKeys, maxTimestamp: NoTimestamp, lo: math.MinInt64, hi: math.MaxInt64,
+	}
 	if !o.LogAppendTime {
 		c.lo = saturatingSub(o.NowMs, o.BeforeMaxMs)
 		c.hi = saturatingAdd(o.NowMs, o.AfterMaxMs)
@@ -98,7 +100,8 @@ func checkEnvelope(h *Header, b []byte, maxBytes int) error {
 		return sizeError(b)
 	}
 	if maxBytes > 0 && len(b) > maxBytes {
-		return errorf(TooLarge, "The record batch size in the append is %d bytes which exceeds the maximum configured value of %d", len(b), maxBytes)
+		return errorf(TooLarge, "The record batch size in the append is %d bytes which exceeds the maximum configured value of %d",
+			len(b), maxBytes)
 	}
 	if !CheckCRC(b) {
 		return errorf(Corrupt, "Record is corrupt (its stored CRC %d is not that of its content)", h.CRC)

@@ -48,7 +48,9 @@ func TestInvalidBatchHeadersAreRejected(t *testing.T) {
 	crc := bytes.Clone(good)
 	crc[len(crc)-1] ^= 1
 	wantKind(t, "36 crc", crc, lenient, Corrupt)
-	for name, length := range map[string]int32{"37 too small": 48, "37 negative": -5, "37 too large": int32(len(good)), "37 huge": math.MaxInt32} {
+	for name, length := range map[string]int32{
+		"37 too small": 48, "37 negative": -5, "37 too large": int32(len(good)), "37 huge": math.MaxInt32,
+	} {
 		b := bytes.Clone(good)
 		binary.BigEndian.PutUint32(b[posLength:], uint32(length))
 		wantKind(t, name, b, lenient, Corrupt)

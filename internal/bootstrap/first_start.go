@@ -77,13 +77,15 @@ func (o Options) askVoters() (id, waitsFor string) {
 		case is.self != v.ID:
 			return "", fmt.Sprintf("controller.quorum.voters names controller %d at %s, but controller %d is there", v.ID, address, is.self)
 		case !slices.Equal(is.voters, idsOf(o.Config.Voters())):
-			return "", fmt.Sprintf("controller.quorum.voters names the controllers %v here and %v on controller %d: it has to be the same on all of them",
+			return "", fmt.Sprintf("controller.quorum.voters names the controllers %v here and %v on controller %d: "+
+				"it has to be the same on all of them",
 				idsOf(o.Config.Voters()), is.voters, v.ID)
 		}
 	}
 	if missing != nil {
-		return "", fmt.Sprintf("the controllers %s of controller.quorum.voters do not answer, and on the first start of a cluster all of them have to be there. "+
-			"To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>", strings.Join(missing, ", "))
+		return "", fmt.Sprintf(
+			"the controllers %s of controller.quorum.voters do not answer, and on the first start of a cluster all of them have to be there. "+
+				"To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>", strings.Join(missing, ", "))
 	}
 	if idsOf(o.Config.Voters())[0] != o.Config.NodeID() {
 		return "", "" // it is about to report it

@@ -67,7 +67,8 @@ func (o Options) awaitEmptyVoters(ctx context.Context, was, given string) error 
 			case v.ID == o.Config.NodeID() || there && empty:
 			case there:
 				return fmt.Errorf("The data directories %s belong to cluster %s, and controller %d at %s has data of cluster %s: "+
-					"they are different clusters, so start this node with empty directories (log.dirs), or all other controllers of controller.quorum.voters",
+					"they are different clusters, so start this node with empty directories (log.dirs), or all other controllers "+
+					"of controller.quorum.voters",
 					strings.Join(o.Config.LogDirs(), ","), was, v.ID, address, given)
 			default:
 				missing = append(missing, fmt.Sprintf("%d (%s)", v.ID, address))

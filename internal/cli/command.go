@@ -12,7 +12,8 @@ import (
 // Arguments are passed on unparsed. code receives the exit code.
 func commandLine(env *process.Env, code *int) *cobra.Command {
 	root := &cobra.Command{
-		Use: "brolga", Version: process.Version, Args: cobra.ArbitraryArgs, SilenceErrors: true, SilenceUsage: true, SuggestionsMinimumDistance: 2,
+		Use: "brolga", Version: process.Version, Args: cobra.ArbitraryArgs, SilenceErrors: true, SilenceUsage: true,
+		SuggestionsMinimumDistance: 2,
 		Run: func(cmd *cobra.Command, args []string) {
 			if len(args) == 0 {
 				printOverview(env)

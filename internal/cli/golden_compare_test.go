@@ -95,19 +95,23 @@ var normalisers = []struct {
 }{
 	{regexp.MustCompile(`\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\]`), "[<time>]"},
 	{regexp.MustCompile(`TopicId: [A-Za-z0-9_-]{22}`), "TopicId: <id>"},
-	{regexp.MustCompile(`(console-consumer|till-1|consumer-Pizza-1)-[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`), "$1-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"},
+	{regexp.MustCompile(`(console-consumer|till-1|consumer-Pizza-1)-[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}`),
+		"$1-xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"},
 	{regexp.MustCompile(`console-consumer-\d{1,5}\b`), "console-consumer-<n>"},
 	{regexp.MustCompile(`(?m)^(console-consumer-<n>) +(\w+) *$`), "$1 $2"},
-	{regexp.MustCompile(`([\d.]+|Infinity) records/sec \(([\d.]+|Infinity) MB/sec\), [\d.]+ ms avg latency, [\d.]+ ms max latency(, \d+ ms 50th, \d+ ms 95th, \d+ ms 99th, \d+ ms 99.9th)?\.`),
+	{regexp.MustCompile(`([\d.]+|Infinity) records/sec \(([\d.]+|Infinity) MB/sec\), [\d.]+ ms avg latency, [\d.]+ ` +
+		`ms max latency(, \d+ ms 50th, \d+ ms 95th, \d+ ms 99th, \d+ ms 99.9th)?\.`),
 		"<n> records/sec (<n> MB/sec), <n> ms avg latency, <n> ms max latency$3."},
 	{regexp.MustCompile(`, \d+ ms 50th, \d+ ms 95th, \d+ ms 99th, \d+ ms 99.9th`), ", <n> ms 50th, <n> ms 95th, <n> ms 99th, <n> ms 99.9th"},
 	// In the results of kafka-consumer-perf-test, totals are kept while times and rates are
 	// removed.
-	{regexp.MustCompile(`(?m)^(` + perfTime + `), (` + perfTime + `|0), ([\d.]+), [\d.]+, (\d+), [\d.]+, -?\d+, -?\d+, ` + perfRate + `, ` + perfRate + `$`),
+	{regexp.MustCompile(`(?m)^(` + perfTime + `), (` + perfTime + `|0), ([\d.]+), [\d.]+, (\d+), [\d.]+, -?\d+, -?\d+, ` +
+		perfRate + `, ` + perfRate + `$`),
 		"$1, $2, $3, <rate>, $4, <rate>, <ms>, <ms>, <rate>, <rate>"},
 	{regexp.MustCompile(perfTime), "<time>"},
 	{regexp.MustCompile(`perf-consumer-\d+\) *`), "perf-consumer-<n>)"},
-	{regexp.MustCompile(`(?m)<time>, <time>, ([\d.]+), ` + perfRate + `, ` + perfRate + `, (\d+), \d+$`), "<time>, <time>, $1, <rate>, <rate>, $2, <ms>"},
+	{regexp.MustCompile(`(?m)<time>, <time>, ([\d.]+), ` + perfRate + `, ` + perfRate + `, (\d+), \d+$`),
+		"<time>, <time>, $1, <rate>, <rate>, $2, <ms>"},
 	{regexp.MustCompile(`(?m)^(\d+)\t[\d.E-]+$`), "$1\t<ms>"},
 	{regexp.MustCompile(`Avg latency: [\d.]+ ms`), "Avg latency: <ms> ms"},
 	{regexp.MustCompile(`Percentiles: 50th = \d+, 99th = \d+, 99.9th = \d+`), "Percentiles: 50th = <ms>, 99th = <ms>, 99.9th = <ms>"},
@@ -124,7 +128,8 @@ var normalisers = []struct {
 	{regexp.MustCompile(`\t\d{13} +\t\d+ +\t`), "\t<ms>\t<ms>\t"},
 	{regexp.MustCompile(`\t\d{13} *\t`), "\t<ms>\t"},
 	{regexp.MustCompile(`(?m)^(ClusterId|LeaderId|LeaderEpoch|HighWatermark): +\S+`), "$1: <any>"},
-	{regexp.MustCompile(`(?m)^(\d+) *\t(\S{22}) *\t\d+ *\t(\d+) *\t[^\t]+\t[^\t]+\t(Leader|Follower|Observer) *\t$`), "<node>\t<id>\t<n>\t<n>\t<ms>\t<ms>\t$4"},
+	{regexp.MustCompile(`(?m)^(\d+) *\t(\S{22}) *\t\d+ *\t(\d+) *\t[^\t]+\t[^\t]+\t(Leader|Follower|Observer) *\t$`),
+		"<node>\t<id>\t<n>\t<n>\t<ms>\t<ms>\t$4"},
 	// In brolga every voter has a directory id. In Kafka they do from kraft.version 1 on.
 	{regexp.MustCompile(`"directoryId": "\S{22}", `), ""},
 	{regexp.MustCompile(`"/[^",]*/data"`), `"<dir>"`},
@@ -135,7 +140,8 @@ var normalisers = []struct {
 	{regexp.MustCompile(`"logDir":"[^"]*"`), `"logDir":"<dir>"`},
 	{regexp.MustCompile(`CreateTime:\d{13}`), "CreateTime:<ms>"},
 	{regexp.MustCompile(`imestamp":\d{13}`), `imestamp":<ms>`},
-	{regexp.MustCompile(`deadlineMs=\d+, tries=\d+, nextAllowedTryMs=-?\d+\) timed out at \d+ after \d+ attempt`), "deadlineMs=<ms>, tries=<n>, nextAllowedTryMs=<ms>) timed out at <ms> after <n> attempt"},
+	{regexp.MustCompile(`deadlineMs=\d+, tries=\d+, nextAllowedTryMs=-?\d+\) timed out at \d+ after \d+ attempt`),
+		"deadlineMs=<ms>, tries=<n>, nextAllowedTryMs=<ms>) timed out at <ms> after <n> attempt"},
 	{regexp.MustCompile(`(?m)^\d\.\d\.\d$`), "<version>"},
 	{regexp.MustCompile(`correlation id \d+`), "correlation id <n>"},
 	// Members with the consumer protocol choose their ids, which Go's library makes longer than Java's.
@@ -156,7 +162,10 @@ var normalisers = []struct {
 	// Only printed if one of them is not empty: see docs/decisions.
 	{regexp.MustCompile(`(?m)\tElr: \tLastKnownElr: $`), ""},
 	// Warnings of the Java consumers about themselves.
-	{regexp.MustCompile(`(?m)^.*(Heartbeat to leave group cannot be sent|Consumer triggered an unsubscribe event|Close timeout of \d+ ms expired).*\n`), ""},
+	{
+		regexp.MustCompile(`(?m)^.*(Heartbeat to leave group cannot be sent|Consumer triggered an unsubscribe ` +
+			`event|Close timeout of \d+ ms expired).*\n`), "",
+	},
 	{regexp.MustCompile(`(?m)^.*Not updating high watermark for partition .*\n`), ""},
 	// kafka-acls puts an extra space before its first rule, and the order of the rules is random.
 	{regexp.MustCompile(`(?m)^ \t\(principal=`), "\t(principal="},
@@ -201,7 +210,8 @@ func trimTrace(s string) string {
 }
 
 // hashOrder matches the lists that Kafka's tools print in random order.
-var hashOrder = regexp.MustCompile(`(?m)(Valid (states|types) are: |requires one of the following scenarios: \[|takes (one of these|the following) options: |Detected group ids: )(.*)$|(Option combination \"\[|only supports operations \[)(.*?)(\](?:\" can't be used.*)?)$`)
+var hashOrder = regexp.MustCompile(`(?m)(Valid (states|types) are: |requires one of the following scenarios: \[|takes (one of these|the ` +
+	`following) options: |Detected group ids: )(.*)$|(Option combination \"\[|only supports operations \[)(.*?)(\](?:\" can't be used.*)?)$`)
 
 func sortList(line string) string {
 	m := hashOrder.FindStringSubmatch(line)

@@ -212,8 +212,9 @@ func (r *replay) runCase(s step) {
 // API. All other cases run unless they need one of unsupportedAPIs.
 var absent = map[string]string{
 	"static-quorum": "every quorum of brolga takes controllers in and out, also one from controller.quorum.voters (kraft.version 0 in Kafka)",
-	"share-start":   "where a share group begins is stored as soon as it is decided or moves; Kafka stores it with the next change only, so its START-OFFSET is behind",
-	"late-topic":    "a topic that is created for a client is in the answer to it, and no warning says that it is not there yet",
+	"share-start": "where a share group begins is stored as soon as it is decided or moves; " +
+		"Kafka stores it with the next change only, so its START-OFFSET is behind",
+	"late-topic": "a topic that is created for a client is in the answer to it, and no warning says that it is not there yet",
 }
 
 // unsupportedAPIs are the only APIs for which a case with the flag needs:API may be skipped.

@@ -11,8 +11,9 @@ import (
 // them must continue to work.
 func TestOptionsOfOtherVersions(t *testing.T) {
 	for command, options := range map[string]string{
-		"kafka-topics":              "--disable-rack-aware --delete-config=x",
-		"kafka-console-producer":    "--broker-list=a:1 --property=a=b --producer-property=a=b --producer.config=f --max-partition-memory-bytes=1 --reader-config=f",
+		"kafka-topics": "--disable-rack-aware --delete-config=x",
+		"kafka-console-producer": "--broker-list=a:1 --property=a=b --producer-property=a=b --producer.config=f " +
+			"--max-partition-memory-bytes=1 --reader-config=f",
 		"kafka-console-consumer":    "--whitelist=x --property=a=b --consumer-property=a=b --consumer.config=f",
 		"kafka-get-offsets":         "--broker-list=a:1 --max-wait-ms=1 --offsets=1",
 		"kafka-configs":             "--force",

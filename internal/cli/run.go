@@ -41,8 +41,12 @@ func verbs() []verb {
 	return []verb{
 		{"server", "server [server.properties] [--override key=value …]", "start a broker", func(e *process.Env) runVerb { return e.Server }},
 		{"lab", "lab [--brokers 3]", "a cluster on this machine, to learn with and to break", func(e *process.Env) runVerb { return e.Lab }},
-		{"console", "console --bootstrap host:9092 [options]", "the web console for any Kafka", func(e *process.Env) runVerb { return e.WebConsole }},
-		{"container", "container run", "what the image starts: a node as its environment wants it", func(e *process.Env) runVerb { return e.Container }},
+		{"console", "console --bootstrap host:9092 [options]", "the web console for any Kafka", func(e *process.Env) runVerb {
+			return e.WebConsole
+		}},
+		{"container", "container run", "what the image starts: a node as its environment wants it", func(e *process.Env) runVerb {
+			return e.Container
+		}},
 	}
 }
 

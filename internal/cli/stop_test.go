@@ -23,25 +23,29 @@ import (
 // stopCommands has arguments for each tool and verb with which it contacts a cluster, or does
 // whatever it does. TestEveryToolStops fails if a tool is missing.
 var stopCommands = map[string][]string{
-	"kafka-topics":                    {"--bootstrap-server ADDRESS --describe", "--bootstrap-server ADDRESS --create --topic new"},
-	"kafka-console-producer":          {"--bootstrap-server ADDRESS --topic t", "--bootstrap-server ADDRESS --topic t --sync"},
-	"kafka-console-consumer":          {"--bootstrap-server ADDRESS --topic t", "--bootstrap-server ADDRESS --topic t --partition 0 --offset earliest", "--bootstrap-server ADDRESS --include .*"},
-	"kafka-consumer-groups":           {"--bootstrap-server ADDRESS --describe --group g", "--bootstrap-server ADDRESS --describe --all-groups"},
-	"kafka-share-groups":              {"--bootstrap-server ADDRESS --describe --group g", "--bootstrap-server ADDRESS --delete --all-groups"},
-	"kafka-console-share-consumer":    {"--bootstrap-server ADDRESS --topic t"},
-	"kafka-share-consumer-perf-test":  {"--bootstrap-server ADDRESS --topic t --num-records 1000000 --timeout 600000"},
-	"kafka-get-offsets":               {"--bootstrap-server ADDRESS"},
-	"kafka-storage":                   {"random-uuid"},
-	"kafka-server-start":              {"DIR/server.properties"},
-	"kafka-server-stop":               {"--node-id=987654321"},
-	"kafka-configs":                   {"--bootstrap-server ADDRESS --describe --entity-type brokers"},
-	"kafka-acls":                      {"--bootstrap-server ADDRESS --list"},
-	"kafka-dump-log":                  {"--files DIR/00000000000000000000.log"},
-	"kafka-delete-records":            {"--bootstrap-server ADDRESS --offset-json-file DIR/offsets.json"},
-	"kafka-log-dirs":                  {"--bootstrap-server ADDRESS --describe"},
-	"kafka-groups":                    {"--bootstrap-server ADDRESS --list"},
-	"kafka-broker-api-versions":       {"--bootstrap-server ADDRESS"},
-	"kafka-producer-perf-test":        {"--topic t --num-records 1000000 --record-size 10 --throughput 10 --producer-props bootstrap.servers=ADDRESS"},
+	"kafka-topics":           {"--bootstrap-server ADDRESS --describe", "--bootstrap-server ADDRESS --create --topic new"},
+	"kafka-console-producer": {"--bootstrap-server ADDRESS --topic t", "--bootstrap-server ADDRESS --topic t --sync"},
+	"kafka-console-consumer": {"--bootstrap-server ADDRESS --topic t",
+		"--bootstrap-server ADDRESS --topic t --partition 0 --offset earliest", "--bootstrap-server ADDRESS --include .*"},
+	"kafka-consumer-groups": {"--bootstrap-server ADDRESS --describe --group g",
+		"--bootstrap-server ADDRESS --describe --all-groups"},
+	"kafka-share-groups":             {"--bootstrap-server ADDRESS --describe --group g", "--bootstrap-server ADDRESS --delete --all-groups"},
+	"kafka-console-share-consumer":   {"--bootstrap-server ADDRESS --topic t"},
+	"kafka-share-consumer-perf-test": {"--bootstrap-server ADDRESS --topic t --num-records 1000000 --timeout 600000"},
+	"kafka-get-offsets":              {"--bootstrap-server ADDRESS"},
+	"kafka-storage":                  {"random-uuid"},
+	"kafka-server-start":             {"DIR/server.properties"},
+	"kafka-server-stop":              {"--node-id=987654321"},
+	"kafka-configs":                  {"--bootstrap-server ADDRESS --describe --entity-type brokers"},
+	"kafka-acls":                     {"--bootstrap-server ADDRESS --list"},
+	"kafka-dump-log":                 {"--files DIR/00000000000000000000.log"},
+	"kafka-delete-records":           {"--bootstrap-server ADDRESS --offset-json-file DIR/offsets.json"},
+	"kafka-log-dirs":                 {"--bootstrap-server ADDRESS --describe"},
+	"kafka-groups":                   {"--bootstrap-server ADDRESS --list"},
+	"kafka-broker-api-versions":      {"--bootstrap-server ADDRESS"},
+	"kafka-producer-perf-test": {
+		"--topic t --num-records 1000000 --record-size 10 --throughput 10 --producer-props bootstrap.servers=ADDRESS",
+	},
 	"kafka-consumer-perf-test":        {"--bootstrap-server ADDRESS --topic t --messages 1000000 --timeout 600000"},
 	"kafka-verifiable-producer":       {"--bootstrap-server ADDRESS --topic t --throughput 10"},
 	"kafka-verifiable-consumer":       {"--bootstrap-server ADDRESS --topic t --group-id g"},
@@ -54,15 +58,17 @@ var stopCommands = map[string][]string{
 	"kafka-features":                  {"--bootstrap-server ADDRESS describe"},
 	"kafka-metadata-quorum":           {"--bootstrap-server ADDRESS describe --status"},
 	"kafka-reassign-partitions":       {"--bootstrap-server ADDRESS --list"},
-	"kafka-transactions":              {"--bootstrap-server ADDRESS list", "--bootstrap-server ADDRESS find-hanging --broker-id 1", "--bootstrap-server ADDRESS abort --topic t --partition 0 --start-offset 0"},
-	"kafka-replica-verification":      {"--broker-list ADDRESS --topics-include t"},
-	"kafka-cluster":                   {"cluster-id --bootstrap-server ADDRESS"},
-	"kafka-run-class":                 {"kafka.admin.TopicCommand --bootstrap-server ADDRESS --list", "org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server ADDRESS --topic t"},
-	"server":                          {"DIR/server.properties"},
-	"console":                         {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
-	"lab":                             {"status --dir DIR"},
-	"secure":                          {"--check --bootstrap-server ADDRESS"},
-	"container":                       {"cub kafka-ready -b ADDRESS 1 600"},
+	"kafka-transactions": {"--bootstrap-server ADDRESS list", "--bootstrap-server ADDRESS find-hanging --broker-id 1",
+		"--bootstrap-server ADDRESS abort --topic t --partition 0 --start-offset 0"},
+	"kafka-replica-verification": {"--broker-list ADDRESS --topics-include t"},
+	"kafka-cluster":              {"cluster-id --bootstrap-server ADDRESS"},
+	"kafka-run-class": {"kafka.admin.TopicCommand --bootstrap-server ADDRESS --list",
+		"org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server ADDRESS --topic t"},
+	"server":    {"DIR/server.properties"},
+	"console":   {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
+	"lab":       {"status --dir DIR"},
+	"secure":    {"--check --bootstrap-server ADDRESS"},
+	"container": {"cub kafka-ready -b ADDRESS 1 600"},
 }
 
 // stopInputs are the files that some of these commands read. The server's quorum has a second
@@ -167,7 +173,8 @@ func startLoneBroker(t *testing.T, overrides ...string) (string, *os.Process) {
 func startLoneBrokerAt(t *testing.T, address string, overrides ...string) *os.Process {
 	t.Helper()
 	args := []string{"server"}
-	for _, o := range append([]string{"log.dirs=" + t.TempDir(), "listeners=PLAINTEXT://" + address, "console.listener=none", "metrics.listener=none"}, overrides...) {
+	for _, o := range append([]string{"log.dirs=" + t.TempDir(), "listeners=PLAINTEXT://" + address, "console.listener=none",
+		"metrics.listener=none"}, overrides...) {
 		args = append(args, "--override", o)
 	}
 	cmd := exec.Command(clitest.Binary(t), args...)

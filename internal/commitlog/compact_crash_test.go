@@ -31,7 +31,9 @@ type appended struct {
 }
 
 func newCompactLife(t testing.TB) *compactLife {
-	f := &compactLife{world: newCompactWorld(t), ever: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1}
+	f := &compactLife{
+		world: newCompactWorld(t), ever: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1,
+	}
 	f.cfg.DeleteRetentionMs = 1000
 	f.env.FS = f.on(f.mem)
 	f.look = f.losePower

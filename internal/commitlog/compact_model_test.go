@@ -87,7 +87,9 @@ func (m *compactModel) compactOnce(t *rapid.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := NewCompactor(CompactorOptions{MapBytes: m.mapSlots * keySlotSize, MapLoad: 0.9, Chunk: rapid.SampledFrom([]int{0, 1}).Draw(t, "chunk")})
+	c := NewCompactor(CompactorOptions{
+		MapBytes: m.mapSlots * keySlotSize, MapLoad: 0.9, Chunk: rapid.SampledFrom([]int{0, 1}).Draw(t, "chunk"),
+	})
 	done, err := c.Compact(m.l, d, m.nowMs)
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,9 @@ func TestNames(t *testing.T) {
 			t.Errorf("%s: %d %s %v", name, off, suffix, ok)
 		}
 	}
-	for _, name := range []string{"", "log", "0.log", "99999999999999999999.log", "0000000000000000000a.log", "00000000000000000000", "-0000000000000000001.log"} {
+	for _, name := range []string{
+		"", "log", "0.log", "99999999999999999999.log", "0000000000000000000a.log", "00000000000000000000", "-0000000000000000001.log",
+	} {
 		if _, _, ok := parseOffsetName(name); ok {
 			t.Errorf("%q is accepted", name)
 		}
@@ -41,12 +43,16 @@ func TestNames(t *testing.T) {
 }
 
 func TestTopicPartitionNames(t *testing.T) {
-	for _, tp := range []TopicPartition{{"a", 0}, {"a-b-7", 12}, {"__consumer_offsets", 49}, {"x.y_z", 1 << 30}, {strings.Repeat("t", 249), 0}} {
+	for _, tp := range []TopicPartition{
+		{"a", 0}, {"a-b-7", 12}, {"__consumer_offsets", 49}, {"x.y_z", 1 << 30}, {strings.Repeat("t", 249), 0},
+	} {
 		if got, ok := ParseTopicPartition(tp.String()); !ok || got != tp {
 			t.Errorf("%s: %+v %v", tp, got, ok)
 		}
 	}
-	for _, name := range []string{"", "a", "-0", "a-", "a-01", "a-+1", "a-99999999999", "..-0", ".-0", "../x-0", "a/b-0", "ü-0", "a b-1", strings.Repeat("t", 250) + "-0"} {
+	for _, name := range []string{
+		"", "a", "-0", "a-", "a-01", "a-+1", "a-99999999999", "..-0", ".-0", "../x-0", "a/b-0", "ü-0", "a b-1", strings.Repeat("t", 250) + "-0",
+	} {
 		if tp, ok := ParseTopicPartition(name); ok {
 			t.Errorf("%q is accepted as %+v", name, tp)
 		}
@@ -230,7 +236,9 @@ func TestTimesInsideBatches(t *testing.T) {
 			}
 			w.append(l, 4, b.Build(nil))
 		}
-		for _, c := range []struct{ ts, offset, timestamp int64 }{{0, 0, 1000}, {1000, 0, 1000}, {1001, 1, 1010}, {1455, 46, 1460}, {1990, 99, 1990}} {
+		for _, c := range []struct{ ts, offset, timestamp int64 }{
+			{0, 0, 1000}, {1000, 0, 1000}, {1001, 1, 1010}, {1455, 46, 1460}, {1990, 99, 1990},
+		} {
 			got, ok, err := l.OffsetForTime(c.ts)
 			if err != nil || !ok || got != (TimestampedOffset{c.offset, c.timestamp, 4}) {
 				t.Errorf("%s: time %d: %+v %v %v", codec, c.ts, got, ok, err)

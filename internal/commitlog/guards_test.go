@@ -9,7 +9,8 @@ import (
 
 // marker ends a producer's transaction in a log.
 func (w *world) marker(l *Log, id int64, epoch int16, bumped bool) error {
-	_, err := l.Append(0, batch.BuildMarker(id, epoch, batch.EndTxnMarker{Commit: true, CoordinatorEpoch: 1}, w.nowMs), AppendCheck{Origin: Coordinator, Bumped: bumped})
+	_, err := l.Append(0, batch.BuildMarker(id, epoch, batch.EndTxnMarker{Commit: true, CoordinatorEpoch: 1}, w.nowMs),
+		AppendCheck{Origin: Coordinator, Bumped: bumped})
 	return err
 }
 

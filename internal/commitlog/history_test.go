@@ -298,7 +298,8 @@ func TestKAFKA9144MarkerKeepsProducerFromExpiring(t *testing.T) {
 	w.append(l, 0, b.Build(nil))
 	w.nowMs += 900
 	marker := func(epoch int32) error {
-		_, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{Commit: true, CoordinatorEpoch: epoch}, w.nowMs), AppendCheck{Origin: Coordinator})
+		_, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{Commit: true, CoordinatorEpoch: epoch}, w.nowMs),
+			AppendCheck{Origin: Coordinator})
 		return err
 	}
 	if err := marker(5); err != nil {
@@ -396,7 +397,9 @@ func TestWholeLogExpired(t *testing.T) {
 			return nil
 		})}
 		_, err := l.EnforceRetention(w.nowMs+5000, 5)
-		for _, keep := range []func(vfs.Change) bool{nil, func(c vfs.Change) bool { return c.Op == vfs.ChangeRename }, func(vfs.Change) bool { return true }} {
+		for _, keep := range []func(vfs.Change) bool{nil, func(c vfs.Change) bool {
+			return c.Op == vfs.ChangeRename
+		}, func(vfs.Change) bool { return true }} {
 			crashed.mem = w.mem.CrashClone(vfs.CrashOptions{KeepChange: keep})
 			crashed.env = &Env{FS: crashed.mem, Now: w.env.Now, FDs: NewFDCache(8)}
 			l, oerr := crashed.tryOpen(recoveryPoint(5))

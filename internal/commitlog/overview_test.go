@@ -15,7 +15,8 @@ func TestOverviewAtRest(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := l.Overview()
-	if empty.Bytes != 0 || empty.Start != 0 || empty.End != 0 || want.Segments < 3 || want.Start != 3 || want.End != 10 || want.Bytes != l.Size() {
+	if empty.Bytes != 0 || empty.Start != 0 || empty.End != 0 || want.Segments < 3 || want.Start != 3 || want.End != 10 ||
+		want.Bytes != l.Size() {
 		t.Fatalf("empty %+v, filled %+v", empty, want)
 	}
 	if err := l.Close(true); err != nil {

@@ -21,14 +21,17 @@ func TestSequences(t *testing.T) {
 	}
 	const none = int64(-1)
 	for name, steps := range map[string][]step{
-		"51 any first sequence":        {{0, 100, 1, nil, none}, {0, 101, 2, nil, none}},
-		"52 gap":                       {{0, 0, 2, nil, none}, {0, 3, 1, ErrOutOfOrderSequence, none}, {0, 2, 1, nil, none}},
-		"53 last five":                 {{0, 0, 1, nil, none}, {0, 1, 1, nil, none}, {0, 2, 1, nil, none}, {0, 3, 1, nil, none}, {0, 4, 1, nil, none}, {0, 0, 1, nil, 0}, {0, 4, 1, nil, 4}},
-		"53 older than five":           {{0, 0, 1, nil, none}, {0, 1, 1, nil, none}, {0, 2, 1, nil, none}, {0, 3, 1, nil, none}, {0, 4, 1, nil, none}, {0, 5, 1, nil, none}, {0, 0, 1, ErrOutOfOrderSequence, none}, {0, 1, 1, nil, 1}},
-		"53 other length":              {{0, 0, 3, nil, none}, {0, 0, 2, ErrOutOfOrderSequence, none}},
-		"55 wrap":                      {{0, math.MaxInt32, 1, nil, none}, {0, 0, 1, nil, none}, {0, math.MaxInt32, 1, nil, 0}},
-		"55 wrap inside":               {{0, math.MaxInt32 - 1, 4, nil, none}, {0, 2, 1, nil, none}, {0, math.MaxInt32 - 1, 4, nil, 0}},
-		"56 older epoch":               {{2, 0, 1, nil, none}, {1, 1, 1, ErrInvalidProducerEpoch, none}, {1, 0, 1, ErrInvalidProducerEpoch, none}},
+		"51 any first sequence": {{0, 100, 1, nil, none}, {0, 101, 2, nil, none}},
+		"52 gap":                {{0, 0, 2, nil, none}, {0, 3, 1, ErrOutOfOrderSequence, none}, {0, 2, 1, nil, none}},
+		"53 last five": {{0, 0, 1, nil, none}, {0, 1, 1, nil, none}, {0, 2, 1, nil, none}, {0, 3, 1, nil, none},
+			{0, 4, 1, nil, none}, {0, 0, 1, nil, 0}, {0, 4, 1, nil, 4}},
+		"53 older than five": {{0, 0, 1, nil, none}, {0, 1, 1, nil, none}, {0, 2, 1, nil, none}, {0, 3, 1, nil, none},
+			{0, 4, 1, nil, none}, {0, 5, 1, nil, none}, {0, 0, 1, ErrOutOfOrderSequence, none}, {0, 1, 1, nil, 1}},
+		"53 other length": {{0, 0, 3, nil, none}, {0, 0, 2, ErrOutOfOrderSequence, none}},
+		"55 wrap":         {{0, math.MaxInt32, 1, nil, none}, {0, 0, 1, nil, none}, {0, math.MaxInt32, 1, nil, 0}},
+		"55 wrap inside":  {{0, math.MaxInt32 - 1, 4, nil, none}, {0, 2, 1, nil, none}, {0, math.MaxInt32 - 1, 4, nil, 0}},
+		"56 older epoch": {{2, 0, 1, nil, none}, {1, 1, 1, ErrInvalidProducerEpoch, none},
+			{1, 0, 1, ErrInvalidProducerEpoch, none}},
 		"56 new epoch not at 0":        {{0, 0, 1, nil, none}, {1, 1, 1, ErrOutOfOrderSequence, none}, {1, 0, 1, nil, none}},
 		"new epoch forgets duplicates": {{0, 0, 1, nil, none}, {1, 0, 1, nil, none}, {1, 0, 1, nil, 1}},
 	} {
@@ -109,7 +112,8 @@ func TestTransactions(t *testing.T) {
 	l := w.open(recoveryPoint(0))
 	end := func(id int64, commit bool) {
 		t.Helper()
-		if _, err := l.Append(0, batch.BuildMarker(id, 0, batch.EndTxnMarker{Commit: commit, CoordinatorEpoch: 1}, w.nowMs), AppendCheck{Origin: Coordinator}); err != nil {
+		if _, err := l.Append(0, batch.BuildMarker(id, 0, batch.EndTxnMarker{Commit: commit, CoordinatorEpoch: 1}, w.nowMs),
+			AppendCheck{Origin: Coordinator}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -175,7 +179,8 @@ func TestAbortAfterAFetch(t *testing.T) {
 	l := w.open(recoveryPoint(0))
 	for n := range int32(3) {
 		w.append(l, 0, txnBatch(1, 0, n, 1, true))
-		if _, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{CoordinatorEpoch: 1}, w.nowMs), AppendCheck{Origin: Coordinator}); err != nil {
+		if _, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{CoordinatorEpoch: 1}, w.nowMs),
+			AppendCheck{Origin: Coordinator}); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 {

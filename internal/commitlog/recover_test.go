@@ -87,7 +87,8 @@ func TestTornTail(t *testing.T) {
 			if l.EndOffset() != c.end {
 				t.Fatalf("end %d, want %d (%+v)", l.EndOffset(), c.end, l.Recovered())
 			}
-			if r := l.Recovered(); (r.TruncatedBytes > 0) != (int64(len(damaged)) > l.segmentList()[len(l.segmentList())-1].size.Load()) || r.Torn != c.torn {
+			if r := l.Recovered(); (r.TruncatedBytes > 0) != (int64(len(damaged)) > l.segmentList()[len(l.segmentList())-1].size.Load()) ||
+				r.Torn != c.torn {
 				t.Errorf("%+v", r)
 			}
 			w.append(l, 5, records(2, 5, w.nowMs))

@@ -35,7 +35,9 @@ func FuzzRecovery(f *testing.F) {
 
 // FuzzNames: names can be split and joined again, and none leads outside its directory.
 func FuzzNames(f *testing.F) {
-	for _, s := range []string{"orders-3", "a-b-0", "..-1", "a-01", "a-2147483648", "00000000000000000007.log", "99999999999999999999.index", "0.log"} {
+	for _, s := range []string{
+		"orders-3", "a-b-0", "..-1", "a-01", "a-2147483648", "00000000000000000007.log", "99999999999999999999.index", "0.log",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, name string) {

@@ -123,8 +123,9 @@ func (l *Log) beginSync() (*syncJob, error) {
 			return nil, err
 		}
 	}
-	job := &syncJob{l: l, end: end, dir: l.flush.dirDirty, parent: l.flush.parentDirty, txns: l.flush.txnDirty, truncations: l.flush.truncations,
-		epochs: l.epochsToWriteLocked()}
+	job := &syncJob{l: l, end: end, dir: l.flush.dirDirty, parent: l.flush.parentDirty, txns: l.flush.txnDirty,
+		truncations: l.flush.truncations,
+		epochs:      l.epochsToWriteLocked()}
 	if err := l.collectDirtyLocked(job); err != nil {
 		job.release()
 		return nil, l.failLocked("open segment in", err)

@@ -40,7 +40,8 @@ func TestNoTransactionsCostNoFiles(t *testing.T) {
 		t.Errorf("found %d aborted transactions in %d files", n, opened)
 	}
 	w.append(l, 0, txnBatch(1, 0, 0, 1, true))
-	if _, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{CoordinatorEpoch: 1}, w.nowMs), AppendCheck{Origin: Coordinator}); err != nil {
+	if _, err := l.Append(0, batch.BuildMarker(1, 0, batch.EndTxnMarker{CoordinatorEpoch: 1}, w.nowMs),
+		AppendCheck{Origin: Coordinator}); err != nil {
 		t.Fatal(err)
 	}
 	if n := ask(); n != 1 {

@@ -2,9 +2,11 @@ package config
 
 // quorumKeys: the metadata quorum: voters, elections, snapshots. Sorted by name.
 var quorumKeys = []Def{
-	{Name: "controller.performance.always.log.threshold.ms", Type: Long, Default: "2000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium, Internal: true,
+	{Name: "controller.performance.always.log.threshold.ms", Type: Long, Default: "2000", Rule: Rule{Kind: AtLeast, Min: 0},
+		Importance: Medium, Internal: true,
 		Doc: "Milliseconds above which a controller event is always logged."},
-	{Name: "controller.performance.sample.period.ms", Type: Long, Default: "60000", Rule: Rule{Kind: AtLeast, Min: 100}, Importance: Medium, Internal: true,
+	{Name: "controller.performance.sample.period.ms", Type: Long, Default: "60000", Rule: Rule{Kind: AtLeast, Min: 100},
+		Importance: Medium, Internal: true,
 		Doc: "Milliseconds between two log lines about slow controller events."},
 	{Name: "controller.quorum.append.linger.ms", Type: Int, Default: "25", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Medium,
 		Doc: "Milliseconds the leader may gather records before it writes them."},
@@ -38,8 +40,9 @@ var quorumKeys = []Def{
 		Doc: "Largest batch in the metadata log; for tests."},
 	{Name: "metadata.log.dir", Type: String, Null: true, Importance: High,
 		Doc: "Directory of the metadata log; when unset, the first data directory."},
-	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
-		Doc: "Bytes of new metadata after which a snapshot is written."},
+	{Name: "metadata.log.max.record.bytes.between.snapshots", Type: Long, Default: "20971520", Rule: Rule{Kind: AtLeast, Min: 1},
+		Importance: High,
+		Doc:        "Bytes of new metadata after which a snapshot is written."},
 	{Name: "metadata.log.max.snapshot.interval.ms", Type: Long, Default: "3600000", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: High,
 		Doc: "Milliseconds after which a snapshot is written if there is anything new; 0 turns this off."},
 	{Name: "metadata.log.segment.bytes", Type: Int, Default: "1073741824", Rule: Rule{Kind: AtLeast, Min: 8388608}, Importance: High,

@@ -18,6 +18,7 @@ var topicsKeys = []Def{
 		Doc: "Partitions of a topic created without a count."},
 	{Name: "unclean.leader.election.enable", Type: Boolean, Default: "false", Importance: High, Update: ClusterWide,
 		Doc: "Whether a replica outside the ISR may lead when nothing else is left, losing data."},
-	{Name: "unclean.leader.election.interval.ms", Type: Long, Default: "300000", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Medium, Internal: true,
+	{Name: "unclean.leader.election.interval.ms", Type: Long, Default: "300000", Rule: Rule{Kind: AtLeast, Min: 1},
+		Importance: Medium, Internal: true,
 		Doc: "Milliseconds between the controller's searches for partitions that need an unclean election."},
 }

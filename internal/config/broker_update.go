@@ -67,7 +67,8 @@ func checkUpdatable(configs map[string]string) error {
 		return invalid("Cannot update these configs dynamically: [", strings.Join(fixed, ", "), "]")
 	}
 	if len(needPrefix) > 0 {
-		return invalid("These security configs can be dynamically updated only per-listener using the listener prefix: [", strings.Join(needPrefix, ", "), "]")
+		return invalid("These security configs can be dynamically updated only per-listener using the listener prefix: [",
+			strings.Join(needPrefix, ", "), "]")
 	}
 	return nil
 }

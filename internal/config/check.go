@@ -112,7 +112,8 @@ func (s *Static) checkListeners() error {
 	}
 	for _, name := range s.controllerNames {
 		if _, ok := protocols[name]; !ok {
-			return invalid("Controller listener with name ", name, " defined in controller.listener.names not found in listener.security.protocol.map",
+			return invalid("Controller listener with name ", name,
+				" defined in controller.listener.names not found in listener.security.protocol.map",
 				"  (an explicit security mapping for each controller listener is required if listener.security.protocol.map is non-empty, ",
 				"or if there are security protocols other than PLAINTEXT in use)")
 		}
@@ -147,15 +148,19 @@ func (s *Static) checkControllerListeners() error {
 	switch {
 	case !s.HasRole(RoleController):
 		if len(own) > 0 {
-			return invalid("controller.listener.names must not contain a value appearing in the 'listeners' configuration when running KRaft with just the broker role")
+			return invalid("controller.listener.names must not contain a value appearing in the 'listeners' configuration " +
+				"when running KRaft with just the broker role")
 		}
 	case !s.HasRole(RoleBroker) && len(own) < len(s.listeners):
-		return invalid("The listeners config must only contain KRaft controller listeners from controller.listener.names when process.roles=controller")
+		return invalid("The listeners config must only contain KRaft controller listeners from controller.listener.names " +
+			"when process.roles=controller")
 	case s.Alone() && len(s.controllerNames) == 0:
 	case len(own) == 0:
-		return invalid("controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role")
+		return invalid("controller.listener.names must contain at least one value appearing in the 'listeners' " +
+			"configuration when running the KRaft controller role")
 	case len(own) < len(s.controllerNames):
-		return invalid("controller.listener.names must only contain values appearing in the 'listeners' configuration when running the KRaft controller role")
+		return invalid("controller.listener.names must only contain values appearing in the 'listeners' configuration " +
+			"when running the KRaft controller role")
 	}
 	return nil
 }

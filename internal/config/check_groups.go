@@ -58,7 +58,8 @@ func (s *Static) checkGroups() error {
 	}
 	for _, name := range s.List("group.consumer.assignors") {
 		if _, ok := ConsumerAssignor(name); !ok {
-			return invalid("Invalid value ", name, " for configuration group.consumer.assignors: there are uniform and range, and no Java classes can be loaded")
+			return invalid("Invalid value ", name,
+				" for configuration group.consumer.assignors: there are uniform and range, and no Java classes can be loaded")
 		}
 	}
 	shared := s.List("group.share.assignors")

@@ -19,7 +19,8 @@ func (s *Static) checkLog() error {
 	case t.RetentionMs == 0:
 		return invalid("log.retention.ms must be unlimited (-1) or, greater than or equal to 1")
 	case s.Long("log.cleaner.threads") == 0:
-		return invalid("log.cleaner.threads must be at least 1: without a thread nothing is ever compacted. log.cleaner.enable=false turns the cleaner off.")
+		return invalid("log.cleaner.threads must be at least 1: without a thread nothing is ever compacted. " +
+			"log.cleaner.enable=false turns the cleaner off.")
 	case s.Long("log.cleaner.dedupe.buffer.size")/s.Long("log.cleaner.threads") <= bytesPerCleaner:
 		return invalid("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.")
 	}
@@ -42,7 +43,8 @@ func (s *Static) checkReplica() error {
 	case s.Long("replica.socket.timeout.ms") < wait:
 		return invalid("replica.socket.timeout.ms should always be at least replica.fetch.wait.max.ms to prevent unnecessary socket timeouts")
 	case wait > s.Long("replica.lag.time.max.ms"):
-		return invalid("replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to prevent frequent changes in ISR")
+		return invalid("replica.fetch.wait.max.ms should always be less than or equal to replica.lag.time.max.ms to " +
+			"prevent frequent changes in ISR")
 	}
 	return nil
 }

@@ -56,7 +56,8 @@ var oauthClasses = map[string][]string{
 		"OAuthBearerLoginCallbackHandler", "secured.OAuthBearerLoginCallbackHandler",
 		"internals.unsecured.OAuthBearerUnsecuredLoginCallbackHandler",
 	},
-	"sasl.oauthbearer.jwt.retriever.class": {"DefaultJwtRetriever", "ClientCredentialsJwtRetriever", "FileJwtRetriever", "JwtBearerJwtRetriever"},
+	"sasl.oauthbearer.jwt.retriever.class": {"DefaultJwtRetriever", "ClientCredentialsJwtRetriever", "FileJwtRetriever",
+		"JwtBearerJwtRetriever"},
 	"sasl.oauthbearer.jwt.validator.class": {"DefaultJwtValidator", "BrokerJwtValidator"},
 }
 

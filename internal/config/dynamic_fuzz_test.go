@@ -9,7 +9,8 @@ import (
 // FuzzDynamic: any value of any key, for every type of resource, is rejected or can be
 // resolved.
 func FuzzDynamic(f *testing.F) {
-	for i, kv := range [][2]string{{"retention.ms", "-1"}, {"cleanup.policy", "compact,delete"}, {"max.connections.per.ip.overrides", "a:1,b:2"},
+	for i, kv := range [][2]string{{"retention.ms", "-1"}, {"cleanup.policy", "compact,delete"},
+		{"max.connections.per.ip.overrides", "a:1,b:2"},
 		{"listener.name.a.ssl.key.password", "x"}, {"consumer.session.timeout.ms", "45000"}, {"match", "client_id=a"}, {"interval.ms", "100"}} {
 		f.Add(kv[0], kv[1], i%2 == 0)
 	}

@@ -27,7 +27,8 @@ func TestDynamicValuesWin(t *testing.T) {
 // The synonyms are listed in the same order as by a real Kafka; see also kafka-configs --all.
 func TestSynonyms(t *testing.T) {
 	e := config.Effective{
-		Static:    load(t, config.Standalone(), "log.retention.ms=4", "log.roll.hours=5", "ssl.key.password=secret", "listener.name.plaintext.max.connections=9"),
+		Static: load(t, config.Standalone(), "log.retention.ms=4", "log.roll.hours=5", "ssl.key.password=secret",
+			"listener.name.plaintext.max.connections=9"),
 		PerBroker: map[string]string{"log.retention.ms": "2"},
 		Cluster:   map[string]string{"log.retention.ms": "3", "log.cleanup.policy": "compact"},
 	}

@@ -17,7 +17,8 @@ var keysWithoutEffect = []struct {
 		"background.threads", "num.io.threads", "num.network.threads", "group.coordinator.threads", "group.coordinator.background.threads",
 		"queued.max.requests", "delete.records.purgatory.purge.interval.requests", "fetch.purgatory.purge.interval.requests",
 		"producer.purgatory.purge.interval.requests", "share.fetch.purgatory.purge.interval.requests", "share.coordinator.threads",
-		"group.share.persister.class.name", "group.share.dlq.manager.class.name", "metric.reporters", "kafka.metrics.", "metrics.", "security.providers",
+		"group.share.persister.class.name", "group.share.dlq.manager.class.name", "metric.reporters", "kafka.metrics.",
+		"metrics.", "security.providers",
 	}, but: []string{"metrics.listener"}},
 	{why: "TLS is that of Go, which has no such choice", names: []string{
 		"ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.provider", "ssl.secure.random.implementation",
@@ -28,12 +29,14 @@ var keysWithoutEffect = []struct {
 		"remote.", "log.local.retention.", "log.remote.copy.lag.", "follower.fetch.last.tiered.offset.enable",
 	}},
 	{why: "this release has no streams groups", names: []string{"group.streams."}},
-	{why: "assignments are always computed beside the coordinator's loop", names: []string{"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable"}},
+	{why: "assignments are always computed beside the coordinator's loop",
+		names: []string{"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable"}},
 	{why: "this release has no two-phase commit", names: []string{"transaction.two.phase.commit.enable"}},
 	{why: "no listener waits for the authorizer, whose ACLs are part of the metadata", names: []string{"early.start.listeners"}},
 	{why: "this release has no quotas of clients", names: []string{"quota.window.", "controller.quota.window."}},
 	{why: "this release takes no metrics of clients", names: []string{"telemetry.max.bytes"}},
-	{why: "this release does not gather what coordinators write, but writes it at once", names: []string{"group.coordinator.append.linger.ms", "share.coordinator.append.linger.ms"}},
+	{why: "this release does not gather what coordinators write, but writes it at once",
+		names: []string{"group.coordinator.append.linger.ms", "share.coordinator.append.linger.ms"}},
 	{why: "this release has no unstable versions", names: []string{"unstable.api.versions.enable", "unstable.feature.versions.enable"}},
 }
 

@@ -195,7 +195,9 @@ func parseProtocolMap(value string) (map[string]Protocol, error) {
 		}
 		i := strings.LastIndexByte(pair, ':')
 		if i < 0 {
-			return nil, &InvalidError{"Error parsing configuration property 'listener.security.protocol.map': " + pair + " is not of the form NAME:PROTOCOL"}
+			return nil, &InvalidError{
+				"Error parsing configuration property 'listener.security.protocol.map': " + pair + " is not of the form NAME:PROTOCOL",
+			}
 		}
 		name, protocol := strings.TrimSpace(pair[:i]), strings.TrimSpace(pair[i+1:])
 		p, ok := ParseProtocol(protocol)

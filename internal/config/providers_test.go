@@ -42,12 +42,17 @@ func TestProviders(t *testing.T) {
 		{"${env:MISSING}", "", "Configuration broker.rack has no value: ${env:MISSING} is not set in the environment"},
 		{"${env:SECRET}", "", "Configuration broker.rack has no value: ${env:SECRET} does not match the allowlist.pattern of its provider"},
 		{"${env:/a:RACK}", "", "Configuration broker.rack has no value: ${env:/a:RACK} has a path, and environment variables have none"},
-		{"${file:DIR/secrets.properties:no}", "", "Configuration broker.rack has no value: ${file:DIR/secrets.properties:no} is not in that file"},
-		{"${file:DIR/../secret:no}", "", "Configuration broker.rack has no value: ${file:DIR/../secret:no} is outside of the allowed.paths of its provider"},
-		{"${file:DIRECTORY:no}", "", "Configuration broker.rack has no value: ${file:DIRECTORY:no} is outside of the allowed.paths of its provider"},
+		{"${file:DIR/secrets.properties:no}", "",
+			"Configuration broker.rack has no value: ${file:DIR/secrets.properties:no} is not in that file"},
+		{"${file:DIR/../secret:no}", "",
+			"Configuration broker.rack has no value: ${file:DIR/../secret:no} is outside of the allowed.paths of its provider"},
+		{"${file:DIRECTORY:no}", "",
+			"Configuration broker.rack has no value: ${file:DIRECTORY:no} is outside of the allowed.paths of its provider"},
 		{"${dir:DIR:../x}", "", "Configuration broker.rack has no value: ${dir:DIR:../x} names no file of a directory"},
-		{"${other:X}", "", "Configuration broker.rack=${other:X} cannot be used: nothing has replaced ${other:X} (a shell, Docker Compose or one of config.providers would)."},
-		{"${RACK}", "", "Configuration broker.rack=${RACK} cannot be used: nothing has replaced ${RACK} (a shell, Docker Compose or one of config.providers would)."},
+		{"${other:X}", "", "Configuration broker.rack=${other:X} cannot be used: " +
+			"nothing has replaced ${other:X} (a shell, Docker Compose or one of config.providers would)."},
+		{"${RACK}", "", "Configuration broker.rack=${RACK} cannot be used: " +
+			"nothing has replaced ${RACK} (a shell, Docker Compose or one of config.providers would)."},
 	} {
 		here := strings.NewReplacer("DIR", dir)
 		s, err := config.LoadFrom(config.Standalone(), append(base, "broker.rack="+here.Replace(tt.rack)), from)
@@ -63,10 +68,13 @@ func TestProviders(t *testing.T) {
 		}
 	}
 	for _, tt := range []struct{ override, refused string }{
-		{"config.providers.env.class=com.vendor.Vault", "Invalid value com.vendor.Vault for configuration config.providers.env.class: Class com.vendor.Vault could not be found."},
+		{"config.providers.env.class=com.vendor.Vault",
+			"Invalid value com.vendor.Vault for configuration config.providers.env.class: Class com.vendor.Vault could not be found."},
 		{"config.providers=vault", "config.providers names vault, but config.providers.vault.class is not set."},
 		{"config.providers.dir.param.allowed.paths=a", "Path a is not absolute"},
-		{"advertised.listeners=PLAINTEXT://${HOST_IP}:9092", "Configuration advertised.listeners=PLAINTEXT://${HOST_IP}:9092 cannot be used: nothing has replaced ${HOST_IP} (a shell, Docker Compose or one of config.providers would)."},
+		{"advertised.listeners=PLAINTEXT://${HOST_IP}:9092",
+			"Configuration advertised.listeners=PLAINTEXT://${HOST_IP}:9092 cannot be used: " +
+				"nothing has replaced ${HOST_IP} (a shell, Docker Compose or one of config.providers would)."},
 	} {
 		_, err := config.LoadFrom(config.Standalone(), append(base, tt.override), from)
 		if err == nil || err.Error() != tt.refused {
@@ -82,7 +90,8 @@ func FuzzResolve(f *testing.F) {
 	}
 	f.Fuzz(func(_ *testing.T, value string) {
 		_, _ = config.LoadFrom(config.Standalone(), []string{
-			"config.providers=env", "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider", "broker.rack=" + value,
+			"config.providers=env", "config.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider",
+			"broker.rack=" + value,
 		}, config.Sources{Env: func(string) (string, bool) { return value, true }})
 	})
 }

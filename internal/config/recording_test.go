@@ -85,7 +85,9 @@ func TestKeysAreKafkas(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", g, w)
 		}
 	}
-	for kind, defs := range map[string][]config.Def{"broker": config.BrokerDefs(), "topic": config.TopicDefs(), "group": config.GroupDefs(), "client-metrics": config.ClientMetricsDefs()} {
+	for kind, defs := range map[string][]config.Def{
+		"broker": config.BrokerDefs(), "topic": config.TopicDefs(), "group": config.GroupDefs(), "client-metrics": config.ClientMetricsDefs(),
+	} {
 		for _, d := range defs {
 			if !recorded[kind+" "+d.Name] && !d.Own && !d.DynamicOnly {
 				t.Errorf("Kafka has no %s key %s", kind, d.Name)
@@ -117,24 +119,33 @@ func TestValuesAreKafkas(t *testing.T) {
 // startupDifferences are the rows for which brolga intentionally differs from Kafka.
 var startupDifferences = map[string]string{
 	// A combined node without a configured quorum is a quorum of its own.
-	"process.roles=broker,controller ;; node.id=1":                                                                                           "ok",
+	"process.roles=broker,controller " +
+		";; node.id=1": "ok",
 	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER":                                                   "error controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
 	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER ;; listeners=PLAINTEXT://:9092,CONTROLLER://:9093": "ok",
-	"combined ;; controller.quorum.voters=":                                                                                                  "ok",
+	"combined ;; " +
+		"controller.quorum.voters=": "ok",
 	// The error names the key in the file, not its synonym.
 	"combined ;; node.id=x": "error Invalid value x for configuration node.id: Not a number of type INT",
 	// Invalid port numbers are rejected before the ports are opened.
-	"combined ;; listeners=PLAINTEXT://localhost:99999,CONTROLLER://:9093": "error Error creating broker listeners from '[PLAINTEXT://localhost:99999, CONTROLLER://:9093]': Unable to parse PLAINTEXT://localhost:99999 to a broker endpoint",
-	"mapped ;; listeners=PLAINTEXT://:-1,SSL://:0,CONTROLLER://:0":         "error Error creating broker listeners from '[PLAINTEXT://:-1, SSL://:0, CONTROLLER://:0]': Unable to parse PLAINTEXT://:-1 to a broker endpoint",
+	"combined ;; listeners=PLAINTEXT://localhost:99999,CONTROLLER://:9093": "error Error creating broker listeners " +
+		"from '[PLAINTEXT://localhost:99999, CONTROLLER://:9093]': Unable to parse PLAINTEXT://localhost:99999 to a broker endpoint",
+	"mapped ;; listeners=PLAINTEXT://:-1,SSL://:0,CONTROLLER://:0": "error Error creating broker listeners " +
+		"from '[PLAINTEXT://:-1, SSL://:0, CONTROLLER://:0]': Unable to parse PLAINTEXT://:-1 to a broker endpoint",
 	// Listener names are always compared in upper case.
 	"mapped ;; listeners=PLAINTEXT://:9092,CONTROLLER://:9093 ;; controller.listener.names=controller": "ok",
 	// A message replaces the text of a Java exception.
-	"combined ;; listener.security.protocol.map=PLAINTEXT":                                   "error Error parsing configuration property 'listener.security.protocol.map': PLAINTEXT is not of the form NAME:PROTOCOL",
-	"combined ;; max.connections.per.ip.overrides=127.0.0.1":                                 "error Error parsing configuration property 'max.connections.per.ip.overrides': 127.0.0.1 is not of the form host:limit",
-	"combined ;; max.connections.per.ip.overrides=127.0.0.1:x":                               "error For input string: \"x\"",
-	"combined ;; listener.name.plaintext.ssl.client.auth=foo":                                "error Invalid value foo for configuration ssl.client.auth: String must be one of: required, requested, none",
-	"combined ;; authorizer.class.name=foo":                                                  "error Invalid value foo for configuration authorizer.class.name: Class foo could not be found.",
-	"combined ;; replica.selector.class=foo":                                                 "error Invalid value foo for configuration replica.selector.class: Class foo could not be found.",
+	"combined ;; listener.security.protocol.map=PLAINTEXT": "error Error parsing " +
+		"configuration property 'listener.security.protocol.map': PLAINTEXT is not of the form NAME:PROTOCOL",
+	"combined ;; max.connections.per.ip.overrides=127.0.0.1": "error Error parsing " +
+		"configuration property 'max.connections.per.ip.overrides': 127.0.0.1 is not of the form host:limit",
+	"combined ;; max.connections.per.ip.overrides=127.0.0.1:x": "error For input string: \"x\"",
+	"combined ;; listener.name.plaintext.ssl.client.auth=foo": "error Invalid " +
+		"value foo for configuration ssl.client.auth: String must be one of: required, requested, none",
+	"combined ;; authorizer.class.name=foo": "error Invalid " +
+		"value foo for configuration authorizer.class.name: Class foo could not be found.",
+	"combined ;; replica.selector.class=foo": "error Invalid " +
+		"value foo for configuration replica.selector.class: Class foo could not be found.",
 	"combined ;; max.connections.per.ip=0 ;; max.connections.per.ip.overrides=127.0.0.1:100": "ok",
 }
 
@@ -176,15 +187,24 @@ func TestStartupIsKafkas(t *testing.T) {
 
 // updateDifferences are the rows for which brolga intentionally differs from Kafka.
 var updateDifferences = map[string]string{
-	"broker config.providers=file":                                                      "error config.providers is read when the broker starts: change it in the broker's configuration file and restart the broker.",
-	"cluster config.providers=file":                                                     "error config.providers is read when the broker starts: change it in the broker's configuration file and restart the broker.",
-	"broker listeners=PLAINTEXT://:9092":                                                "error listeners is read when the broker starts: change it in the broker's configuration file and restart the broker.",
-	"broker console.listener=x":                                                         "error Cannot update these configs dynamically: [console.listener]",
-	"cluster console.listener=x":                                                        "error Cannot update these configs dynamically: [console.listener]",
-	"broker log.dirs=/a ;; node.id=3":                                                   "error Cannot update these configs dynamically: [log.dirs, node.id]",
-	"cluster log.dirs=/a ;; node.id=3":                                                  "error Cannot update these configs dynamically: [log.dirs, node.id]",
-	"broker ssl.keystore.type=PEM ;; ssl.keystore.key=x":                                "error These security configs can be dynamically updated only per-listener using the listener prefix: [ssl.keystore.key, ssl.keystore.type]",
-	"cluster ssl.keystore.type=PEM ;; ssl.keystore.key=x":                               "error These security configs can be dynamically updated only per-listener using the listener prefix: [ssl.keystore.key, ssl.keystore.type]",
+	"broker config.providers=file": "error config.providers " +
+		"is read when the broker starts: change it in the broker's configuration file and restart the broker.",
+	"cluster config.providers=file": "error config.providers " +
+		"is read when the broker starts: change it in the broker's configuration file and restart the broker.",
+	"broker listeners=PLAINTEXT://:9092": "error listeners is read when the broker starts: " +
+		"change it in the broker's configuration file and restart the broker.",
+	"broker console.listener=x": "error Cannot update these configs dynamically: " +
+		"[console.listener]",
+	"cluster console.listener=x": "error Cannot update these configs dynamically: " +
+		"[console.listener]",
+	"broker log.dirs=/a ;; node.id=3": "error Cannot update these configs dynamically: " +
+		"[log.dirs, node.id]",
+	"cluster log.dirs=/a ;; node.id=3": "error Cannot update these configs dynamically: " +
+		"[log.dirs, node.id]",
+	"broker ssl.keystore.type=PEM ;; ssl.keystore.key=x": "error These security " +
+		"configs can be dynamically updated only per-listener using the listener prefix: [ssl.keystore.key, ssl.keystore.type]",
+	"cluster ssl.keystore.type=PEM ;; ssl.keystore.key=x": "error These security " +
+		"configs can be dynamically updated only per-listener using the listener prefix: [ssl.keystore.key, ssl.keystore.type]",
 	"topic remote.storage.enable=true":                                                  "error " + tieredStorageOff,
 	"topic remote.storage.enable=true ;; cleanup.policy=compact":                        "error " + tieredStorageOff,
 	"topic local.retention.ms=100 ;; retention.ms=50 ;; remote.storage.enable=true":     "error " + tieredStorageOff,

@@ -34,7 +34,10 @@ func TestStandalone(t *testing.T) {
 	equal(t, "log dirs", s.LogDirs(), "[./brolga-data]")
 	equal(t, "metadata log dir", s.MetadataLogDir(), "./brolga-data")
 	equal(t, "alone", s.Alone(), true)
-	for _, key := range []string{"offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr"} {
+	for _, key := range []string{
+		"offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr",
+		"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
+	} {
 		equal(t, key, s.Int(key), 1)
 	}
 }
@@ -61,8 +64,9 @@ func TestTwoListenersWithNames(t *testing.T) {
 
 // A host is what Kafka takes for one: what people forget to replace is refused.
 func TestHosts(t *testing.T) {
-	for host, ok := range map[string]bool{"a-b.example": true, "my_host": true, "": true, "[::1]": true, "2001:db8::1": true, "fe80::1%eth0": true,
-		"$HOST": false, "<your-ip>": false, "{{ ip }}": false, "a@b": false, "h\u00f6st": false, "*": false, "a:b": false, "[a]": false} {
+	for host, ok := range map[string]bool{"a-b.example": true, "my_host": true, "": true, "[::1]": true, "2001:db8::1": true,
+		"fe80::1%eth0": true,
+		"$HOST":        false, "<your-ip>": false, "{{ ip }}": false, "a@b": false, "h\u00f6st": false, "*": false, "a:b": false, "[a]": false} {
 		p := config.Standalone()
 		p["advertised.listeners"] = "PLAINTEXT://" + host + ":9092"
 		if _, err := config.Load(p, nil); (err == nil) != ok {
@@ -122,7 +126,8 @@ func TestTypedValues(t *testing.T) {
 }
 
 func TestListenerPrefix(t *testing.T) {
-	s := load(t, config.Standalone(), "listener.name.plaintext.ssl.client.auth=required", "listener.name.plaintext.plain.sasl.jaas.config=x", "listener.name.plaintext.vendor.key=y")
+	s := load(t, config.Standalone(), "listener.name.plaintext.ssl.client.auth=required",
+		"listener.name.plaintext.plain.sasl.jaas.config=x", "listener.name.plaintext.vendor.key=y")
 	equal(t, "own value", valueOf(t, s, "listener.name.plaintext.ssl.client.auth"), "required")
 	equal(t, "plain key", valueOf(t, s, "ssl.client.auth"), "none")
 	equal(t, "falls back", valueOf(t, s, "listener.name.other.ssl.client.auth"), "none")

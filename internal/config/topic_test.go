@@ -29,18 +29,35 @@ func TestTopicFallsBackToTheBroker(t *testing.T) {
 		want      any
 	}{
 		{"hours", []string{"log.retention.hours=2"}, nil, func(s config.TopicSettings) any { return s.RetentionMs }, 7200000},
-		{"minutes before hours", []string{"log.retention.hours=2", "log.retention.minutes=3"}, nil, func(s config.TopicSettings) any { return s.RetentionMs }, 180000},
-		{"milliseconds before minutes", []string{"log.retention.ms=5", "log.retention.minutes=3"}, nil, func(s config.TopicSettings) any { return s.RetentionMs }, 5},
-		{"the topic before all", []string{"log.retention.ms=5"}, map[string]string{"retention.ms": "6"}, func(s config.TopicSettings) any { return s.RetentionMs }, 6},
+		{"minutes before hours", []string{"log.retention.hours=2", "log.retention.minutes=3"}, nil, func(s config.TopicSettings) any {
+			return s.RetentionMs
+		}, 180000},
+		{"milliseconds before minutes", []string{"log.retention.ms=5", "log.retention.minutes=3"}, nil, func(s config.TopicSettings) any {
+			return s.RetentionMs
+		}, 5},
+		{"the topic before all", []string{"log.retention.ms=5"}, map[string]string{"retention.ms": "6"}, func(s config.TopicSettings) any {
+			return s.RetentionMs
+		}, 6},
 		{"any negative retention is none", []string{"log.retention.ms=-5"}, nil, func(s config.TopicSettings) any { return s.RetentionMs }, -1},
 		{"rolling hours", []string{"log.roll.hours=1"}, nil, func(s config.TopicSettings) any { return s.SegmentMs }, 3600000},
 		{"jitter hours", []string{"log.roll.jitter.hours=1"}, nil, func(s config.TopicSettings) any { return s.SegmentJitterMs }, 3600000},
-		{"flush falls back to the scheduler's interval", []string{"log.flush.scheduler.interval.ms=9"}, nil, func(s config.TopicSettings) any { return s.FlushMs }, 9},
-		{"both policies", nil, map[string]string{"cleanup.policy": "compact, delete"}, func(s config.TopicSettings) any { return []bool{s.Compact, s.Delete} }, "[true true]"},
-		{"no policy", nil, map[string]string{"cleanup.policy": ""}, func(s config.TopicSettings) any { return []bool{s.Compact, s.Delete} }, "[false false]"},
-		{"small segments for tests", nil, map[string]string{"internal.segment.bytes": "100"}, func(s config.TopicSettings) any { return s.SegmentBytes }, 100},
-		{"a damaged value counts as not set", []string{"log.segment.bytes=2000000"}, map[string]string{"segment.bytes": "many"}, func(s config.TopicSettings) any { return s.SegmentBytes }, 2000000},
-		{"a list", nil, map[string]string{"leader.replication.throttled.replicas": "0:1,1:2"}, func(s config.TopicSettings) any { return s.LeaderThrottledReplicas }, "[0:1 1:2]"},
+		{"flush falls back to the scheduler's interval", []string{"log.flush.scheduler.interval.ms=9"}, nil, func(s config.TopicSettings) any {
+			return s.FlushMs
+		}, 9},
+		{"both policies", nil, map[string]string{"cleanup.policy": "compact, delete"}, func(s config.TopicSettings) any {
+			return []bool{s.Compact, s.Delete}
+		}, "[true true]"},
+		{"no policy", nil, map[string]string{"cleanup.policy": ""}, func(s config.TopicSettings) any {
+			return []bool{s.Compact, s.Delete}
+		}, "[false false]"},
+		{"small segments for tests", nil, map[string]string{"internal.segment.bytes": "100"}, func(s config.TopicSettings) any {
+			return s.SegmentBytes
+		}, 100},
+		{"a damaged value counts as not set", []string{"log.segment.bytes=2000000"}, map[string]string{"segment.bytes": "many"},
+			func(s config.TopicSettings) any { return s.SegmentBytes }, 2000000},
+		{"a list", nil, map[string]string{"leader.replication.throttled.replicas": "0:1,1:2"}, func(s config.TopicSettings) any {
+			return s.LeaderThrottledReplicas
+		}, "[0:1 1:2]"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

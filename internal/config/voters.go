@@ -55,7 +55,10 @@ func parseBootstrap(entries []string) ([]Address, error) {
 	for _, entry := range entries {
 		host, port, ok := splitHostPort(entry)
 		if !ok || host == "" {
-			return nil, &InvalidError{"Failed to parse host name from " + entry + " for the configuration " + bootstrapKey + `. Each entry should be in the form "{host}:{port}"`}
+			return nil, &InvalidError{
+				"Failed to parse host name from " + entry + " for the configuration " + bootstrapKey +
+					`. Each entry should be in the form "{host}:{port}"`,
+			}
 		}
 		if err := routable(host); err != nil {
 			return nil, err

@@ -162,8 +162,10 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 	done.Message = fmt.Sprintf("%s would be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
 	maxMs := k.MaxTransactionMs.Load()
 	if k.Now().UnixMilli()-youngest <= maxMs {
-		done.Blocked = fmt.Sprintf("It was written to less than %s ago. No coordinator shows it, but this console may not be allowed to see all transactions, "+
-			"and to abort a part of a living one would tear it. After that time (transaction.max.timeout.ms) no living one is left.", duration(maxMs))
+		done.Blocked = fmt.Sprintf(
+			"It was written to less than %s ago. No coordinator shows it, but this console may not be allowed to see all transactions, "+
+				"and to abort a part of a living one would tear it. After that time (transaction.max.timeout.ms) no living one is left.",
+			duration(maxMs))
 		return done, nil
 	}
 	if c.dryRun {

@@ -43,7 +43,9 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	if err != nil {
 		return view.Access{}, err
 	}
-	answer := view.Access{Command: k.command("kafka-acls", "--list").addResource(a.resource, a.name, auth.Literal).add("--resource-pattern-type", "match").String()}
+	answer := view.Access{
+		Command: k.command("kafka-acls", "--list").addResource(a.resource, a.name, auth.Literal).add("--resource-pattern-type", "match").String(),
+	}
 	if k.Authorizer != nil {
 		a.settings, answer.Complete = *k.Authorizer, true
 	}

@@ -20,7 +20,9 @@ func asked(verdicts []view.AccessVerdict) string {
 }
 
 func readACL(principal, host string, p auth.Permission, name string, pattern auth.PatternType) auth.ACL {
-	return auth.ACL{ResourceType: auth.Topic, PatternType: pattern, ResourceName: name, Principal: principal, Host: host, Operation: auth.Read, Permission: p}
+	return auth.ACL{
+		ResourceType: auth.Topic, PatternType: pattern, ResourceName: name, Principal: principal, Host: host, Operation: auth.Read, Permission: p,
+	}
 }
 
 // TestVerdictsByHost: an ACL for some addresses gives a row of its own, and one with an exception
@@ -77,9 +79,13 @@ func TestAddressesBesideNarrowerRanges(t *testing.T) {
 func TestACLs(t *testing.T) {
 	w := newSecured(t)
 	w.login("root", "pw")
-	deny := view.ACL{Resource: "TOPIC", Pattern: view.PatternPrefixed, Name: "ord", Principal: "User:ada", Host: "*", Operation: "READ", Permission: view.PermissionDeny}
+	deny := view.ACL{
+		Resource: "TOPIC", Pattern: view.PatternPrefixed, Name: "ord", Principal: "User:ada", Host: "*", Operation: "READ",
+		Permission: view.PermissionDeny,
+	}
 	done := get[view.Done](w, "POST", "acls?dryRun=true", deny)
-	if want := "--command-config client.properties --add --deny-principal User:ada --operation Read --topic ord --resource-pattern-type prefixed"; !strings.HasSuffix(done.Command, want) {
+	if want := "--command-config client.properties --add --deny-principal User:ada --operation Read --topic ord " +
+		"--resource-pattern-type prefixed"; !strings.HasSuffix(done.Command, want) {
 		t.Errorf("command %s", done.Command)
 	}
 	may := func(user string) string {
@@ -102,8 +108,12 @@ func TestACLs(t *testing.T) {
 		t.Error(got)
 	}
 	for field, change := range map[string]func(*view.ACL){
-		"resource": func(a *view.ACL) { a.Resource = "BROKER" }, "name": func(a *view.ACL) { a.Name = "" }, "operation": func(a *view.ACL) { a.Operation = "LOOK" },
-		"principal": func(a *view.ACL) { a.Principal = "ada" }, "host": func(a *view.ACL) { a.Host = "ada.example" }, "permission": func(a *view.ACL) { a.Permission = "" },
+		"resource": func(a *view.ACL) {
+			a.Resource = "BROKER"
+		}, "name": func(a *view.ACL) { a.Name = "" }, "operation": func(a *view.ACL) { a.Operation = "LOOK" },
+		"principal": func(a *view.ACL) {
+			a.Principal = "ada"
+		}, "host": func(a *view.ACL) { a.Host = "ada.example" }, "permission": func(a *view.ACL) { a.Permission = "" },
 	} {
 		bad := deny
 		change(&bad)

@@ -25,8 +25,9 @@ func (k *cluster) describeACLs(ctx context.Context) ([]auth.ACL, error) {
 		return nil, err
 	}
 	if resp.ErrorCode == kerr.SecurityDisabled.Code {
-		return nil, &failure.Error{Status: 409, Code: kerr.SecurityDisabled.Message, Message: "This cluster has no authorizer: everybody may do everything.",
-			Hint: "Set authorizer.class.name and super.users on every node; docs/operate/security.md tells how."}
+		return nil, &failure.Error{Status: 409, Code: kerr.SecurityDisabled.Message,
+			Message: "This cluster has no authorizer: everybody may do everything.",
+			Hint:    "Set authorizer.class.name and super.users on every node; docs/operate/security.md tells how."}
 	}
 	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
@@ -77,8 +78,10 @@ func (c *call) addACL(in view.ACL) (view.Done, error) {
 	}
 	req := kmsg.NewPtrCreateACLsRequest()
 	n := kmsg.NewCreateACLsRequestCreation()
-	n.ResourceType, n.ResourceName, n.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), a.ResourceName, kmsg.ACLResourcePatternType(a.PatternType)
-	n.Principal, n.Host, n.Operation, n.PermissionType = a.Principal, a.Host, kmsg.ACLOperation(a.Operation), kmsg.ACLPermissionType(a.Permission)
+	n.ResourceType, n.ResourceName, n.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), a.ResourceName,
+		kmsg.ACLResourcePatternType(a.PatternType)
+	n.Principal, n.Host, n.Operation, n.PermissionType = a.Principal, a.Host, kmsg.ACLOperation(a.Operation),
+		kmsg.ACLPermissionType(a.Permission)
 	req.Creations = append(req.Creations, n)
 	resp, err := req.RequestWith(c, k.Client)
 	if err != nil {
@@ -100,8 +103,10 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 	}
 	req := kmsg.NewPtrDeleteACLsRequest()
 	f := kmsg.NewDeleteACLsRequestFilter()
-	f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName, kmsg.ACLResourcePatternType(a.PatternType)
-	f.Principal, f.Host, f.Operation, f.PermissionType = &a.Principal, &a.Host, kmsg.ACLOperation(a.Operation), kmsg.ACLPermissionType(a.Permission)
+	f.ResourceType, f.ResourceName, f.ResourcePatternType = kmsg.ACLResourceType(a.ResourceType), &a.ResourceName,
+		kmsg.ACLResourcePatternType(a.PatternType)
+	f.Principal, f.Host, f.Operation, f.PermissionType = &a.Principal, &a.Host, kmsg.ACLOperation(a.Operation),
+		kmsg.ACLPermissionType(a.Permission)
 	req.Filters = append(req.Filters, f)
 	resp, err := req.RequestWith(c, k.Client)
 	if err != nil {
@@ -131,7 +136,10 @@ func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Don
 	if err != nil {
 		return nil, a, view.Done{}, err
 	}
-	done := view.Done{DryRun: c.dryRun, Command: k.aclCommand(verb, a).String(), Message: "The ACL was " + map[string]string{"--add": "added", "--remove": "removed"}[verb] + "."}
+	done := view.Done{
+		DryRun: c.dryRun, Command: k.aclCommand(verb, a).String(),
+		Message: "The ACL was " + map[string]string{"--add": "added", "--remove": "removed"}[verb] + ".",
+	}
 	if c.dryRun {
 		done.Message = aclSentence(a) + "."
 	}
@@ -152,7 +160,10 @@ func aclSentence(a auth.ACL) string {
 }
 
 func resourceWords(kind auth.ResourceType, name string, pattern auth.PatternType) string {
-	word := map[auth.ResourceType]string{auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional id", auth.DelegationToken: "delegation token", auth.UserResource: "user"}[kind]
+	word := map[auth.ResourceType]string{
+		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional id", auth.DelegationToken: "delegation token",
+		auth.UserResource: "user",
+	}[kind]
 	switch {
 	case kind == auth.Cluster:
 		return "the cluster"

@@ -23,9 +23,13 @@ import (
 func TestMessageContentIsReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
-	nasty := []string{"<script>alert(1)</script>", "javascript:alert(1)", "<svg onload=alert(1)>", "{{7*7}}", "\u202eevil\u202c", "\x1b[31mred\x1b[0m"}
+	nasty := []string{
+		"<script>alert(1)</script>", "javascript:alert(1)", "<svg onload=alert(1)>", "{{7*7}}", "\u202eevil\u202c", "\x1b[31mred\x1b[0m",
+	}
 	for _, text := range nasty {
-		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Key: &text, Value: &text, Headers: []view.NewHeader{{Name: text, Value: &text}}}}})
+		get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
+			Messages: []view.NewMessage{{Key: &text, Value: &text, Headers: []view.NewHeader{{Name: text, Value: &text}}}},
+		})
 	}
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?position=oldest", nil)
 	if len(page.Messages) != len(nasty) {
@@ -55,7 +59,8 @@ func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	name := `<img src=x onerror=alert(1)>/../"&`
 	w.topic("t", 1)
-	get[view.ResetResult](w, "POST", "groups/"+"%3Cimg%20src=x%20onerror=alert(1)%3E%2F..%2F%22%26"+"/reset", view.Reset{To: view.ResetEarliest, Scope: []view.TopicPartitions{{Topic: "t"}}})
+	get[view.ResetResult](w, "POST", "groups/"+"%3Cimg%20src=x%20onerror=alert(1)%3E%2F..%2F%22%26"+"/reset",
+		view.Reset{To: view.ResetEarliest, Scope: []view.TopicPartitions{{Topic: "t"}}})
 	page := get[view.GroupPage](w, "GET", "groups", nil)
 	if len(page.Groups) != 1 || page.Groups[0].Name != name {
 		t.Fatalf("groups %+v", page.Groups)
@@ -123,7 +128,8 @@ func TestDNSRebindingIsRejected(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Hosts = []string{"kafka.company.example"} })
 	for host, ok := range map[string]bool{
 		"evil.example": false, "evil.example:8080": false, "localhost.evil.example": false, "127.0.0.1.evil.example": false, "": false,
-		"localhost:8080": true, "127.0.0.1:8080": true, "[::1]:8080": true, "console:8080": true, "kafka.company.example": true, "KAFKA.company.example.": true, "x.localhost": true,
+		"localhost:8080": true, "127.0.0.1:8080": true, "[::1]:8080": true, "console:8080": true, "kafka.company.example": true,
+		"KAFKA.company.example.": true, "x.localhost": true,
 	} {
 		if got := w.s.isAllowedHost(host); got != ok {
 			t.Errorf("host %q: %v", host, got)
@@ -234,7 +240,8 @@ func TestPathTraversalReachesNoFiles(t *testing.T) {
 // reach, nor to its files.
 func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
 	w := newWorld(t)
-	p := w.refused("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}}, 502, "CLUSTER_OFFLINE")
+	p := w.refused("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}},
+		502, "CLUSTER_OFFLINE")
 	if !strings.Contains(p.Message, "169.254") {
 		t.Errorf("message %q", p.Message)
 	}
@@ -249,7 +256,10 @@ func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
 func TestFiltersCannotRunCode(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
-	for _, code := range []string{"java.lang.Runtime.getRuntime().exec('id')", "value.constructor.constructor('x')()", "while(true){}", "@grab('x')", strings.Repeat("(", 10_000), strings.Repeat("a", filter.MaxBytes+1)} {
+	for _, code := range []string{
+		"java.lang.Runtime.getRuntime().exec('id')", "value.constructor.constructor('x')()", "while(true){}",
+		"@grab('x')", strings.Repeat("(", 10_000), strings.Repeat("a", filter.MaxBytes+1),
+	} {
 		v := get[view.FilterVerdict](w, "POST", "/api/v1/filters/check", view.FilterCheck{Filter: code})
 		if v.OK || v.Problem == "" {
 			t.Errorf("%.40q is accepted: %+v", code, v)
@@ -264,7 +274,9 @@ func TestRequestCostIsLimited(t *testing.T) {
 	w.topic("t", 1)
 	evil := `(a+)+$`
 	text := strings.Repeat("a", 100_000) + "!"
-	v := get[view.FilterVerdict](w, "POST", "/api/v1/filters/check", view.FilterCheck{Filter: `value matches "` + evil + `"`, Sample: &view.Sample{Value: &text}})
+	v := get[view.FilterVerdict](w, "POST", "/api/v1/filters/check", view.FilterCheck{
+		Filter: `value matches "` + evil + `"`, Sample: &view.Sample{Value: &text},
+	})
 	if !v.Tried || v.Matches {
 		t.Errorf("verdict %+v", v)
 	}
@@ -290,7 +302,8 @@ func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	fmt.Fprintf(conn, "POST /api/v1/clusters/fake/topics HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", maxBodyBytes+1)
+	fmt.Fprintf(conn, "POST /api/v1/clusters/fake/topics HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"+
+		"Content-Length: %d\r\n\r\n{", maxBodyBytes+1)
 	resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -328,7 +341,9 @@ func (forever) Read(p []byte) (int, error) {
 func TestResponsesHaveSecurityHeaders(t *testing.T) {
 	w := newWorld(t)
 	_, h, _ := w.raw("GET", "/api/v1/meta", "")
-	for name, want := range map[string]string{"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Cache-Control": "no-store", "Referrer-Policy": "same-origin"} {
+	for name, want := range map[string]string{
+		"X-Content-Type-Options": "nosniff", "X-Frame-Options": "DENY", "Cache-Control": "no-store", "Referrer-Policy": "same-origin",
+	} {
 		if got := h.Get(name); got != want {
 			t.Errorf("%s is %q", name, got)
 		}
@@ -371,7 +386,9 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 // The console's port serves health checks, but no metrics or profiles.
 func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
 	w := newWorld(t, withUsers(t), func(o *Options) { o.Unready = func() string { return "the broker is fenced" } })
-	for path, want := range map[string]string{"/healthz": "200 ok\n", "/readyz": "503 the broker is fenced\n", "/actuator/health": `503 {"status":"DOWN"}`} {
+	for path, want := range map[string]string{
+		"/healthz": "200 ok\n", "/readyz": "503 the broker is fenced\n", "/actuator/health": `503 {"status":"DOWN"}`,
+	} {
 		status, _, text := w.raw("GET", path, "")
 		if got := fmt.Sprintf("%d %s", status, text); got != want {
 			t.Errorf("%s: %q", path, got)
@@ -404,7 +421,8 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 		t.Errorf("the log does not have the cause: %s", log)
 	}
 	for _, body := range []string{`{"name":`, `[]`, `{"name":1}`, `{"unknown":true}`, `{} {}`, "\x00"} {
-		if status, _, text := w.raw("POST", "/api/v1/clusters/fake/topics", body); status != 400 || strings.Contains(text, "view.") || strings.Contains(text, "goroutine") {
+		if status, _, text := w.raw("POST", "/api/v1/clusters/fake/topics", body); status != 400 || strings.Contains(text, "view.") ||
+			strings.Contains(text, "goroutine") {
 			t.Errorf("%q: %d %s", body, status, text)
 		}
 	}

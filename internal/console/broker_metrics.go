@@ -12,7 +12,8 @@ import (
 
 func (t *routeTable) brokerMetrics() {
 	t.tag = "brokers"
-	t.get("/clusters/{cluster}/brokers/{broker}/metrics", "getBrokerMetrics", "What a broker measures, if it is brolga: requests by API, and every value as in its /metrics.", noInput((*call).brokerMetrics))
+	t.get("/clusters/{cluster}/brokers/{broker}/metrics", "getBrokerMetrics",
+		"What a broker measures, if it is brolga: requests by API, and every value as in its /metrics.", noInput((*call).brokerMetrics))
 }
 
 // requestMetrics is what the names of the metrics of requests begin with.

@@ -98,7 +98,9 @@ func (c *call) broker() (view.Broker, error) {
 		for n, l := range dir.Logs {
 			row.Bytes += view.Int64(l.Bytes)
 			if n < largest {
-				row.Largest = append(row.Largest, view.LogDirLog{Topic: l.Topic, Partition: l.Partition, Bytes: view.Int64(l.Bytes), Lag: view.Int64(l.Lag), Future: l.Future})
+				row.Largest = append(row.Largest, view.LogDirLog{
+					Topic: l.Topic, Partition: l.Partition, Bytes: view.Int64(l.Bytes), Lag: view.Int64(l.Lag), Future: l.Future,
+				})
 			}
 		}
 		v.LogDirList = append(v.LogDirList, row)

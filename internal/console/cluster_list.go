@@ -58,7 +58,8 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 		return view.Done{}, err
 	}
 	done.Message = fmt.Sprintf("The cluster %s was added.", k.Name)
-	c.s.log.Info("A cluster was added in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name, "address", c.identity.address)
+	c.s.log.Info("A cluster was added in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+		"address", c.identity.address)
 	return done, nil
 }
 
@@ -122,6 +123,7 @@ func (c *call) removeCluster() (view.Done, error) {
 		return done, nil
 	}
 	done.Message = fmt.Sprintf("The cluster %s was removed from the list.", k.Name)
-	c.s.log.Info("A cluster was removed in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name, "address", c.identity.address)
+	c.s.log.Info("A cluster was removed in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+		"address", c.identity.address)
 	return done, c.s.clusters.remove(k)
 }

@@ -15,7 +15,8 @@ import (
 
 // The console logs in to a cluster like a Java client.
 func TestSASL(t *testing.T) {
-	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "ada", `pass"word`), kfake.Superuser("PLAIN", "bob", "x"))
+	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "ada", `pass"word`),
+		kfake.Superuser("PLAIN", "bob", "x"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +24,8 @@ func TestSASL(t *testing.T) {
 	props := func(mechanism, user, password string) map[string]string {
 		quoted := strings.ReplaceAll(password, `"`, `\"`)
 		return map[string]string{"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": mechanism,
-			"sasl.jaas.config": `org.apache.kafka.common.security.scram.ScramLoginModule required username="` + user + `" password="` + quoted + `";`}
+			"sasl.jaas.config": `org.apache.kafka.common.security.scram.ScramLoginModule required username="` + user +
+				`" password="` + quoted + `";`}
 	}
 	w := newWorld(t)
 	try := func(p map[string]string) (int, string) {
@@ -38,14 +40,16 @@ func TestSASL(t *testing.T) {
 		t.Errorf("a wrong password: %d %s", status, text)
 	}
 	for field, p := range map[string]map[string]string{
-		"properties.sasl.mechanism":                    props("GSSAPI", "a", "b"),
-		"properties.sasl.jaas.config":                  {"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN"},
-		"properties.security.protocol":                 {"security.protocol": "TELEPATHY"},
-		"properties.ssl.truststore.certificates":       {"security.protocol": "SSL", "ssl.truststore.certificates": "no PEM"},
-		"properties.ssl.keystore.certificate.chain":    {"security.protocol": "SSL", "ssl.keystore.certificate.chain": "x", "ssl.keystore.key": "y"},
+		"properties.sasl.mechanism":              props("GSSAPI", "a", "b"),
+		"properties.sasl.jaas.config":            {"security.protocol": "SASL_SSL", "sasl.mechanism": "PLAIN"},
+		"properties.security.protocol":           {"security.protocol": "TELEPATHY"},
+		"properties.ssl.truststore.certificates": {"security.protocol": "SSL", "ssl.truststore.certificates": "no PEM"},
+		"properties.ssl.keystore.certificate.chain": {"security.protocol": "SSL", "ssl.keystore.certificate.chain": "x",
+			"ssl.keystore.key": "y"},
 		"properties.sasl.login.callback.handler.class": {"sasl.login.callback.handler.class": "x"},
 	} {
-		if got := w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "s", BootstrapServers: []string{"x:1"}, Properties: p}, 400, "INVALID_REQUEST"); got.Field != field {
+		if got := w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "s", BootstrapServers: []string{"x:1"}, Properties: p},
+			400, "INVALID_REQUEST"); got.Field != field {
 			t.Errorf("field %s, not %s", got.Field, field)
 		}
 	}
@@ -68,12 +72,15 @@ func TestTLS(t *testing.T) {
 		props map[string]string
 		ok    bool
 	}{
-		"trusted":               {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root}, true},
-		"any name":              {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root, "ssl.endpoint.identification.algorithm": ""}, true},
+		"trusted": {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root}, true},
+		"any name": {map[string]string{"security.protocol": "SSL", "ssl.truststore.certificates": root,
+			"ssl.endpoint.identification.algorithm": ""}, true},
 		"not trusted":           {map[string]string{"security.protocol": "SSL"}, false},
 		"no trust and any name": {map[string]string{"security.protocol": "SSL", "ssl.endpoint.identification.algorithm": ""}, false},
 	} {
-		status, text := w.send("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "s", BootstrapServers: fake.ListenAddrs(), Properties: c.props})
+		status, text := w.send("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{
+			Name: "s", BootstrapServers: fake.ListenAddrs(), Properties: c.props,
+		})
 		if (status == 200) != c.ok {
 			t.Errorf("%s: %d %s", name, status, text)
 		}

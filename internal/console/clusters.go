@@ -108,7 +108,9 @@ func (cs *clusters) saveLocked() error {
 	saved := savedState{Version: stateVersion, Clusters: []savedCluster{}, Searches: cs.searches}
 	for _, k := range cs.all {
 		if k.Source == view.SourceAdded {
-			saved.Clusters = append(saved.Clusters, savedCluster{view.NewCluster{Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties}, k.Owner})
+			saved.Clusters = append(saved.Clusters, savedCluster{
+				view.NewCluster{Name: k.Name, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly, Properties: k.Properties}, k.Owner,
+			})
 		}
 	}
 	b, err := json.MarshalIndent(saved, "", "  ")

@@ -13,7 +13,10 @@ func TestEveryConfigHasASubject(t *testing.T) {
 			t.Errorf("%s has none", d.Name)
 		}
 	}
-	for name, want := range map[string]string{"log.retention.ms": "Retention", "log.dirs": "Files", "log.format": "Console and metrics", "listener.name.x.ssl.key": "Security", "my.own": otherSubject} {
+	for name, want := range map[string]string{
+		"log.retention.ms": "Retention", "log.dirs": "Files", "log.format": "Console and metrics", "listener.name.x.ssl.key": "Security",
+		"my.own": otherSubject,
+	} {
 		if got := configSubject(name); got != want {
 			t.Errorf("%s: %s, not %s", name, got, want)
 		}

@@ -73,7 +73,9 @@ func (k *cluster) alterConfigs(ctx context.Context, kind kmsg.ConfigResourceType
 	r.ResourceType, r.ResourceName = kind, name
 	for _, key := range slices.Sorted(maps.Keys(in.Set)) {
 		value := in.Set[key]
-		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value})
+		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{
+			Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value,
+		})
 	}
 	for _, key := range in.Unset {
 		r.Configs = append(r.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})

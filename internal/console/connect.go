@@ -101,8 +101,10 @@ func loginSnippets(k *cluster) []view.Snippet {
 	}
 	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(k.Login.User)
 	settings := "security.protocol=" + k.Protocol + "\nsasl.mechanism=" + k.Login.Mechanism +
-		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` + shownPassword + `";` + "\n"
-	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"), "BOOTSTRAP", strings.Join(k.Bootstrap, ",")+" --command-config client.properties")
+		"\nsasl.jaas.config=org.apache.kafka.common.security." + module + ` required username="` + quoted + `" password="` +
+		shownPassword + `";` + "\n"
+	tools := strings.ReplaceAll(strings.TrimPrefix(snippetTools, "\n"),
+		"BOOTSTRAP", strings.Join(k.Bootstrap, ",")+" --command-config client.properties")
 	return []view.Snippet{
 		{ID: "properties", Title: "client.properties", Language: "properties", Text: settings},
 		{ID: "host", Title: "Command line", Language: "sh", Text: tools},

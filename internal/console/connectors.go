@@ -18,9 +18,11 @@ import (
 func (t *routeTable) connectors() {
 	t.tag = "connectors"
 	const c = "/clusters/{cluster}/connectors"
-	t.get(c, "listConnectors", "The Kafka Connect clusters and their connectors. On a cluster with logins this needs ALTER on the cluster, because Connect knows no users.", noInput((*call).listConnectors))
+	t.get(c, "listConnectors", "The Kafka Connect clusters and their connectors. "+
+		"On a cluster with logins this needs ALTER on the cluster, because Connect knows no users.", noInput((*call).listConnectors))
 	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "The config of a connector, without secrets.", noInput((*call).connectorConfig))
-	t.post(c+"/{connect}/{connector}", "changeConnector", "Restart, pause, resume or stop a connector, or restart a task.", change((*call).changeConnector))
+	t.post(c+"/{connect}/{connector}", "changeConnector", "Restart, pause, resume or stop a connector, or restart a task.",
+		change((*call).changeConnector))
 }
 
 // connectClusters returns the Connect clusters of the cluster in the path. Connect would do
@@ -81,7 +83,8 @@ func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
 func connectorView(name string, c connectors.Connector) view.Connector {
 	const maxTrace = 16 << 10
 	s := c.Status
-	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"], State: s.Connector.State, Worker: s.Connector.Worker,
+	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"],
+		State: s.Connector.State, Worker: s.Connector.Worker,
 		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: wording.Clip(s.Connector.Trace, maxTrace)}
 	if s.Connector.State == "FAILED" {
 		v.Failed++
@@ -106,9 +109,13 @@ func connectProblem(err error) error {
 		if refused.Status == http.StatusNotFound || refused.Status == http.StatusConflict {
 			status = refused.Status
 		}
-		return &failure.Error{Status: status, Code: failure.CodeNotAvailable, Message: "Kafka Connect refuses: " + wording.Clip(refused.Message, 1000)}
+		return &failure.Error{
+			Status: status, Code: failure.CodeNotAvailable, Message: "Kafka Connect refuses: " + wording.Clip(refused.Message, 1000),
+		}
 	}
-	return &failure.Error{Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: "Kafka Connect does not answer: " + wording.Clip(err.Error(), 300)}
+	return &failure.Error{
+		Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: "Kafka Connect does not answer: " + wording.Clip(err.Error(), 300),
+	}
 }
 
 func (c *call) connectorConfig() (view.ConnectorConfig, error) {

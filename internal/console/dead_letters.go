@@ -14,8 +14,10 @@ import (
 func (t *routeTable) deadLetters() {
 	t.tag = "dead letters"
 	const c = "/clusters/{cluster}/topics/{topic}"
-	t.get(c+"/dead-letters", "listDeadLetters", "A page of records that could not be processed: where they come from, why, and whether they were sent back.", withQuery((*call).listDeadLetters))
-	t.post(c+"/redrive", "redrive", "Send dead letters back to where they come from: progress, then an end. Close the connection to stop.", ndjson[view.Redrive, view.RedriveEvent](true, (*call).redrive))
+	t.get(c+"/dead-letters", "listDeadLetters", "A page of records that could not be processed: "+
+		"where they come from, why, and whether they were sent back.", withQuery((*call).listDeadLetters))
+	t.post(c+"/redrive", "redrive", "Send dead letters back to where they come from: progress, then an end. Close the connection to stop.",
+		ndjson[view.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
 func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
@@ -59,7 +61,8 @@ func deadLetter(r *kgo.Record, memory *redriveMemory) view.DeadLetter {
 		Key: payload(r.Key, previewBytes), Value: payload(r.Value, previewBytes), SentBack: memory.has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
-		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition, Offset: view.Int64(o.Offset), Reader: text(o.Reader, 249),
+		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,
+			Offset: view.Int64(o.Offset), Reader: text(o.Reader, 249),
 			Error: text(o.Error, 500), Message: text(o.Message, 2000), Trace: text(o.Trace, 16<<10), Attempts: o.Attempts}
 	}
 	return v

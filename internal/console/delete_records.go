@@ -80,7 +80,8 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 		case at == -1:
 			continue // the current end
 		case at < from[o.Partition] || at > to[o.Partition]:
-			return failure.Invalid("offsets", fmt.Sprintf("Partition %d has offsets from %d to %d.", o.Partition, from[o.Partition], to[o.Partition]))
+			return failure.Invalid("offsets", fmt.Sprintf("Partition %d has offsets from %d to %d.",
+				o.Partition, from[o.Partition], to[o.Partition]))
 		}
 		to[o.Partition] = at
 	}
@@ -101,7 +102,8 @@ func choosePartitions(t *sampler.Topic, chosen []int32) ([]int32, error) {
 	chosen = slices.Compact(chosen)
 	for _, p := range chosen {
 		if p < 0 || int(p) >= len(t.Partitions) {
-			return nil, failure.Invalid("partitions", fmt.Sprintf("%s has no partition %d: they are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
+			return nil, failure.Invalid("partitions",
+				fmt.Sprintf("%s has no partition %d: they are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
 		}
 	}
 	return chosen, nil
@@ -126,5 +128,6 @@ func deleteRecordsCommand(k *cluster, topic string, to map[int32]int64) string {
 	if err != nil {
 		panic("BUG: " + err.Error()) // numbers and text can always be encoded
 	}
-	return "echo " + shellQuote(string(b)) + " > delete.json && " + k.command("kafka-delete-records", "--offset-json-file", "delete.json").String()
+	return "echo " + shellQuote(string(b)) + " > delete.json && " +
+		k.command("kafka-delete-records", "--offset-json-file", "delete.json").String()
 }

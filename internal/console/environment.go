@@ -15,7 +15,8 @@ import (
 )
 
 var clusterVariable = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^KAFKA_CLUSTERS_(\d{1,3})_(NAME|BOOTSTRAP_?SERVERS|READ_?ONLY|PROPERTIES_[A-Z0-9_]+|KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD))$`)
+	return regexp.MustCompile(`^KAFKA_CLUSTERS_(\d{1,3})_(NAME|BOOTSTRAP_?SERVERS|READ_?ONLY|PROPERTIES_[A-Z0-9_]+|` +
+		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD))$`)
 })
 
 // EnvironmentClusters returns the clusters defined by KAFKA_CLUSTERS_<n>_NAME,

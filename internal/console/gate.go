@@ -89,7 +89,10 @@ func (s *Server) serveAPI(c *call, path string) error {
 	}
 	switch rt, known := findRoute(s.routes(), r); {
 	case known && rt == nil:
-		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "This address does not take " + wording.Clip(c.r.Method, 10) + "."}
+		return &failure.Error{
+			Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid,
+			Message: "This address does not take " + wording.Clip(c.r.Method, 10) + ".",
+		}
 	case rt == nil:
 		return failure.NotFound("There is nothing at this address.")
 	}
@@ -131,12 +134,18 @@ func (c *call) checkMayChange() error {
 	const code, hint = failure.CodeReadOnly, "Ask whoever runs this console."
 	switch {
 	case c.s.o.ReadOnly:
-		return &failure.Error{Status: http.StatusForbidden, Code: code, Message: "This console only shows and changes nothing (console.read.only).", Hint: hint}
+		return &failure.Error{
+			Status: http.StatusForbidden, Code: code, Message: "This console only shows and changes nothing (console.read.only).", Hint: hint,
+		}
 	case c.identity.readOnly:
-		return &failure.Error{Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("%s may look but not change anything.", c.identity.name), Hint: hint}
+		return &failure.Error{
+			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("%s may look but not change anything.", c.identity.name), Hint: hint,
+		}
 	}
 	if k := c.find(c.pathValue("cluster")); k != nil && k.ReadOnly {
-		return &failure.Error{Status: http.StatusForbidden, Code: code, Message: "The cluster " + k.Name + " is set to be shown only.", Hint: hint}
+		return &failure.Error{
+			Status: http.StatusForbidden, Code: code, Message: "The cluster " + k.Name + " is set to be shown only.", Hint: hint,
+		}
 	}
 	return nil
 }

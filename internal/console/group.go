@@ -27,7 +27,9 @@ func (c *call) findGroup() (*cluster, *sampler.Group, *sampler.Ends, error) {
 	}
 	s := g.Get(c.pathValue("group"))
 	if s == nil {
-		return nil, nil, nil, &failure.Error{Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "There is no group " + wording.Clip(c.pathValue("group"), 200) + "."}
+		return nil, nil, nil, &failure.Error{
+			Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "There is no group " + wording.Clip(c.pathValue("group"), 200) + ".",
+		}
 	}
 	return k, s, e, nil
 }
@@ -120,7 +122,8 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 func offsetProblem(e sampler.PartitionEnds, committed int64) string {
 	switch {
 	case e.Start >= 0 && committed < e.Start:
-		return fmt.Sprintf("The committed offset is before the first record that is left: %s were deleted unread.", wording.Count(int(e.Start-committed), "record"))
+		return fmt.Sprintf("The committed offset is before the first record that is left: %s were deleted unread.",
+			wording.Count(int(e.Start-committed), "record"))
 	case e.End >= 0 && committed > e.End:
 		return "The committed offset is beyond the end: the topic was made anew, or the leader lost records."
 	}

@@ -196,7 +196,9 @@ func (c *call) exportGroups(q view.GroupQuery) error {
 	w := c.newCSV("groups")
 	_ = w.Write([]string{"group", "type", "state", "protocol", "coordinator", "members", "topics", "lag"})
 	for _, r := range rows {
-		_ = w.Write([]string{safeCell(r.Name), r.Type, r.State, safeCell(r.Protocol), text(r.Coordinator), text(r.Members), text(r.Topics), text(r.Lag)})
+		_ = w.Write([]string{
+			safeCell(r.Name), r.Type, r.State, safeCell(r.Protocol), text(r.Coordinator), text(r.Members), text(r.Topics), text(r.Lag),
+		})
 	}
 	w.Flush()
 	return ignoreDisconnect(w.Error())

@@ -50,7 +50,8 @@ func TestGroups(t *testing.T) {
 		return g.Lag == 10 && len(g.MemberList) == 1
 	})
 	m := g.MemberList[0]
-	if g.State != "Stable" || m.ClientID != "reader" || m.Partitions != 2 || m.Lag != 10 || len(g.Offsets) != 2 || g.Offsets[0].Member != m.ID {
+	if g.State != "Stable" || m.ClientID != "reader" || m.Partitions != 2 || m.Lag != 10 || len(g.Offsets) != 2 ||
+		g.Offsets[0].Member != m.ID {
 		t.Errorf("group %+v", g)
 	}
 	if g.TimeBehind == nil || *g.TimeBehind < view.Millis(time.Since(time.Unix(1_700_000_040, 0)).Milliseconds()) {
@@ -63,7 +64,8 @@ func TestGroups(t *testing.T) {
 	}
 	w.refused("POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest}, 409, "NON_EMPTY_GROUP")
 	w.refused("DELETE", "groups/Pizza", nil, 409, "NON_EMPTY_GROUP")
-	if r := get[view.ResetResult](w, "POST", "groups/Pizza/reset?dryRun=true", view.Reset{To: view.ResetEarliest}); r.Blocked == "" || r.Reread != 30 {
+	if r := get[view.ResetResult](w, "POST", "groups/Pizza/reset?dryRun=true", view.Reset{To: view.ResetEarliest}); r.Blocked == "" ||
+		r.Reread != 30 {
 		t.Errorf("the preview is %+v", r)
 	}
 	c.CloseAllowingRebalance()
@@ -86,7 +88,8 @@ func TestGroups(t *testing.T) {
 	if !strings.Contains(csv, "Pizza,classic,Empty") {
 		t.Errorf("CSV %s", csv)
 	}
-	if r := get[view.DeletedOffsets](w, "POST", "groups/Pizza/delete-offsets", view.DeleteOffsets{Topic: "t", Partitions: []int32{1}}); len(r.Partitions) != 1 || !r.Partitions[0].OK {
+	if r := get[view.DeletedOffsets](w, "POST", "groups/Pizza/delete-offsets",
+		view.DeleteOffsets{Topic: "t", Partitions: []int32{1}}); len(r.Partitions) != 1 || !r.Partitions[0].OK {
 		t.Errorf("deleted %+v", r)
 	}
 	if g := get[view.Group](w, "GET", "groups/Pizza", nil); len(g.Offsets) != 1 {
@@ -118,7 +121,8 @@ func TestResetForms(t *testing.T) {
 		"duration": {view.Reset{To: view.ResetDuration, DurationMs: number(0)}, "[5 5]", "--by-duration PT"},
 		"group":    {view.Reset{To: view.ResetGroup, FromGroup: "other"}, "[20 20]", "--from-file plan.csv --execute"},
 		"plan":     {view.Reset{To: view.ResetPlan, Offsets: base[:1]}, "[10]", "t,0,10"},
-		"scope":    {view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{1}}}}, "[20]", "--topic t:1 --to-latest"},
+		"scope": {view.Reset{To: view.ResetLatest, Scope: []view.TopicPartitions{{Topic: "t", Partitions: []int32{1}}}},
+			"[20]", "--topic t:1 --to-latest"},
 	} {
 		get[view.ResetResult](w, "POST", "groups/g/reset", view.Reset{To: view.ResetPlan, Offsets: base})
 		if form.in.To == view.ResetDuration { // between two seconds, with a large margin
@@ -171,7 +175,9 @@ func TestResetForms(t *testing.T) {
 // The reasons for a group's lag that the protocol reveals.
 func TestWhy(t *testing.T) {
 	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[sampler.Metadata]{}}}
-	k.Meta.Newest.Store(&sampler.Metadata{Topics: map[string]*sampler.Topic{"t": {Name: "t", Partitions: []sampler.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}}})
+	k.Meta.Newest.Store(&sampler.Metadata{
+		Topics: map[string]*sampler.Topic{"t": {Name: "t", Partitions: []sampler.Partition{{Leader: 1}, {Leader: 1}, {Leader: -1}}}},
+	})
 	ends := func(values ...int64) *sampler.Ends {
 		e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
 		for _, v := range values {
@@ -196,16 +202,26 @@ func TestWhy(t *testing.T) {
 	}{
 		"no committed offsets": {sampler.Group{}, ends(5), nil, view.Group{GroupRow: view.GroupRow{Lag: -1}}, "no_offsets"},
 		"caught up":            {sampler.Group{}, ends(5), nil, view.Group{}, "caught_up"},
-		"no members":           {sampler.Group{State: "Empty", Commits: at(0)}, ends(5), nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "no_members"},
-		"rebalancing":          {sampler.Group{State: "PreparingRebalance", Members: members, Commits: at(0)}, ends(5), nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "rebalancing"},
-		"silent":               {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_committing"},
-		"slow queue":           {sampler.Group{Kind: kindShare, State: "Stable", Members: members, Commits: at(0, 0)}, ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_accepting"},
-		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5), []sampler.BlockingTransaction{{TopicPartition: sampler.TopicPartition{Topic: "t", Partition: 0}, Stable: 3, End: 5, Transaction: &sampler.Transaction{ID: "x"}, OpenMs: 180_000}},
+		"no members": {sampler.Group{State: "Empty", Commits: at(0)}, ends(5), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 5}}, "no_members"},
+		"rebalancing": {sampler.Group{State: "PreparingRebalance", Members: members, Commits: at(0)}, ends(5),
+			nil, view.Group{GroupRow: view.GroupRow{Lag: 5}}, "rebalancing"},
+		"silent": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(5, 5), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_committing"},
+		"slow queue": {sampler.Group{Kind: kindShare, State: "Stable", Members: members, Commits: at(0, 0)},
+			ends(5, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 10}}, "not_accepting"},
+		"transaction": {sampler.Group{State: "Stable", Members: members, Commits: at(3)}, ends(5),
+			[]sampler.BlockingTransaction{{TopicPartition: sampler.TopicPartition{Topic: "t", Partition: 0}, Stable: 3,
+				End: 5, Transaction: &sampler.Transaction{ID: "x"}, OpenMs: 180_000}},
 			view.Group{GroupRow: view.GroupRow{Lag: 2}}, "open_transaction"},
-		"hot":       {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(1000, 5), nil, view.Group{GroupRow: view.GroupRow{Lag: 1005}, Out: 5}, "hot_partition"},
-		"few":       {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil, view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5}, "few_members"},
-		"slow":      {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil, view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "too_slow"},
-		"no leader": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0, 0)}, ends(50, 50, 50), nil, view.Group{GroupRow: view.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
+		"hot": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(1000, 5), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 1005}, Out: 5}, "hot_partition"},
+		"few": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5}, "few_members"},
+		"slow": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0)}, ends(50, 50), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 100}, Out: 5, In: 10}, "too_slow"},
+		"no leader": {sampler.Group{State: "Stable", Members: members, Commits: at(0, 0, 0)}, ends(50, 50, 50), nil,
+			view.Group{GroupRow: view.GroupRow{Lag: 150}, Out: 5}, "no_leader"},
 	} {
 		found := explainLag(k, &c.s, c.e, c.held, &c.v)
 		if !slices.ContainsFunc(found, func(f view.Finding) bool { return f.Code == c.want && f.Sentence != "" }) {

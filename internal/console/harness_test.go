@@ -157,8 +157,9 @@ func (w *world) fill(topic string, partitions, n int, value func(i int) string) 
 	c := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	var records []*kgo.Record
 	for i := range n {
-		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i % partitions), Timestamp: time.UnixMilli(int64(1_700_000_000_000 + i*1000)),
-			Key: fmt.Appendf(nil, "key-%d", i%7), Value: []byte(value(i))})
+		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i % partitions),
+			Timestamp: time.UnixMilli(int64(1_700_000_000_000 + i*1000)),
+			Key:       fmt.Appendf(nil, "key-%d", i%7), Value: []byte(value(i))})
 	}
 	if err := c.ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)

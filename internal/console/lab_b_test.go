@@ -12,7 +12,8 @@ func TestLabPartB(t *testing.T) {
 	w := newWorld(t)
 	// 0. Create mytopic with 5 partitions.
 	made := get[view.Done](w, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 3})
-	if !strings.Contains(made.Command, "kafka-topics --bootstrap-server") || !strings.HasSuffix(made.Command, "--create --topic mytopic --partitions 5 --replication-factor 3") {
+	if !strings.Contains(made.Command, "kafka-topics --bootstrap-server") ||
+		!strings.HasSuffix(made.Command, "--create --topic mytopic --partitions 5 --replication-factor 3") {
 		t.Errorf("the command line is %s", made.Command)
 	}
 	// 1. Find it, with its replicas, in-sync replicas and configs.
@@ -46,7 +47,9 @@ func TestLabPartB(t *testing.T) {
 	// 4. and 5. Ten messages with the same key are in the partition that Java's partitioner
 	// selects.
 	key := "my key"
-	keyed := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Key: &key, Value: &value}}, Copies: 10})
+	keyed := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{
+		Messages: []view.NewMessage{{Key: &key, Value: &value}}, Copies: 10,
+	})
 	if len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 || keyed.Partitions[0].Count != 10 {
 		t.Fatalf("written: %+v", keyed.Partitions)
 	}

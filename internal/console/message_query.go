@@ -68,7 +68,9 @@ func compileFields(names []string) ([]filter.Field, error) {
 	for _, name := range names {
 		f, err := filter.CompileField(name)
 		if err != nil {
-			return nil, &failure.Error{Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is no field: " + err.Error()}
+			return nil, &failure.Error{
+				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is no field: " + err.Error(),
+			}
 		}
 		all = append(all, f)
 	}
@@ -194,7 +196,9 @@ func (c *call) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPa
 // scan creates a scan for a plan.
 func (p *queryPlan) scan(budget scanBudget) *scan {
 	s := &scan{forward: p.cursor.Forward, filter: p.filter, budget: budget, now: p.k.Now,
-		fetch: &sampler.Fetcher{Cluster: p.k.Cluster, Topic: p.topic, Committed: p.query.Isolation == view.ReadCommitted, Control: p.query.Control, MaxBytes: 256 << 10}}
+		fetch: &sampler.Fetcher{
+			Cluster: p.k.Cluster, Topic: p.topic, Committed: p.query.Isolation == view.ReadCommitted, Control: p.query.Control, MaxBytes: 256 << 10,
+		}}
 	if p.filter != nil || budget == longBudget {
 		s.fetch.MaxBytes = 1 << 20
 	}

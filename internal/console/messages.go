@@ -120,7 +120,8 @@ func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset 
 			return r, nil
 		}
 	}
-	return nil, failure.NotFound("There is no message at offset " + strconv.FormatInt(offset, 10) + ": it was deleted or compacted away, or does not exist yet.")
+	return nil, failure.NotFound("There is no message at offset " + strconv.FormatInt(offset, 10) +
+		": it was deleted or compacted away, or does not exist yet.")
 }
 
 // Size limits for a complete message.

@@ -101,7 +101,10 @@ func TestPositions(t *testing.T) {
 	if len(page.Messages) != 3 {
 		t.Errorf("until the third second there are %d messages", len(page.Messages))
 	}
-	for _, query := range []string{"position=offset", "position=time", "position=nowhere", "partitions=7", "partitions=x", "cursor=abc", "cursor=e30", "limit=x", "offset=1.5&position=offset", "filter=key"} {
+	for _, query := range []string{
+		"position=offset", "position=time", "position=nowhere", "partitions=7", "partitions=x", "cursor=abc", "cursor=e30",
+		"limit=x", "offset=1.5&position=offset", "filter=key",
+	} {
 		w.refused("GET", "topics/t/messages?"+query, nil, 400, "INVALID_REQUEST")
 	}
 	w.refused("GET", "topics/nothing/messages", nil, 404, "UNKNOWN_TOPIC_OR_PARTITION")
@@ -111,7 +114,9 @@ func TestScanTellsProgress(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 3)
 	w.fill("t", 3, 600, func(i int) string { return fmt.Sprintf(`{"n":%d,"id":%d}`, i, 9007199254740993+int64(i)) })
-	_, text := w.send("POST", "topics/t/messages/scan", view.MessageQuery{Position: view.PositionOldest, Filter: "value.n >= 590 && value.id != 9007199254741592"})
+	_, text := w.send("POST", "topics/t/messages/scan", view.MessageQuery{
+		Position: view.PositionOldest, Filter: "value.n >= 590 && value.id != 9007199254741592",
+	})
 	events := readLines[view.ScanEvent](t, text)
 	found := 0
 	for _, e := range events {
@@ -168,7 +173,9 @@ func TestExport(t *testing.T) {
 	w.topic("t", 2)
 	w.fill("t", 2, 10, func(i int) string { return fmt.Sprintf(`{"id":%d}`, 9007199254740993+int64(i)) })
 	raw := "AP8="
-	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Key: &raw, Value: &raw, Encoding: view.EncodingBase64}}})
+	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
+		Messages: []view.NewMessage{{Key: &raw, Value: &raw, Encoding: view.EncodingBase64}},
+	})
 	_, _, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/export?position=oldest", "")
 	rows := readLines[exportedRecord](t, text)
 	if len(rows) != 11 || *rows[3].Value != `{"id":9007199254740996}` || rows[10].Encoding != view.EncodingBase64 || *rows[10].Value != raw {
@@ -221,12 +228,15 @@ func TestProduceChecks(t *testing.T) {
 		}
 	}
 	dry := get[view.Produced](w, "POST", "topics/t/messages?dryRun=true", view.Produce{Messages: []view.NewMessage{{Key: &text}}})
-	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != partitionOf([]byte("x"), 2) || !strings.Contains(dry.Command, "kafka-console-producer") {
+	if !dry.DryRun || dry.Written != 0 || dry.Records[0].Partition != partitionOf([]byte("x"), 2) ||
+		!strings.Contains(dry.Command, "kafka-console-producer") {
 		t.Errorf("dry run %+v", dry)
 	}
 	one := int32(1)
 	at := view.Int64(1234)
-	got := get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}}})
+	got := get[view.Produced](w, "POST", "topics/t/messages", view.Produce{
+		Acks: "leader", Messages: []view.NewMessage{{Partition: &one, Timestamp: &at, Headers: []view.NewHeader{{Name: "a", Value: nil}}}},
+	})
 	m := get[view.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
 	if !m.Key.Null || !m.Value.Null || !m.Headers[0].Value.Null || m.Timestamp != 1234 {
 		t.Errorf("a tombstone came back as %+v", m)
@@ -238,7 +248,9 @@ func TestResendAndCopy(t *testing.T) {
 	w.topic("a", 3)
 	w.topic("b", 3)
 	w.fill("a", 3, 60, strconv.Itoa)
-	sent := get[view.Produced](w, "POST", "topics/a/messages/resend", view.Resend{Messages: []view.RecordRef{{Partition: 1, Offset: 3}}, Topic: "b"})
+	sent := get[view.Produced](w, "POST", "topics/a/messages/resend", view.Resend{
+		Messages: []view.RecordRef{{Partition: 1, Offset: 3}}, Topic: "b",
+	})
 	if sent.Written != 1 || sent.Records[0].Partition != partitionOf([]byte("key-3"), 3) {
 		t.Errorf("sent %+v", sent)
 	}
@@ -249,7 +261,8 @@ func TestResendAndCopy(t *testing.T) {
 	if end := events[len(events)-1].End; end == nil || end.Written != 10 {
 		t.Fatalf("copied %s", text)
 	}
-	page := get[view.MessagePage](w, "GET", "topics/b/messages?position=oldest&filter="+url.QueryEscape(`headers["brolga-origin-topic"] == "a"`), nil)
+	page := get[view.MessagePage](w, "GET",
+		"topics/b/messages?position=oldest&filter="+url.QueryEscape(`headers["brolga-origin-topic"] == "a"`), nil)
 	if len(page.Messages) != 10 || page.Messages[0].Timestamp != 1_700_000_050_000 || page.Messages[0].Value.Data != "50" {
 		t.Errorf("in b there are %d", len(page.Messages))
 	}
@@ -385,7 +398,8 @@ func TestTransactions(t *testing.T) {
 	if m := get[view.Message](w, "GET", "topics/t/messages/0/2", nil); m.Outcome != view.OutcomeAborted {
 		t.Errorf("alone it is %q", m.Outcome)
 	}
-	if p := w.refused("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400, "INVALID_REQUEST"); !strings.Contains(p.Message, "marker") {
+	if p := w.refused("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400,
+		"INVALID_REQUEST"); !strings.Contains(p.Message, "marker") {
 		t.Errorf("problem %+v", p)
 	}
 }

@@ -54,7 +54,9 @@ func partitionOf(key []byte, partitions int) int32 {
 // explainPartition returns the steps of the computation.
 func explainPartition(key []byte, partitions int32) view.Partitioner {
 	const maxSteps = 16
-	v := view.Partitioner{Key: validUTF8(string(key)), Bytes: hex.EncodeToString(key[:min(len(key), 1024)]), Length: len(key), Partitions: partitions}
+	v := view.Partitioner{
+		Key: validUTF8(string(key)), Bytes: hex.EncodeToString(key[:min(len(key), 1024)]), Length: len(key), Partitions: partitions,
+	}
 	v.Seed = fmt.Sprintf("0x%08x ^ %d = 0x%08x", murmurSeed, len(key), murmurSeed^uint32(len(key)))
 	v.Hash = murmur2(key, func(part []byte, k, h uint32) {
 		s := view.Murmur2Step{What: hex.EncodeToString(part), H: fmt.Sprintf("0x%08x", h)}

@@ -38,7 +38,10 @@ func leads(lab bool) func(method, path string) (to led, known bool) {
 // Any path leads to a route with all its variables, or to none.
 func FuzzPaths(f *testing.F) {
 	find := leads(true)
-	for _, p := range []string{"/clusters/a/topics/b", "/clusters/a/topics/b%2Fc/messages/1/2/key", "/meta", "/clusters//topics", "/a/%zz", "/clusters/x/topics/bulk", "//meta", "/x/../meta"} {
+	for _, p := range []string{
+		"/clusters/a/topics/b", "/clusters/a/topics/b%2Fc/messages/1/2/key", "/meta", "/clusters//topics", "/a/%zz",
+		"/clusters/x/topics/bulk", "//meta", "/x/../meta",
+	} {
 		f.Add("GET", p)
 	}
 	f.Fuzz(func(t *testing.T, method, path string) {

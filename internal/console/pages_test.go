@@ -39,7 +39,8 @@ func TestLab(t *testing.T) {
 	if lab := get[view.Lab](w, "GET", "/api/v1/lab", nil); len(lab.Brokers) != 1 {
 		t.Errorf("lab %+v", lab)
 	}
-	if d := get[view.Done](w, "POST", "/api/v1/lab/brokers/1?dryRun=true", view.LabAction{Action: view.LabStop}); d.Command != "brolga lab stop 1" || len(stub.done) != 0 {
+	if d := get[view.Done](w, "POST", "/api/v1/lab/brokers/1?dryRun=true",
+		view.LabAction{Action: view.LabStop}); d.Command != "brolga lab stop 1" || len(stub.done) != 0 {
 		t.Errorf("dry run %+v", d)
 	}
 	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabStop})
@@ -111,15 +112,23 @@ func TestOverviewAndBrokers(t *testing.T) {
 func TestVerdict(t *testing.T) {
 	w := newWorld(t)
 	k := w.s.clusters.find("fake")
-	topic := &sampler.Topic{Name: "t", ReplicationFactor: 2, UnderReplicated: 2, Offline: 1, Partitions: []sampler.Partition{{Leader: -1, Replicas: []int32{2, 1}}, {Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}}}}
-	m := &sampler.Metadata{Controller: 1, Topics: map[string]*sampler.Topic{"t": topic}, Names: []string{"t"}, Brokers: []sampler.Broker{{ID: 1, Online: true}, {ID: 2}}}
+	topic := &sampler.Topic{
+		Name: "t", ReplicationFactor: 2, UnderReplicated: 2, Offline: 1, Partitions: []sampler.Partition{
+			{Leader: -1, Replicas: []int32{2, 1}}, {Leader: 1, Replicas: []int32{1, 2}, ISR: []int32{1}},
+		},
+	}
+	m := &sampler.Metadata{
+		Controller: 1, Topics: map[string]*sampler.Topic{"t": topic}, Names: []string{"t"},
+		Brokers: []sampler.Broker{{ID: 1, Online: true}, {ID: 2}},
+	}
 	c := &call{Context: t.Context(), s: w.s, route: &route{}}
 	v := c.verdict(k, m, nil, nil)
 	var codes []string
 	for _, f := range v.Findings {
 		codes = append(codes, f.Code)
 	}
-	if got := strings.Join(codes, " "); v.Status != view.LevelBad || got != "broker_down offline_partitions under_replicated" || v.Sentence != "Broker 2 is down; 1 partition has no leader; 2 partitions lack replicas." {
+	if got := strings.Join(codes, " "); v.Status != view.LevelBad || got != "broker_down offline_partitions under_replicated" ||
+		v.Sentence != "Broker 2 is down; 1 partition has no leader; 2 partitions lack replicas." {
 		t.Errorf("%s: %s (%s)", v.Status, v.Sentence, got)
 	}
 }
@@ -177,8 +186,10 @@ func TestOfflineCluster(t *testing.T) {
 }
 
 func TestEnvironment(t *testing.T) {
-	got, err := EnvironmentClusters([]string{"KAFKA_CLUSTERS_1_BOOTSTRAP_SERVERS=b:2,c:3", "KAFKA_CLUSTERS_0_NAME=local", "KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=a:1",
-		"KAFKA_CLUSTERS_0_READONLY=true", "KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL", "KAFKA_BROKER_ID=1", "KAFKA_CLUSTERS_0_METRICS_PORT=1"})
+	got, err := EnvironmentClusters([]string{"KAFKA_CLUSTERS_1_BOOTSTRAP_SERVERS=b:2,c:3", "KAFKA_CLUSTERS_0_NAME=local",
+		"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=a:1",
+		"KAFKA_CLUSTERS_0_READONLY=true", "KAFKA_CLUSTERS_0_PROPERTIES_SECURITY_PROTOCOL=SSL", "KAFKA_BROKER_ID=1",
+		"KAFKA_CLUSTERS_0_METRICS_PORT=1"})
 	if err != nil || len(got) != 2 {
 		t.Fatal(got, err)
 	}
@@ -195,7 +206,10 @@ func TestEnvironment(t *testing.T) {
 
 // If the console listens on all interfaces, the address in the log can be opened by users.
 func TestAddressCanBeOpened(t *testing.T) {
-	for listener, want := range map[string]string{"http://0.0.0.0:0/x": `^http://localhost:\d+/x$`, "http://[::]:0": `^http://localhost:\d+$`, "http://127.0.0.1:0": `^http://127\.0\.0\.1:\d+$`} {
+	for listener, want := range map[string]string{
+		"http://0.0.0.0:0/x": `^http://localhost:\d+/x$`, "http://[::]:0": `^http://localhost:\d+$`,
+		"http://127.0.0.1:0": `^http://127\.0\.0\.1:\d+$`,
+	} {
 		s, where, err := Listen(listener, Options{Log: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
@@ -215,8 +229,12 @@ func TestAddressCanBeOpened(t *testing.T) {
 
 func TestArguments(t *testing.T) {
 	none := func(string) string { return "" }
-	a, err := parseArguments([]string{"--bootstrap", "a:1,b:2", "--name", "one", "--bootstrap=c:3", "--read-only", "--listener", "http://0.0.0.0:9/x", "--allowed-host", "h.example"}, nil, none)
-	if err != nil || len(a.Clusters) != 2 || a.Clusters[0].Name != "one" || len(a.Clusters[0].Bootstrap) != 2 || !a.ReadOnly || a.Hosts[0] != "h.example" {
+	a, err := parseArguments([]string{
+		"--bootstrap", "a:1,b:2", "--name", "one", "--bootstrap=c:3", "--read-only", "--listener", "http://0.0.0.0:9/x",
+		"--allowed-host", "h.example",
+	}, nil, none)
+	if err != nil || len(a.Clusters) != 2 || a.Clusters[0].Name != "one" || len(a.Clusters[0].Bootstrap) != 2 ||
+		!a.ReadOnly || a.Hosts[0] != "h.example" {
 		t.Errorf("%+v %v", a, err)
 	}
 	for _, wrong := range [][]string{{"--name", "x"}, {"--bootstrap", ""}, {"rest"}, {"--nothing"}} {
@@ -224,7 +242,9 @@ func TestArguments(t *testing.T) {
 			t.Errorf("%v is accepted", wrong)
 		}
 	}
-	for address, want := range map[string]string{"http://localhost:8080": "localhost:8080 ", "http://0.0.0.0:80/": "0.0.0.0:80 ", "http://x:1/a/b/": "x:1 /a/b", "https://x:1": "x:1 "} {
+	for address, want := range map[string]string{
+		"http://localhost:8080": "localhost:8080 ", "http://0.0.0.0:80/": "0.0.0.0:80 ", "http://x:1/a/b/": "x:1 /a/b", "https://x:1": "x:1 ",
+	} {
 		host, path, err := ParseListener(address)
 		if err != nil || host+" "+path != want {
 			t.Errorf("%s: %s %s %v", address, host, path, err)

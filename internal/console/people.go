@@ -117,7 +117,8 @@ func (ps *people) watch(p *person) {
 		}
 		ps.s.sessions.expire()
 		if err := sampler.CheckLogin(p.ctx, p.cluster.Options, p.cluster.Log); errors.Is(err, sampler.ErrLogin) {
-			ps.s.log.Info("The cluster does not accept the password any more: the user is logged out of the console", "user", wording.Clip(p.User, 100))
+			ps.s.log.Info("The cluster does not accept the password any more: the user is logged out of the console",
+				"user", wording.Clip(p.User, 100))
 			ps.s.sessions.closeOf(p)
 		}
 	}

@@ -24,7 +24,10 @@ import (
 // topic orders, and bob who may do nothing. Each has the password pw.
 func newSecured(t *testing.T, change ...func(*Options)) *world {
 	t.Helper()
-	read := kfake.ACL{Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral, Operation: kmsg.ACLOperationRead, Allow: true}
+	read := kfake.ACL{
+		Resource: kmsg.ACLResourceTypeTopic, Name: "orders", Pattern: kmsg.ACLResourcePatternTypeLiteral,
+		Operation: kmsg.ACLOperationRead, Allow: true,
+	}
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(2, "orders", "secret"), kfake.EnableSASL(), kfake.EnableACLs(),
 		kfake.Superuser("SCRAM-SHA-256", "root", "pw"), kfake.User("SCRAM-SHA-256", "ada", "pw", read), kfake.User("PLAIN", "bob", "pw"))
 	if err != nil {
@@ -32,7 +35,9 @@ func newSecured(t *testing.T, change ...func(*Options)) *world {
 	}
 	t.Cleanup(fake.Close)
 	return newWorld(t, append([]func(*Options){func(o *Options) {
-		o.Clusters = []ClusterOptions{{Name: "fake", Source: view.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRefusing}}
+		o.Clusters = []ClusterOptions{
+			{Name: "fake", Source: view.SourceBuiltIn, Bootstrap: fake.ListenAddrs(), Mechanisms: sampler.LoginMechanisms, Dial: dialRefusing},
+		}
 	}}, change...)...)
 }
 
@@ -91,7 +96,9 @@ func TestPeopleSeeWhatTheyMay(t *testing.T) {
 func TestBadClusterLogins(t *testing.T) {
 	w := newSecured(t)
 	wrong := w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
-	for _, c := range []view.Credentials{{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"}, {User: "ada", Password: strings.Repeat("x", maxClusterPassword+1)}} {
+	for _, c := range []view.Credentials{
+		{User: "nobody", Password: "pw"}, {User: "ada"}, {Password: "pw"}, {User: "ada", Password: strings.Repeat("x", maxClusterPassword+1)},
+	} {
 		if got := w.refused("POST", "/api/v1/login", c, 401, "UNAUTHENTICATED"); got.Message != wrong.Message {
 			t.Errorf("%s: %q, not %q", c.User, got.Message, wrong.Message)
 		}
@@ -114,7 +121,8 @@ func TestANewPasswordEndsSessions(t *testing.T) {
 	w.login("root", "pw")
 	root := w.extra
 	trial := get[view.Done](w, "POST", "users?dryRun=true", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
-	if !strings.Contains(trial.Command, "--command-config client.properties --alter --entity-type users --entity-name ada") || strings.Contains(trial.Command, "n3w") {
+	if !strings.Contains(trial.Command, "--command-config client.properties --alter --entity-type users --entity-name ada") ||
+		strings.Contains(trial.Command, "n3w") {
 		t.Errorf("command %s", trial.Command)
 	}
 	get[view.Done](w, "POST", "users", view.NewPassword{Name: "ada", Mechanism: "SCRAM-SHA-256", Password: "n3w"})
@@ -130,7 +138,8 @@ func TestANewPasswordEndsSessions(t *testing.T) {
 		t.Errorf("ada sees %q", got)
 	}
 	w.extra = root
-	if got := get[view.UserList](w, "GET", "users", nil); len(got.Users) < 2 || got.Users[0].Name != "ada" || got.Users[0].Credentials[0].Mechanism != "SCRAM-SHA-256" {
+	if got := get[view.UserList](w, "GET", "users", nil); len(got.Users) < 2 || got.Users[0].Name != "ada" ||
+		got.Users[0].Credentials[0].Mechanism != "SCRAM-SHA-256" {
 		t.Errorf("users %+v", got)
 	}
 	get[view.Done](w, "DELETE", "users/ada", nil)
@@ -236,10 +245,15 @@ func dialRefusing(ctx context.Context, network, address string) (net.Conn, error
 // log in. There can be only one, because a password is for one cluster.
 func TestEnvironmentLogins(t *testing.T) {
 	at := func(n, more string) []string {
-		return []string{"KAFKA_CLUSTERS_" + n + "_BOOTSTRAPSERVERS=a:1", "KAFKA_CLUSTERS_" + n + "_PROPERTIES_SECURITY_PROTOCOL=SASL_SSL", "KAFKA_CLUSTERS_" + n + "_PROPERTIES_" + more}
+		return []string{
+			"KAFKA_CLUSTERS_" + n + "_BOOTSTRAPSERVERS=a:1", "KAFKA_CLUSTERS_" + n + "_PROPERTIES_SECURITY_PROTOCOL=SASL_SSL",
+			"KAFKA_CLUSTERS_" + n + "_PROPERTIES_" + more,
+		}
 	}
-	all, err := EnvironmentClusters(append(at("0", "SASL_MECHANISM=PLAIN"), at("1", `SASL_JAAS_CONFIG=x required username="a" password="b";`)...))
-	if err != nil || !slices.Equal(all[0].Mechanisms, []string{"PLAIN"}) || all[0].Properties["security.protocol"] != "SSL" || all[1].Mechanisms != nil {
+	all, err := EnvironmentClusters(append(at("0", "SASL_MECHANISM=PLAIN"),
+		at("1", `SASL_JAAS_CONFIG=x required username="a" password="b";`)...))
+	if err != nil || !slices.Equal(all[0].Mechanisms, []string{"PLAIN"}) || all[0].Properties["security.protocol"] != "SSL" ||
+		all[1].Mechanisms != nil {
 		t.Errorf("%+v %v", all, err)
 	}
 	_, err = New(Options{Log: slog.New(slog.DiscardHandler), Clusters: []ClusterOptions{all[0], all[0]}})

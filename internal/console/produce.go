@@ -37,7 +37,8 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 		}
 		return result, nil
 	}
-	if err := c.writeRecords(k, records, sampler.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)}, &result); err != nil {
+	if err := c.writeRecords(k, records, sampler.ProducerOptions{Compression: string(in.Compression), Acks: string(in.Acks)},
+		&result); err != nil {
 		return view.Produced{}, err
 	}
 	k.Ends.PollNow()

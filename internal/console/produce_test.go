@@ -28,11 +28,16 @@ func TestKeptPartsAreExact(t *testing.T) {
 		n := int32(i)
 		headers = append(headers, view.NewHeader{Keep: &n})
 	}
-	in := view.Produce{Compression: "snappy", Messages: []view.NewMessage{{From: from, Keep: []view.PayloadPart{view.PartKey, view.PartValue}, Headers: headers}}}
+	in := view.Produce{
+		Compression: "snappy", Messages: []view.NewMessage{
+			{From: from, Keep: []view.PayloadPart{view.PartKey, view.PartValue}, Headers: headers},
+		},
+	}
 	if got := get[view.Produced](w, "POST", "topics/t/messages", in); got.Written != 1 || got.Command != "" {
 		t.Errorf("written %+v", got)
 	}
-	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []view.PayloadPart{view.PartKey}, &edited, append(headers[2:3:3], view.NewHeader{Name: "new"})
+	in.Messages[0].Keep, in.Messages[0].Value, in.Messages[0].Headers = []view.PayloadPart{view.PartKey}, &edited,
+		append(headers[2:3:3], view.NewHeader{Name: "new"})
 	get[view.Produced](w, "POST", "topics/t/messages", in)
 
 	reader := w.client(kgo.ConsumeTopics("t"), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
@@ -90,7 +95,8 @@ func TestProduceCommand(t *testing.T) {
 	}{
 		{`printf '%s\n' one two 'it'\''s' | ` + tool, 0, []*kgo.Record{{Value: text("one")}, {Value: text("two")}, {Value: text("it's")}}},
 		{`printf '%s\n' 'k	v' | ` + tool + " --property parse.key=true", 0, []*kgo.Record{{Key: text("k"), Value: text("v")}}},
-		{`printf '%s\n' 'NULL	k	NULL' 'a:1,b:NULL	NULL	v' | ` + tool + " --property parse.headers=true --property parse.key=true --property null.marker=NULL", 0,
+		{`printf '%s\n' 'NULL	k	NULL' 'a:1,b:NULL	NULL	v' | ` + tool +
+			" --property parse.headers=true --property parse.key=true --property null.marker=NULL", 0,
 			[]*kgo.Record{{Key: text("k")}, {Value: text("v"), Headers: []kgo.RecordHeader{{Key: "a", Value: text("1")}, {Key: "b"}}}}},
 		{`for i in $(seq 2); do printf '%s\n' x; done | ` + tool, 2, []*kgo.Record{{Value: text("x")}, {Value: text("x")}}},
 		{"", 0, []*kgo.Record{{Value: text("two\nlines")}}},

@@ -49,7 +49,8 @@ func explainProduceError(err error) error {
 	switch {
 	case errors.Is(err, kerr.MessageTooLarge):
 		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,
-			Message: "The message is larger than the topic takes.", Hint: "max.message.bytes of the topic sets the limit, message.max.bytes of the brokers its default."}
+			Message: "The message is larger than the topic takes.",
+			Hint:    "max.message.bytes of the topic sets the limit, message.max.bytes of the brokers its default."}
 	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, kgo.ErrRecordRetries), errors.Is(err, context.DeadlineExceeded):
 		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "No leader took the message in time.",
 			Hint: "Look at the topic's partitions: is one without a leader, or with too few in-sync replicas?"}

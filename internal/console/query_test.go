@@ -11,7 +11,9 @@ import (
 
 // Whatever a query says, it is read or refused.
 func FuzzQuery(f *testing.F) {
-	for _, q := range []string{"q=a&limit=5&desc=true", "partitions=1&partitions=2&offset=9223372036854775807", "position=newest&until=-1", "limit=x", "sort=rows"} {
+	for _, q := range []string{
+		"q=a&limit=5&desc=true", "partitions=1&partitions=2&offset=9223372036854775807", "position=newest&until=-1", "limit=x", "sort=rows",
+	} {
 		f.Add(q)
 	}
 	f.Fuzz(func(t *testing.T, query string) {
@@ -19,7 +21,10 @@ func FuzzQuery(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, into := range []any{&view.TopicQuery{}, &view.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &view.EventQuery{}, &view.TailQuery{}, &view.PartitionerQuery{}} {
+		for _, into := range []any{
+			&view.TopicQuery{}, &view.MessageQuery{}, &view.ExportQuery{}, &view.GroupQuery{}, &view.EventQuery{},
+			&view.TailQuery{}, &view.PartitionerQuery{},
+		} {
 			if err := fillQuery(reflect.ValueOf(into).Elem(), values); err != nil {
 				if _, ok := failure.Explain(err); !ok {
 					t.Fatalf("%q: %v", query, err)

@@ -59,7 +59,10 @@ func (c *call) reassignments() (view.Reassignments, error) {
 // reassignmentView estimates the progress of a reassignment: by bytes or, if these are
 // unknown, by the number of replicas that are in sync.
 func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogDirs, meta *sampler.Metadata) view.Move {
-	v := view.Move{Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas, Bytes: -1, Copied: -1}
+	v := view.Move{
+		Topic: m.Topic, Partition: m.Partition, Replicas: m.Replicas, Adding: m.AddingReplicas, Removing: m.RemovingReplicas,
+		Bytes: -1, Copied: -1,
+	}
 	p := sampler.TopicPartition{Topic: m.Topic, Partition: m.Partition}
 	if size := d.Largest(p); size >= 0 {
 		v.Bytes, v.Copied = view.Int64(size), view.Int64(size)

@@ -123,7 +123,10 @@ func (j *redriveJob) runAll() error {
 		return err
 	}
 	if !s.progress.Complete {
-		return &failure.Error{Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")), Hint: "Start it again: it goes on where it stopped."}
+		return &failure.Error{
+			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
+			Hint: "Start it again: it goes on where it stopped.",
+		}
 	}
 	return nil
 }

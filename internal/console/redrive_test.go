@@ -47,7 +47,8 @@ func TestRedrive(t *testing.T) {
 		t.Errorf("one: %+v", one)
 	}
 	trial := w.redrive("?dryRun=true", view.Redrive{})
-	if trial.Sent != 6 || trial.Before != 1 || trial.Failed != 1 || len(trial.Reasons) != 1 || len(trial.Targets) != 1 || trial.Targets[0].Name != "orders" {
+	if trial.Sent != 6 || trial.Before != 1 || trial.Failed != 1 || len(trial.Reasons) != 1 || len(trial.Targets) != 1 ||
+		trial.Targets[0].Name != "orders" {
 		t.Errorf("trial: %+v", trial)
 	}
 	if all := w.redrive("", view.Redrive{}); all.Sent != 6 || all.Before != 1 || all.Failed != 1 || len(all.Warnings) != 0 {
@@ -75,7 +76,8 @@ func TestRedrive(t *testing.T) {
 	if letters.Total != 8 || letters.SentBack != 7 || len(letters.Letters) != 8 || letters.Problem != "" {
 		t.Fatalf("letters: %+v", letters)
 	}
-	if l := letters.Letters[len(letters.Letters)-1]; l.Origin != nil && (!l.SentBack || l.Origin.Topic != "orders" || l.Origin.Message != "no") {
+	if l := letters.Letters[len(letters.Letters)-1]; l.Origin != nil &&
+		(!l.SentBack || l.Origin.Topic != "orders" || l.Origin.Message != "no") {
 		t.Errorf("letter: %+v", l)
 	}
 }

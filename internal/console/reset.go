@@ -111,7 +111,8 @@ func (c *call) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]s
 
 // findOffsets determines the new offsets.
 func (r *reset) findOffsets() error {
-	r.after, r.notes, r.bounds = map[sampler.TopicPartition]int64{}, map[sampler.TopicPartition]string{}, map[sampler.TopicPartition]sampler.Bounds{}
+	r.after, r.notes, r.bounds = map[sampler.TopicPartition]int64{}, map[sampler.TopicPartition]string{},
+		map[sampler.TopicPartition]sampler.Bounds{}
 	starts, ends := r.listOffsets(sampler.AtStart), r.listOffsets(sampler.AtEnd)
 	for _, p := range r.partitions {
 		for _, l := range []sampler.ListedOffset{starts[p], ends[p]} {
@@ -260,7 +261,9 @@ func (r *reset) result() view.ResetResult {
 	v := view.ResetResult{Done: view.Done{DryRun: r.c.dryRun, Command: r.command()}}
 	for _, p := range r.partitions {
 		after, moves := r.after[p]
-		row := view.ResetRow{Topic: p.Topic, Partition: p.Partition, Start: view.Int64(r.bounds[p].Start), End: view.Int64(r.bounds[p].End), Note: r.notes[p]}
+		row := view.ResetRow{
+			Topic: p.Topic, Partition: p.Partition, Start: view.Int64(r.bounds[p].Start), End: view.Int64(r.bounds[p].End), Note: r.notes[p],
+		}
 		before, had := r.s.Commits[p]
 		if had {
 			at := view.Int64(before.Offset)
@@ -284,7 +287,8 @@ func (r *reset) result() view.ResetResult {
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
-	v.Message = fmt.Sprintf("%s would be set: %d records read again, %d skipped.", wording.Count(len(r.after), "committed offset"), v.Reread, v.Skip)
+	v.Message = fmt.Sprintf("%s would be set: %d records read again, %d skipped.",
+		wording.Count(len(r.after), "committed offset"), v.Reread, v.Skip)
 	return v
 }
 
@@ -309,7 +313,8 @@ func (r *reset) commit(v *view.ResetResult) error {
 	if failed > 0 && failed == len(r.after) {
 		return problems[slices.SortedFunc(maps.Keys(problems), sampler.ComparePartitions)[0]]
 	}
-	v.Message = fmt.Sprintf("%s set: %d records will be read again, %d skipped.", wording.Count(len(r.after)-failed, "committed offset"), v.Reread, v.Skip)
+	v.Message = fmt.Sprintf("%s set: %d records will be read again, %d skipped.",
+		wording.Count(len(r.after)-failed, "committed offset"), v.Reread, v.Skip)
 	r.c.logChange(r.k, view.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)
 	return nil

@@ -41,7 +41,8 @@ func table() []route {
 func (t *routeTable) session() {
 	t.tag = "session"
 	t.get("/meta", "getMeta", "Who is asking, what may be done, which limits hold.", noInput((*call).meta))
-	t.post("/login", "login", "Log in; sets a cookie. Ten failures a minute lock the name for a minute.", withBody((*call).login)).Changes = false
+	t.post("/login", "login", "Log in; sets a cookie. Ten failures a minute lock the name for a minute.",
+		withBody((*call).login)).Changes = false
 	t.post("/logout", "logout", "Log out; ends the streams of the session.", changeWithoutBody((*call).logout)).Changes = false
 }
 
@@ -52,7 +53,8 @@ func (t *routeTable) clusters() {
 	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the page.", changeWithoutBody((*call).removeCluster))
 	const c = "/clusters/{cluster}"
 	t.get(c+"/overview", "getOverview", "How the cluster is, in words and numbers.", noInput((*call).overview))
-	t.get(c+"/history", "getClusterHistory", "What was read and written lately, how late groups are, how long requests take.", withQuery((*call).clusterHistory))
+	t.get(c+"/history", "getClusterHistory", "What was read and written lately, how late groups are, how long requests take.",
+		withQuery((*call).clusterHistory))
 	t.get(c+"/events", "listEvents", "What was noticed lately, newest first.", withQuery((*call).listEvents))
 	t.get(c+"/connect", "getConnect", "How to reach the cluster with one's own client.", noInput((*call).connect))
 }
@@ -80,22 +82,28 @@ func (t *routeTable) topic() {
 	t.post(c+"/delete-records", "deleteRecords", "Delete the beginning of partitions.", change((*call).deleteRecords))
 	t.post(c+"/elect-leaders", "electLeaders", "Make partitions choose a leader.", change((*call).electLeaders))
 	t.get(c+"/groups", "getTopicGroups", "The groups that read a topic.", withQuery((*call).topicGroups))
-	t.get(c+"/producers", "getTopicProducers", "Idempotent and transactional producers that leaders remember.", noInput((*call).topicProducers))
+	t.get(c+"/producers", "getTopicProducers", "Idempotent and transactional producers that leaders remember.",
+		noInput((*call).topicProducers))
 }
 
 func (t *routeTable) messages() {
 	t.tag = "messages"
 	const c = "/clusters/{cluster}/topics/{topic}"
 	t.get(c+"/messages", "listMessages", "A page of messages, merged over partitions by time.", withQuery((*call).listMessages))
-	t.post(c+"/messages/scan", "scanMessages", "Search: messages as they are found, progress, an end. Close the connection to cancel.", ndjson[view.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
-	t.get(c+"/messages/export", "exportMessages", "The messages of a query as a file.", download[view.ExportQuery](spec.File, (*call).exportMessages))
-	t.get(c+"/messages/tail", "tailMessages", "Follow a topic by server push; steer it with controlTail.", events[view.TailQuery, view.TailEvent]((*call).tailMessages))
+	t.post(c+"/messages/scan", "scanMessages", "Search: messages as they are found, progress, an end. Close the connection to cancel.",
+		ndjson[view.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
+	t.get(c+"/messages/export", "exportMessages", "The messages of a query as a file.",
+		download[view.ExportQuery](spec.File, (*call).exportMessages))
+	t.get(c+"/messages/tail", "tailMessages", "Follow a topic by server push; steer it with controlTail.",
+		events[view.TailQuery, view.TailEvent]((*call).tailMessages))
 	t.post("/tails/{stream}", "controlTail", "Pause a tail or let it go on.", withBody((*call).controlTail)).Changes = false
 	t.get(c+"/messages/{partition}/{offset}", "getMessage", "One message in full.", withQuery((*call).fullMessage))
-	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "The bytes of key, value or header-<n>, whole.", download[struct{}](spec.File, (*call).downloadPayload))
+	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "The bytes of key, value or header-<n>, whole.",
+		download[struct{}](spec.File, (*call).downloadPayload))
 	t.post(c+"/messages", "produceMessages", "Write messages.", change((*call).produce))
 	t.post(c+"/messages/resend", "resendMessages", "Write messages that exist once more.", change((*call).resend))
-	t.post(c+"/messages/copy", "copyMessages", "Copy the messages of a query to another topic: progress, then an end. Close the connection to stop.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
+	t.post(c+"/messages/copy", "copyMessages", "Copy the messages of a query to another topic: progress, then an end. "+
+		"Close the connection to stop.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
 	t.get(c+"/searches", "listSearches", "The saved searches of a topic.", noInput((*call).listSearches))
 	t.post(c+"/searches", "saveSearch", "Save a search for everybody who uses the console.", change((*call).saveSearch))
 	t.del(c+"/searches/{search}", "removeSearch", "Remove a saved search.", changeWithoutBody((*call).removeSearch))
@@ -106,21 +114,26 @@ func (t *routeTable) groups() {
 	t.tag = "groups"
 	const c = "/clusters/{cluster}/groups"
 	t.get(c, "listGroups", "A page of groups.", withQuery((*call).listGroups))
-	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "All groups that match, as CSV.", download[view.GroupQuery](spec.CSV, (*call).exportGroups))
+	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "All groups that match, as CSV.",
+		download[view.GroupQuery](spec.CSV, (*call).exportGroups))
 	t.post(c+"/delete", "deleteGroups", "Delete several groups without members.", change((*call).deleteGroups))
 	t.get(c+"/{group}", "getGroup", "One group with members, committed offsets and why it is behind.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete a group without members.", changeWithoutBody((*call).deleteGroup))
 	t.get(c+"/{group}/history", "getGroupHistory", "How the group did lately.", noInput((*call).groupHistory))
-	t.get(c+"/{group}/queue", "getGroupQueue", "What members of a share group hold, what came back from them, what was given up.", noInput((*call).queue))
-	t.post(c+"/{group}/reset", "resetGroup", "Move the group's committed offsets; with dryRun show before and after.", change((*call).resetGroup))
-	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Remove the group's committed offsets in a topic.", change((*call).deleteGroupOffsets))
+	t.get(c+"/{group}/queue", "getGroupQueue", "What members of a share group hold, what came back from them, what was given up.",
+		noInput((*call).queue))
+	t.post(c+"/{group}/reset", "resetGroup", "Move the group's committed offsets; with dryRun show before and after.",
+		change((*call).resetGroup))
+	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Remove the group's committed offsets in a topic.",
+		change((*call).deleteGroupOffsets))
 }
 
 func (t *routeTable) transactions() {
 	t.tag = "transactions"
 	const c = "/clusters/{cluster}/transactions"
 	t.get(c, "listTransactions", "A page of transactions, the oldest open one first.", withQuery((*call).listTransactions))
-	t.get(c+"/{producer}", "getTransaction", "The transaction of a producer id, with its partitions and who waits for its end.", noInput((*call).transaction))
+	t.get(c+"/{producer}", "getTransaction", "The transaction of a producer id, with its partitions and who waits for its end.",
+		noInput((*call).transaction))
 	t.post(c+"/{producer}/abort", "abortTransaction", "Abort an open transaction and fence its producer.", change((*call).abortTransaction))
 }
 
@@ -131,10 +144,12 @@ func (t *routeTable) brokers() {
 	t.get(c+"/brokers/{broker}", "getBroker", "One broker with its log directories.", noInput((*call).broker))
 	t.get(c+"/brokers/{broker}/partitions", "listBrokerPartitions", "Leaders and replicas on a broker.", withQuery((*call).brokerPartitions))
 	t.get(c+"/brokers/{broker}/configs", "getBrokerConfigs", "The configs in force on a broker.", noInput((*call).brokerConfigs))
-	t.patch(c+"/brokers/{broker}/configs", "changeBrokerConfigs", "Set and unset dynamic configs of a broker; of all with the broker default.", change((*call).changeBrokerConfigs))
+	t.patch(c+"/brokers/{broker}/configs", "changeBrokerConfigs", "Set and unset dynamic configs of a broker; of all with the broker default.",
+		change((*call).changeBrokerConfigs))
 	t.get(c+"/quorum", "getQuorum", "The controllers and who follows them.", noInput((*call).quorum))
 	t.get(c+"/reassignments", "listReassignments", "Replicas on the move, with progress.", noInput((*call).reassignments))
-	t.post(c+"/reassignments/plan", "planReassignment", "Spread topics evenly over brokers, on paper.", withBody((*call).planReassignment)).Changes = false
+	t.post(c+"/reassignments/plan", "planReassignment", "Spread topics evenly over brokers, on paper.",
+		withBody((*call).planReassignment)).Changes = false
 	t.post(c+"/reassignments", "reassign", "Move replicas, or stop a move.", change((*call).reassign))
 }
 
@@ -161,7 +176,8 @@ func (t *routeTable) learn() {
 
 func (t *routeTable) streams() {
 	t.tag = "streams"
-	t.get("/stream", "openStream", "The push channel of a browser: snapshots, then deltas, at most four a second.", events[struct{}, view.StreamEvent]((*call).openStream))
+	t.get("/stream", "openStream", "The push channel of a browser: snapshots, then deltas, at most four a second.",
+		events[struct{}, view.StreamEvent]((*call).openStream))
 	t.post("/look", "look", "What subscriptions show now: for pages that cannot share a stream.", withBody((*call).look)).Changes = false
 	t.post("/stream/{stream}", "subscribe", "Change what a stream shows.", withBody((*call).subscribe)).Changes = false
 }

@@ -28,7 +28,9 @@ func (c *call) listUsers() (view.UserList, error) {
 		}
 		row := view.User{Name: u.User}
 		for _, i := range u.CredInfos {
-			row.Credentials = append(row.Credentials, view.ScramCredential{Mechanism: view.ScramMechanism(i.Mechanism.String()), Iterations: i.Iterations})
+			row.Credentials = append(row.Credentials, view.ScramCredential{
+				Mechanism: view.ScramMechanism(i.Mechanism.String()), Iterations: i.Iterations,
+			})
 		}
 		slices.SortFunc(row.Credentials, func(a, b view.ScramCredential) int { return cmp.Compare(a.Mechanism, b.Mechanism) })
 		list.Users = append(list.Users, row)

@@ -14,7 +14,9 @@ func TestSearchesAreKept(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state.json")
 	w := newWorld(t, func(o *Options) { o.StateFile = file })
 	w.topic("t", 1)
-	for _, s := range []view.SavedSearch{{Name: "late", Query: "q=a"}, {Name: " big ", Query: "filter=value.a%20%3E%205"}, {Name: "late", Query: "q=b"}} {
+	for _, s := range []view.SavedSearch{
+		{Name: "late", Query: "q=a"}, {Name: " big ", Query: "filter=value.a%20%3E%205"}, {Name: "late", Query: "q=b"},
+	} {
 		get[view.Done](w, "POST", "topics/t/searches", s)
 	}
 	get[view.Done](w, "POST", "topics/t/searches?dryRun=true", view.SavedSearch{Name: "only tried"})

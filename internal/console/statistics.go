@@ -18,7 +18,8 @@ import (
 
 func (t *routeTable) statistics() {
 	t.tag = "topic"
-	t.post("/clusters/{cluster}/topics/{topic}/statistics", "countRecords", "Read a topic and describe its records: sizes, keys, times. Close the connection to stop.",
+	t.post("/clusters/{cluster}/topics/{topic}/statistics", "countRecords",
+		"Read a topic and describe its records: sizes, keys, times. Close the connection to stop.",
 		ndjson[view.StatisticsQuery, view.StatisticsEvent](false, (*call).countRecords))
 }
 
@@ -88,7 +89,9 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 }
 
 // read counts what follows at some positions, and returns those that are not at their end.
-func (n *counting) read(ctx context.Context, fetch *sampler.Fetcher, positions []sampler.FetchFrom, bounds map[int32]sampler.Bounds) ([]sampler.FetchFrom, error) {
+func (n *counting) read(
+	ctx context.Context, fetch *sampler.Fetcher, positions []sampler.FetchFrom, bounds map[int32]sampler.Bounds,
+) ([]sampler.FetchFrom, error) {
 	got := fetch.Fetch(ctx, positions)
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -159,7 +162,9 @@ func (n *counting) statistics(now time.Time) view.Statistics {
 	distinct, exact := n.keys.Distinct()
 	v.Distinct, v.Estimated = view.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
-		v.TopKeys = append(v.TopKeys, view.KeyCount{Key: payload([]byte(k.Key), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over)})
+		v.TopKeys = append(v.TopKeys, view.KeyCount{
+			Key: payload([]byte(k.Key), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
+		})
 	}
 	v.StepMs = view.Millis(n.times.StepMs())
 	at, counts := n.times.Series()

@@ -22,8 +22,10 @@ func TestStatistics(t *testing.T) {
 		return *events[len(events)-1].End
 	}
 	v := count(view.StatisticsQuery{})
-	if v.Records != 700 || v.Seen != 700 || v.Total != 700 || v.NullKeys != 0 || v.Distinct != 7 || v.Estimated || len(v.TopKeys) != 7 || v.TopKeys[0].Count != 100 ||
-		v.Values.Max != 699 || v.Values.Sum != 699*350 || v.Newest-v.Oldest != 699_000 || len(v.Partitions) != 3 || v.Partitions[0].Records != 234 {
+	if v.Records != 700 || v.Seen != 700 || v.Total != 700 || v.NullKeys != 0 || v.Distinct != 7 || v.Estimated ||
+		len(v.TopKeys) != 7 || v.TopKeys[0].Count != 100 ||
+		v.Values.Max != 699 || v.Values.Sum != 699*350 || v.Newest-v.Oldest != 699_000 || len(v.Partitions) != 3 ||
+		v.Partitions[0].Records != 234 {
 		t.Errorf("%+v", v)
 	}
 	sum := 0.0

@@ -142,7 +142,8 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 	}
 	for i, f := range in.Follow {
 		if f.Name == "" || len(f.Name) > longestName {
-			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i), fmt.Sprintf("A name of at most %d letters is missing.", longestName))
+			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i),
+				fmt.Sprintf("A name of at most %d letters is missing.", longestName))
 		}
 	}
 	for i, s := range in.Add {

@@ -66,8 +66,12 @@ func anything(depth int) *rapid.Generator[any] {
 		return leaf
 	}
 	return rapid.OneOf(leaf,
-		rapid.Map(rapid.SliceOfN(rapid.Deferred(func() *rapid.Generator[any] { return anything(depth - 1) }), 0, 3), func(l []any) any { return l }),
-		rapid.Map(rapid.MapOfN(rapid.SampledFrom([]string{"x", "y", "z"}), rapid.Deferred(func() *rapid.Generator[any] { return anything(depth - 1) }), 0, 3), func(m map[string]any) any { return m }))
+		rapid.Map(rapid.SliceOfN(rapid.Deferred(func() *rapid.Generator[any] { return anything(depth - 1) }), 0, 3), func(l []any) any {
+			return l
+		}),
+		rapid.Map(rapid.MapOfN(rapid.SampledFrom([]string{"x", "y", "z"}), rapid.Deferred(func() *rapid.Generator[any] {
+			return anything(depth - 1)
+		}), 0, 3), func(m map[string]any) any { return m }))
 }
 
 // A delta converts the old value to the new one, whatever has changed.
@@ -128,7 +132,10 @@ func TestStream(t *testing.T) {
 	if got := get[view.Subscribed](w, "POST", "/api/v1/stream/"+id, view.Subscribe{Remove: []string{"list"}}); len(got.Names) != 1 {
 		t.Errorf("names %v", got.Names)
 	}
-	for _, in := range []view.Subscribe{{Add: []view.Subscription{{Kind: view.SubTopics}}}, {Add: []view.Subscription{{Name: "x", Kind: "y"}}}, {Add: make([]view.Subscription, maxSubs+1)}} {
+	for _, in := range []view.Subscribe{
+		{Add: []view.Subscription{{Kind: view.SubTopics}}}, {Add: []view.Subscription{{Name: "x", Kind: "y"}}},
+		{Add: make([]view.Subscription, maxSubs+1)},
+	} {
 		w.refused("POST", "/api/v1/stream/"+id, in, 400, "INVALID_REQUEST")
 	}
 }
@@ -146,7 +153,9 @@ func TestEveryKindIsShown(t *testing.T) {
 	producer := view.Int64(id)
 	c := &call{Context: t.Context(), s: w.s, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
-		b, err := c.subscriptionData(view.Subscription{Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer})
+		b, err := c.subscriptionData(view.Subscription{
+			Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer,
+		})
 		if err != nil || len(b) < 10 {
 			t.Errorf("%s: %s %v", kind, b, err)
 		}
@@ -170,7 +179,9 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
 	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}}}
-	ch := &pushStream{c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}}}
+	ch := &pushStream{
+		c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}},
+	}
 	if err := ch.push(); err != nil {
 		t.Fatal(err)
 	}

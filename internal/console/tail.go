@@ -64,7 +64,9 @@ func (o ownTail) send(e view.TailEvent) error {
 
 // follow runs a tail. It only returns an error if the tail could not be started.
 func (c *call) follow(q view.TailQuery, out tailOutput) error {
-	p, err := c.planQuery(view.MessageQuery{Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields})
+	p, err := c.planQuery(view.MessageQuery{
+		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
+	})
 	if err != nil {
 		return err
 	}

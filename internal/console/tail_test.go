@@ -83,7 +83,9 @@ func TestTailWithoutARight(t *testing.T) {
 		for _, topic := range r.(*kmsg.FetchRequest).Topics {
 			part := kmsg.NewFetchResponseTopicPartition()
 			part.ErrorCode = kerr.TopicAuthorizationFailed.Code
-			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{Topic: topic.Topic, TopicID: topic.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{part}})
+			resp.Topics = append(resp.Topics, kmsg.FetchResponseTopic{
+				Topic: topic.Topic, TopicID: topic.TopicID, Partitions: []kmsg.FetchResponseTopicPartition{part},
+			})
 		}
 		return resp, nil, true
 	})

@@ -91,7 +91,9 @@ func (k *cluster) setThrottle(ctx context.Context, m *sampler.Metadata, in view.
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(from)) {
-		change := view.ConfigChange{Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")}}
+		change := view.ConfigChange{
+			Set: map[string]string{leaderReplicas: strings.Join(from[topic], ","), followerReplicas: strings.Join(to[topic], ",")},
+		}
 		if err := k.alterConfigs(ctx, kmsg.ConfigResourceTypeTopic, topic, change, false); err != nil {
 			return err
 		}

@@ -148,7 +148,8 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 		return view.Done{}, err
 	}
 	if in.Total <= len(t.Partitions) {
-		return view.Done{}, failure.Invalid("total", fmt.Sprintf("%s has %s already; the number can only grow.", t.Name, wording.Count(len(t.Partitions), "partition")))
+		return view.Done{}, failure.Invalid("total",
+			fmt.Sprintf("%s has %s already; the number can only grow.", t.Name, wording.Count(len(t.Partitions), "partition")))
 	}
 	update := k.Admin.UpdatePartitions
 	if c.dryRun {

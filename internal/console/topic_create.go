@@ -109,7 +109,8 @@ func topicWarnings(in view.NewTopic) []string {
 		all = append(all, "Metrics write . and _ alike: best use only one of them in names of topics.")
 	}
 	if isr, err := strconv.Atoi(in.Configs["min.insync.replicas"]); err == nil && in.ReplicationFactor > 0 && isr > int(in.ReplicationFactor) {
-		all = append(all, fmt.Sprintf("min.insync.replicas is %d with a replication factor of %d: nothing could be written with acks=all.", isr, in.ReplicationFactor))
+		all = append(all, fmt.Sprintf("min.insync.replicas is %d with a replication factor of %d: nothing could be written with acks=all.",
+			isr, in.ReplicationFactor))
 	}
 	return all
 }
@@ -195,7 +196,9 @@ func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
 			own[cfg.Name] = *cfg.Value
 		}
 	}
-	return c.createTopic(view.NewTopic{Name: in.Name, Partitions: int32(len(t.Partitions)), ReplicationFactor: int16(t.ReplicationFactor), Configs: own})
+	return c.createTopic(view.NewTopic{
+		Name: in.Name, Partitions: int32(len(t.Partitions)), ReplicationFactor: int16(t.ReplicationFactor), Configs: own,
+	})
 }
 
 // awaitTopic waits until the metadata contains a topic.

@@ -164,7 +164,9 @@ func (c *call) exportTopics(q view.TopicQuery) error {
 	}
 	rows, _ := k.topicRows(m, q)
 	w := c.newCSV("topics")
-	_ = w.Write([]string{"topic", "partitions", "replication factor", "under-replicated", "offline", "records", "bytes", "records per second", "groups", "lag"})
+	_ = w.Write([]string{
+		"topic", "partitions", "replication factor", "under-replicated", "offline", "records", "bytes", "records per second", "groups", "lag",
+	})
 	for _, r := range rows {
 		_ = w.Write([]string{safeCell(r.Name), text(r.Partitions), text(r.ReplicationFactor), text(r.UnderReplicated), text(r.Offline),
 			text(r.Records), text(r.Bytes), text(r.In), text(r.Groups), text(r.Lag)})

@@ -40,9 +40,12 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 			return view.BulkResult{}, err
 		}
 	}
-	result := view.BulkResult{Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(names...)).String()}}
+	result := view.BulkResult{
+		Done: view.Done{DryRun: c.dryRun, Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(names...)).String()},
+	}
 	if internal > 0 && c.dryRun {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("Among them: %s of Kafka's own. Committed offsets or transactions are in them.", wording.Count(internal, "topic")))
+		result.Warnings = append(result.Warnings,
+			fmt.Sprintf("Among them: %s of Kafka's own. Committed offsets or transactions are in them.", wording.Count(internal, "topic")))
 	}
 	for _, name := range names {
 		item := view.ItemResult{Name: name, OK: problems[name] == nil}

@@ -28,7 +28,9 @@ func TestTopicLife(t *testing.T) {
 			t.Errorf("field %q, not %q", p.Field, field)
 		}
 	}
-	dry := get[view.Done](w, "POST", "topics?dryRun=true", view.NewTopic{Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"}})
+	dry := get[view.Done](w, "POST", "topics?dryRun=true", view.NewTopic{
+		Name: "x.y", Partitions: 1, ReplicationFactor: 1, Configs: map[string]string{"min.insync.replicas": "2", "retention.ms": "1000"},
+	})
 	if !dry.DryRun || len(dry.Warnings) != 2 || !strings.HasSuffix(dry.Command, "--config min.insync.replicas=2 --config retention.ms=1000") {
 		t.Errorf("dry run %+v", dry)
 	}
@@ -44,7 +46,8 @@ func TestTopicLife(t *testing.T) {
 		t.Errorf("configs %+v", configs)
 	}
 	w.refused("PATCH", "topics/orders/configs", view.ConfigChange{}, 400, "INVALID_REQUEST")
-	w.refused("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}}, 400, "INVALID_REQUEST")
+	w.refused("PATCH", "topics/orders/configs", view.ConfigChange{Set: map[string]string{"a": "1"}, Unset: []string{"a"}},
+		400, "INVALID_REQUEST")
 
 	get[view.Done](w, "POST", "topics/orders/clone", view.CloneTopic{Name: "copy"})
 	if c := get[view.Topic](w, "GET", "topics/copy", nil); c.Partitions != 2 || c.ReplicationFactor != 3 || c.Records != 0 {
@@ -61,7 +64,8 @@ func TestTopicLife(t *testing.T) {
 	get[view.ProducerList](w, "GET", "topics/orders/producers", nil)
 
 	bulk := get[view.BulkResult](w, "POST", "topics/bulk", view.BulkTopics{Action: view.ActionDelete, Topics: []string{"copy", "nothing"}})
-	if bulk.Message != "1 topic were deleted. 1 topic failed." && !strings.Contains(bulk.Message, "1 topic") || !bulk.Results[0].OK || bulk.Results[1].OK {
+	if bulk.Message != "1 topic were deleted. 1 topic failed." && !strings.Contains(bulk.Message, "1 topic") ||
+		!bulk.Results[0].OK || bulk.Results[1].OK {
 		t.Errorf("bulk %+v", bulk)
 	}
 	get[view.Done](w, "DELETE", "topics/orders", nil)
@@ -85,7 +89,8 @@ func TestDeleteRecords(t *testing.T) {
 		}
 		return fmt.Sprint(all)
 	}
-	dry := get[view.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true", view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
+	dry := get[view.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
+		view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
 	if !strings.Contains(dry.Message, "5 records would") || !strings.Contains(dry.Command, `"offset":5`) || starts() != "[0 0]" {
 		t.Errorf("dry run %+v", dry)
 	}
@@ -98,7 +103,9 @@ func TestDeleteRecords(t *testing.T) {
 	if got := starts(); got != "[10 10]" {
 		t.Errorf("starts %s", got)
 	}
-	for _, in := range []view.DeleteRecords{{}, {All: true, Timestamp: &at}, {Offsets: []view.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}}} {
+	for _, in := range []view.DeleteRecords{
+		{}, {All: true, Timestamp: &at}, {Offsets: []view.BeforeOffset{{Partition: 0, Offset: 99}}}, {All: true, Partitions: []int32{5}},
+	} {
 		w.refused("POST", "topics/t/delete-records", in, 400, "INVALID_REQUEST")
 	}
 	purged := get[view.DeletedRecords](w, "POST", "topics/t/purge", nil)
@@ -121,7 +128,11 @@ func many(n int) (*cluster, *sampler.Metadata) {
 		}
 		m.Topics[t.Name], m.Names = t, append(m.Names, t.Name)
 	}
-	k := &cluster{Cluster: &sampler.Cluster{Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{}}}
+	k := &cluster{
+		Cluster: &sampler.Cluster{
+			Ends: &sampler.Poller[sampler.Ends]{}, LogDirs: &sampler.Poller[sampler.LogDirs]{}, Groups: &sampler.Poller[sampler.Groups]{},
+		},
+	}
 	k.Ends.Newest.Store(e)
 	k.LogDirs.Newest.Store(d)
 	return k, m

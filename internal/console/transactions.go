@@ -114,7 +114,10 @@ func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 
 // transactionView returns a transaction with at most maxPartitions of its partitions, or only
 // those of a topic.
-func transactionView(s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int, blocking map[sampler.TopicPartition]sampler.BlockingTransaction, waitCtx map[sampler.TopicPartition][]string) view.Transaction {
+func transactionView(
+	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
+	blocking map[sampler.TopicPartition]sampler.BlockingTransaction, waitCtx map[sampler.TopicPartition][]string,
+) view.Transaction {
 	v := view.Transaction{ID: s.ID, State: s.State, Hanging: s.Hanging(), Coordinator: s.Coordinator, ProducerID: view.Int64(s.Producer),
 		Epoch: s.Epoch, TimeoutMs: view.Millis(s.TimeoutMs), Partitions: len(s.Partitions), AsOf: view.Millis(t.At.UnixMilli())}
 	if s.Began >= 0 {
@@ -176,7 +179,9 @@ func (c *call) transaction() (view.Transaction, error) {
 }
 
 // waitingGroups returns the groups that wait for open transactions.
-func (c *call) waitingGroups(k *cluster, blocking map[sampler.TopicPartition]sampler.BlockingTransaction) map[sampler.TopicPartition][]string {
+func (c *call) waitingGroups(
+	k *cluster, blocking map[sampler.TopicPartition]sampler.BlockingTransaction,
+) map[sampler.TopicPartition][]string {
 	found := map[sampler.TopicPartition][]string{}
 	if len(blocking) == 0 {
 		return found

@@ -83,7 +83,8 @@ func TestOpenTransactions(t *testing.T) {
 		}
 		return why.Producer != nil
 	})
-	if *why.Producer != shop.ProducerID || !strings.Contains(why.Sentence, "Held up by the transaction shop of producer "+text(shop.ProducerID)+" for 3 minutes, in t-0, t-2.") {
+	if *why.Producer != shop.ProducerID ||
+		!strings.Contains(why.Sentence, "Held up by the transaction shop of producer "+text(shop.ProducerID)+" for 3 minutes, in t-0, t-2.") {
 		t.Errorf("why %+v", why)
 	}
 
@@ -101,7 +102,8 @@ func TestOpenTransactions(t *testing.T) {
 	w.refused("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch, Began: &earlier}, 409, "INVALID_TXN_STATE")
 	w.refused("POST", "transactions/x/abort", abort, 404, "NOT_FOUND")
 	get[view.AbortedTransaction](w, "POST", at+"/abort", abort)
-	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 || now.Transactions[0].State != "Empty" || now.Transactions[1].State != "Ongoing" {
+	if now := list("?all=true&q=shop&sort=id"); now.Total != 2 || now.Transactions[0].State != "Empty" ||
+		now.Transactions[1].State != "Ongoing" {
 		t.Errorf("after it %+v", now)
 	}
 	if last := get[view.Transaction](w, "GET", at, nil); last.ID != "shop" || last.State != "Empty" {
@@ -177,16 +179,21 @@ func TestHangingTransaction(t *testing.T) {
 	clock.forward(15 * time.Minute)
 	eventually(t, "it can be aborted", func() bool {
 		trial := get[view.AbortedTransaction](w, "POST", at+"?dryRun=true", abort)
-		return trial.Blocked == "" && strings.Count(trial.Command, "abort --topic t --partition") == 2 && strings.Contains(trial.Command, "--start-offset 0")
+		return trial.Blocked == "" && strings.Count(trial.Command, "abort --topic t --partition") == 2 &&
+			strings.Contains(trial.Command, "--start-offset 0")
 	})
-	if done := get[view.AbortedTransaction](w, "POST", at, abort); len(done.Partitions) != 2 || !done.Partitions[0].OK || !done.Partitions[1].OK {
+	if done := get[view.AbortedTransaction](w, "POST", at, abort); len(done.Partitions) != 2 || !done.Partitions[0].OK ||
+		!done.Partitions[1].OK {
 		t.Errorf("done %+v", done)
 	}
 	if open := list(); len(open) != 0 {
 		t.Errorf("still open: %+v", open)
 	}
-	stable := k.ListOffsets(t.Context(), 1, map[sampler.TopicPartition]int64{{Topic: "t", Partition: 0}: sampler.AtEnd, {Topic: "t", Partition: 1}: sampler.AtEnd})
-	if stable[sampler.TopicPartition{Topic: "t", Partition: 0}].Offset != 2 || stable[sampler.TopicPartition{Topic: "t", Partition: 1}].Offset != 2 {
+	stable := k.ListOffsets(t.Context(), 1, map[sampler.TopicPartition]int64{
+		{Topic: "t", Partition: 0}: sampler.AtEnd, {Topic: "t", Partition: 1}: sampler.AtEnd,
+	})
+	if stable[sampler.TopicPartition{Topic: "t", Partition: 0}].Offset != 2 ||
+		stable[sampler.TopicPartition{Topic: "t", Partition: 1}].Offset != 2 {
 		t.Errorf("last stable offsets %+v", stable)
 	}
 }

@@ -22,8 +22,9 @@ func (c *call) verdict(k *cluster, m *sampler.Metadata, g *sampler.Groups, e *sa
 	findOffline(k, m, add)
 	c.findReplicas(k, m, add)
 	if m.Controller < 0 {
-		add(view.Finding{Status: view.LevelBad, Code: "no_controller", Brief: "there is no active controller", Sentence: "There is no active controller: nothing can be created, changed or elected.",
-			Fix: "Check that most of the controllers run.", Command: k.quorumCommand()})
+		add(view.Finding{Status: view.LevelBad, Code: "no_controller", Brief: "there is no active controller",
+			Sentence: "There is no active controller: nothing can be created, changed or elected.",
+			Fix:      "Check that most of the controllers run.", Command: k.quorumCommand()})
 	}
 	findGroups(k, g, e, add)
 	return summary(m, findings)
@@ -53,9 +54,12 @@ func findOffline(k *cluster, m *sampler.Metadata, add func(view.Finding)) {
 		}
 	}
 	if n > 0 {
-		add(view.Finding{Status: view.LevelBad, Code: "offline_partitions", Topic: first, Brief: wording.CountThat(n, "partition", "has no leader", "have no leader"),
-			Sentence: fmt.Sprintf("%s without a leader, in %s: nothing can be read or written there.", wording.Count(n, "partition"), firstNames(where)),
-			Fix:      "Start the brokers that have their replicas.", Command: k.command("kafka-topics", "--describe", "--unavailable-partitions").String()})
+		add(view.Finding{Status: view.LevelBad, Code: "offline_partitions", Topic: first,
+			Brief: wording.CountThat(n, "partition", "has no leader", "have no leader"),
+			Sentence: fmt.Sprintf("%s without a leader, in %s: nothing can be read or written there.",
+				wording.Count(n, "partition"), firstNames(where)),
+			Fix:     "Start the brokers that have their replicas.",
+			Command: k.command("kafka-topics", "--describe", "--unavailable-partitions").String()})
 	}
 }
 
@@ -91,9 +95,11 @@ func (c *call) findReplicas(k *cluster, m *sampler.Metadata, add func(view.Findi
 		}
 	}
 	if underMin > 0 {
-		add(view.Finding{Status: view.LevelBad, Code: "under_min_isr", Topic: blocked[0], Brief: wording.CountThat(underMin, "partition", "refuses", "refuse") + " writes with acks=all",
-			Sentence: fmt.Sprintf("%s with fewer in-sync replicas than min.insync.replicas, in %s: writes with acks=all fail there.", wording.Count(underMin, "partition"), firstNames(blocked)),
-			Fix:      "Bring the missing brokers back.", Command: k.command("kafka-topics", "--describe", "--under-min-isr-partitions").String()})
+		add(view.Finding{Status: view.LevelBad, Code: "under_min_isr", Topic: blocked[0],
+			Brief: wording.CountThat(underMin, "partition", "refuses", "refuse") + " writes with acks=all",
+			Sentence: fmt.Sprintf("%s with fewer in-sync replicas than min.insync.replicas, in %s: writes with acks=all fail there.",
+				wording.Count(underMin, "partition"), firstNames(blocked)),
+			Fix: "Bring the missing brokers back.", Command: k.command("kafka-topics", "--describe", "--under-min-isr-partitions").String()})
 	}
 	if under > 0 {
 		brief := wording.CountThat(under, "partition", "has a replica less", "have a replica less")
@@ -141,7 +147,8 @@ func firstNames(names []string) string {
 func summary(m *sampler.Metadata, findings []view.Finding) view.Verdict {
 	v := view.Verdict{Status: view.LevelGood, Findings: findings}
 	if len(findings) == 0 {
-		v.Sentence = fmt.Sprintf("Healthy: %s, %s, every replica in sync.", wording.Count(m.Online(), "broker"), wording.Count(m.Partitions, "partition"))
+		v.Sentence = fmt.Sprintf("Healthy: %s, %s, every replica in sync.",
+			wording.Count(m.Online(), "broker"), wording.Count(m.Partitions, "partition"))
 		if m.Partitions == 0 {
 			v.Sentence = fmt.Sprintf("Healthy: %s, no topics yet.", wording.Count(m.Online(), "broker"))
 		}

@@ -36,23 +36,27 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocking []sample
 		}
 	}
 	if n, where := leaderless(k, s); n > 0 {
-		add(view.LevelBad, "no_leader", "Start the brokers that are down.", "%s without a leader among those it reads: %s.", wording.Count(n, "partition"), where)
+		add(view.LevelBad, "no_leader", "Start the brokers that are down.", "%s without a leader among those it reads: %s.",
+			wording.Count(n, "partition"), where)
 	}
 	all, heldLag := addBlocking(all, s, blocking)
 	switch {
 	case len(s.Members) == 0:
 		add(view.LevelWarning, "no_members", "Start a consumer with this group.id.", "Nobody is reading: the group has no members.")
 	case strings.Contains(s.State, "Rebalance") || s.State == "Assigning" || s.State == "Reconciling":
-		add(view.LevelWarning, "rebalancing", "If this stays so, a member joins and leaves again and again: look at its log, session.timeout.ms and max.poll.interval.ms.",
+		add(view.LevelWarning, "rebalancing",
+			"If this stays so, a member joins and leaves again and again: look at its log, session.timeout.ms and max.poll.interval.ms.",
 			"The members are just sharing out the partitions (%s); nobody reads meanwhile.", s.State)
 	case v.Out == 0 && s.Kind == kindShare:
 		add(view.LevelWarning, "not_accepting", "Look whether the members get on with what they hold, and say what became of it.",
 			"It has %s, but the oldest record is not done.", wording.Count(len(s.Members), "member"))
 	case v.Out == 0 && heldLag < int64(v.Lag):
-		add(view.LevelWarning, "not_committing", "Look whether the consumer processes records, and whether enable.auto.commit or its own commits work.",
+		add(view.LevelWarning, "not_committing",
+			"Look whether the consumer processes records, and whether enable.auto.commit or its own commits work.",
 			"It has %s, but the committed offsets do not move.", wording.Count(len(s.Members), "member"))
 	}
-	if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 && !slices.ContainsFunc(blocking, func(h sampler.BlockingTransaction) bool { return h.TopicPartition == *hot }) {
+	if hot, share := hotPartition(s, e, int64(v.Lag)); hot != nil && len(s.Commits) > 1 &&
+		!slices.ContainsFunc(blocking, func(h sampler.BlockingTransaction) bool { return h.TopicPartition == *hot }) {
 		add(view.LevelWarning, "hot_partition", "One partition is read by one member: spread the keys, or make reading one record faster.",
 			"%.0f %% of the lag is in one partition, %s-%d.", share*100, hot.Topic, hot.Partition)
 	}
@@ -65,7 +69,8 @@ func explainLag(k *cluster, s *sampler.Group, e *sampler.Ends, blocking []sample
 			"%.1f records a second are written, %.1f are read.", v.In, v.Out)
 	}
 	if idle > 0 {
-		add(view.LevelInfo, "idle_members", "More members than partitions cannot read more.", "%s without a partition.", wording.Count(idle, "member"))
+		add(view.LevelInfo, "idle_members", "More members than partitions cannot read more.", "%s without a partition.",
+			wording.Count(idle, "member"))
 	}
 	if v.DrainMs != nil && v.Trend == view.TrendFalling {
 		add(view.LevelGood, "catching_up", "", "It is catching up: about %s at this pace.", duration(int64(*v.DrainMs)))

@@ -81,7 +81,8 @@ func (b *bitnami) stores() error {
 		return nil
 	}
 	for name, key := range map[string]string{
-		"kafka.keystore.key": "ssl.keystore.key", "kafka.keystore.pem": "ssl.keystore.certificate.chain", "kafka.truststore.pem": "ssl.truststore.certificates",
+		"kafka.keystore.key": "ssl.keystore.key", "kafka.keystore.pem": "ssl.keystore.certificate.chain",
+		"kafka.truststore.pem": "ssl.truststore.certificates",
 	} {
 		_, text, err := b.find(name)
 		if err != nil {

@@ -32,9 +32,12 @@ func secured(t *testing.T, files map[string]string, env ...string) (map[string]s
 }
 
 var bitnamiNode = []string{
-	"KAFKA_CFG_NODE_ID=0", "KAFKA_CFG_PROCESS_ROLES=controller,broker", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@kafka:9093", "KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER",
-	"KAFKA_CFG_LISTENERS=CLIENT://:9092,CONTROLLER://:9093,INTERNAL://:9094", "KAFKA_CFG_ADVERTISED_LISTENERS=CLIENT://kafka:9092,INTERNAL://kafka:9094",
-	"KAFKA_CFG_INTER_BROKER_LISTENER_NAME=INTERNAL", "KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN", "KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN",
+	"KAFKA_CFG_NODE_ID=0", "KAFKA_CFG_PROCESS_ROLES=controller,broker", "KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@kafka:9093",
+	"KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER",
+	"KAFKA_CFG_LISTENERS=CLIENT://:9092,CONTROLLER://:9093,INTERNAL://:9094",
+	"KAFKA_CFG_ADVERTISED_LISTENERS=CLIENT://kafka:9092,INTERNAL://kafka:9094",
+	"KAFKA_CFG_INTER_BROKER_LISTENER_NAME=INTERNAL", "KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN",
+	"KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN",
 }
 
 func TestBitnamiLogins(t *testing.T) {
@@ -45,13 +48,15 @@ func TestBitnamiLogins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const plain, scram = "org.apache.kafka.common.security.plain.PlainLoginModule required ", "org.apache.kafka.common.security.scram.ScramLoginModule required"
+	const plain, scram = "org.apache.kafka.common.security.plain.PlainLoginModule required ",
+		"org.apache.kafka.common.security.scram.ScramLoginModule required"
 	for key, want := range map[string]string{
-		"sasl.enabled.mechanisms":                              "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
-		"listener.name.client.plain.sasl.jaas.config":          plain + `user_alice="a" user_bob="b";`,
-		"listener.name.client.scram-sha-256.sasl.jaas.config":  scram + ";",
-		"listener.name.internal.plain.sasl.jaas.config":        plain + `password="n" user_alice="a" user_bob="b" user_node="n" username="node";`,
-		"listener.name.controller.plain.sasl.jaas.config":      plain + `password="bitnami" user_controller_user="bitnami" username="controller_user";`,
+		"sasl.enabled.mechanisms":                             "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
+		"listener.name.client.plain.sasl.jaas.config":         plain + `user_alice="a" user_bob="b";`,
+		"listener.name.client.scram-sha-256.sasl.jaas.config": scram + ";",
+		"listener.name.internal.plain.sasl.jaas.config":       plain + `password="n" user_alice="a" user_bob="b" user_node="n" username="node";`,
+		"listener.name.controller.plain.sasl.jaas.config": plain +
+			`password="bitnami" user_controller_user="bitnami" username="controller_user";`,
 		"listener.name.controller.sasl.enabled.mechanisms":     "PLAIN",
 		"listener.name.controller.scram-sha-256.sasl.jaas.key": "",
 	} {
@@ -59,37 +64,50 @@ func TestBitnamiLogins(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, p[key], want)
 		}
 	}
-	if len(users) != 6 || !slices.Contains(users, "SCRAM-SHA-512=[name=bob,password=b]") || !slices.Contains(users, "SCRAM-SHA-256=[name=node,password=n]") {
+	if len(users) != 6 || !slices.Contains(users, "SCRAM-SHA-512=[name=bob,password=b]") ||
+		!slices.Contains(users, "SCRAM-SHA-256=[name=node,password=n]") {
 		t.Errorf("users of SCRAM: %q", users)
 	}
 	if _, err := config.Load(maps.Clone(p), nil); err != nil {
 		t.Errorf("the server would refuse it: %v", err)
 	}
-	if _, _, err := secured(t, nil, append([]string{"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT",
-		"KAFKA_CLIENT_USERS=alice,bob", "KAFKA_CLIENT_PASSWORDS=a"}, bitnamiNode...)...); err == nil || !strings.Contains(err.Error(), "names 2 users") {
+	if _, _, err := secured(t, nil,
+		append([]string{"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT",
+			"KAFKA_CLIENT_USERS=alice,bob", "KAFKA_CLIENT_PASSWORDS=a"}, bitnamiNode...)...); err == nil ||
+		!strings.Contains(err.Error(), "names 2 users") {
 		t.Errorf("a password is missing: %v", err)
 	}
 }
 
 func TestBitnamiStores(t *testing.T) {
-	env := append([]string{"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SSL,CONTROLLER:PLAINTEXT,INTERNAL:SSL", "KAFKA_CERTIFICATE_PASSWORD=secret",
+	env := append([]string{"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SSL,CONTROLLER:PLAINTEXT,INTERNAL:SSL",
+		"KAFKA_CERTIFICATE_PASSWORD=secret",
 		"KAFKA_TLS_INTERNAL_CLIENT_AUTH=requested"}, bitnamiNode...)
-	jks := map[string]string{"/opt/bitnami/kafka/config/certs/kafka.keystore.jks": "k", "/bitnami/kafka/config/certs/kafka.truststore.jks": "t"}
-	pem := map[string]string{"/bitnami/kafka/config/certs/kafka.keystore.pem": "c", "/bitnami/kafka/config/certs/kafka.keystore.key": "k", "/my/ca.pem": "t"}
+	jks := map[string]string{
+		"/opt/bitnami/kafka/config/certs/kafka.keystore.jks": "k", "/bitnami/kafka/config/certs/kafka.truststore.jks": "t",
+	}
+	pem := map[string]string{
+		"/bitnami/kafka/config/certs/kafka.keystore.pem": "c", "/bitnami/kafka/config/certs/kafka.keystore.key": "k", "/my/ca.pem": "t",
+	}
 	for _, c := range []struct {
 		files map[string]string
 		env   []string
 		want  map[string]string
 	}{
 		{jks, env, map[string]string{
-			"ssl.keystore.location": "/opt/bitnami/kafka/config/certs/kafka.keystore.jks", "ssl.truststore.location": "/bitnami/kafka/config/certs/kafka.truststore.jks",
-			"ssl.keystore.password": "secret", "ssl.key.password": "secret", "ssl.client.auth": "required", "listener.name.internal.ssl.client.auth": "requested",
+			"ssl.keystore.location":   "/opt/bitnami/kafka/config/certs/kafka.keystore.jks",
+			"ssl.truststore.location": "/bitnami/kafka/config/certs/kafka.truststore.jks",
+			"ssl.keystore.password":   "secret", "ssl.key.password": "secret", "ssl.client.auth": "required",
+			"listener.name.internal.ssl.client.auth": "requested",
 		}},
-		{pem, append([]string{"KAFKA_TLS_TYPE=PEM", "KAFKA_TLS_TRUSTSTORE_FILE=/my/ca.pem", "KAFKA_TLS_CLIENT_AUTH=none"}, env...), map[string]string{
-			"ssl.keystore.certificate.chain": "c", "ssl.keystore.key": "k", "ssl.truststore.certificates": "t", "ssl.client.auth": "none", "ssl.keystore.type": "PEM",
-		}},
+		{pem, append([]string{"KAFKA_TLS_TYPE=PEM", "KAFKA_TLS_TRUSTSTORE_FILE=/my/ca.pem", "KAFKA_TLS_CLIENT_AUTH=none"}, env...),
+			map[string]string{
+				"ssl.keystore.certificate.chain": "c", "ssl.keystore.key": "k", "ssl.truststore.certificates": "t",
+				"ssl.client.auth": "none", "ssl.keystore.type": "PEM",
+			}},
 		// What is configured as in Kafka stays.
-		{nil, append([]string{"KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k"}, env...), map[string]string{"ssl.keystore.location": "/k", "ssl.truststore.location": ""}},
+		{nil, append([]string{"KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k"}, env...),
+			map[string]string{"ssl.keystore.location": "/k", "ssl.truststore.location": ""}},
 	} {
 		p, _, err := secured(t, c.files, c.env...)
 		if err != nil {
@@ -109,7 +127,8 @@ func TestBitnamiStores(t *testing.T) {
 // A tool in the container reaches its broker as the broker reaches others.
 func TestClientOf(t *testing.T) {
 	p, _, err := secured(t, nil, append([]string{
-		"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT", "KAFKA_INTER_BROKER_PASSWORD=n",
+		"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",
+		"KAFKA_INTER_BROKER_PASSWORD=n",
 	}, bitnamiNode...)...)
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +136,8 @@ func TestClientOf(t *testing.T) {
 	p["ssl.truststore.location"], p["listener.name.internal.ssl.truststore.location"] = "/a", "/b"
 	name, address := ownListener(p)
 	got := clientOf(p, name)
-	if address != "kafka:9094" || got["security.protocol"] != "SASL_PLAINTEXT" || got["sasl.mechanism"] != "PLAIN" || got["ssl.truststore.location"] != "/b" ||
+	if address != "kafka:9094" || got["security.protocol"] != "SASL_PLAINTEXT" || got["sasl.mechanism"] != "PLAIN" ||
+		got["ssl.truststore.location"] != "/b" ||
 		!strings.Contains(got["sasl.jaas.config"], `password="n"`) {
 		t.Errorf("%s at %s: %v", name, address, got)
 	}

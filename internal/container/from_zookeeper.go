@@ -105,7 +105,8 @@ func newKeeper(args []string, h Host, signals chan os.Signal) (*container, error
 		}
 	}
 	c := &container{Host: h, signals: signals, kind: Keeper, words: &translation{}, env: Environ{
-		"ZOOKEEPER_CLIENT_PORT": keeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable], "KAFKA_METRICS_LISTENER": "none",
+		"ZOOKEEPER_CLIENT_PORT": keeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable],
+		"KAFKA_METRICS_LISTENER": "none",
 	}}
 	if port := p["clientPort"]; port != "" {
 		c.env["ZOOKEEPER_CLIENT_PORT"] = port

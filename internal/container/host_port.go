@@ -58,7 +58,8 @@ func (t *translation) fromHostAndPort(o outside) error {
 	outer := t.env.or("KAFKA_ADVERTISED_PROTOCOL_NAME", "PLAINTEXT")
 	if inner := t.env.or("KAFKA_PROTOCOL_NAME", outer); inner != outer { // one listener for outside clients, one for the network
 		t.set("KAFKA_LISTENERS", fmt.Sprintf("%s://:%s,%s://:%s", outer, advertised, inner, port), said)
-		t.set("KAFKA_ADVERTISED_LISTENERS", fmt.Sprintf("%s://%s:%s,%s://%s:%s", outer, host, advertised, inner, t.env["KAFKA_HOST_NAME"], port), said)
+		t.set("KAFKA_ADVERTISED_LISTENERS",
+			fmt.Sprintf("%s://%s:%s,%s://%s:%s", outer, host, advertised, inner, t.env["KAFKA_HOST_NAME"], port), said)
 		t.set("KAFKA_INTER_BROKER_LISTENER_NAME", inner, "KAFKA_PROTOCOL_NAME")
 		return nil
 	}
@@ -84,7 +85,8 @@ func (t *translation) fromSample() {
 func (t *translation) published(o outside, port string) string {
 	found, err := o.published(port)
 	if err != nil {
-		t.notes = append(t.notes, fmt.Sprintf("Clients are told port %s; if the host has another one for it, set KAFKA_ADVERTISED_PORT (%v)", port, err))
+		t.notes = append(t.notes, fmt.Sprintf("Clients are told port %s; if the host has another one for it, set KAFKA_ADVERTISED_PORT (%v)",
+			port, err))
 	}
 	if found == "" {
 		return port

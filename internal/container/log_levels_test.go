@@ -13,12 +13,14 @@ func TestLevels(t *testing.T) {
 		strange []string
 	}{
 		{"none", Environ{}, map[string]string{}, nil},
-		{"of the lab", Environ{loggersVariable: "kafka.controller=INFO,kafka.producer.async.DefaultEventHandler=INFO,state.change.logger=INFO"}, map[string]string{
-			"kafka.controller": "INFO", "org.apache.kafka.controller": "INFO",
-			"kafka.producer.async.DefaultEventHandler": "INFO", "state.change.logger": "INFO",
-		}, nil},
+		{"of the lab", Environ{loggersVariable: "kafka.controller=INFO,kafka.producer.async.DefaultEventHandler=INFO,state.change.logger=INFO"},
+			map[string]string{
+				"kafka.controller": "INFO", "org.apache.kafka.controller": "INFO",
+				"kafka.producer.async.DefaultEventHandler": "INFO", "state.change.logger": "INFO",
+			}, nil},
 		{"a quiet root", Environ{rootLevelVariable: "warn"}, map[string]string{"root": "WARN", "kafka": "INFO"}, nil},
-		{"a quiet Kafka", Environ{rootLevelVariable: "ERROR", loggersVariable: "kafka = ERROR"}, map[string]string{"root": "ERROR", "kafka": "ERROR"}, nil},
+		{"a quiet Kafka", Environ{rootLevelVariable: "ERROR", loggersVariable: "kafka = ERROR"},
+			map[string]string{"root": "ERROR", "kafka": "ERROR"}, nil},
 		{"the new name wins", Environ{loggersVariable: "org.apache.kafka.controller=WARN,kafka.controller=TRACE"}, map[string]string{
 			"kafka.controller": "TRACE", "org.apache.kafka.controller": "WARN",
 		}, nil},

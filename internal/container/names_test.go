@@ -52,7 +52,8 @@ func TestPropertyOf(t *testing.T) {
 func TestVariableOfAndBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		property := rapid.StringMatching(`[a-z][a-z0-9]{0,5}([._-][a-z0-9]{1,6}){0,5}`).Draw(t, "property")
-		if ignored(Environ{variableOf(property): "x"}) != nil || property == "version" || property == "create.topics" || property == "cub.zk.timeout" {
+		if ignored(Environ{variableOf(property): "x"}) != nil || property == "version" || property == "create.topics" ||
+			property == "cub.zk.timeout" {
 			t.Skip("means something else")
 		}
 		got, ok := propertyOf(variableOf(property))
@@ -66,7 +67,9 @@ func TestVariableOfAndBack(t *testing.T) {
 }
 
 func TestIgnoredIsTold(t *testing.T) {
-	got := ignored(Environ{"KAFKA_LOG4J_LOGGERS": "kafka=INFO", "KAFKA_LOG4J_OPTS": "-x", "KAFKA_JMX_PORT": "9999", "KAFKA_HEAP_OPTS": "", "KAFKA_BROKER_ID": "1"})
+	got := ignored(Environ{
+		"KAFKA_LOG4J_LOGGERS": "kafka=INFO", "KAFKA_LOG4J_OPTS": "-x", "KAFKA_JMX_PORT": "9999", "KAFKA_HEAP_OPTS": "", "KAFKA_BROKER_ID": "1",
+	})
 	if want := []string{"KAFKA_JMX_PORT", "KAFKA_LOG4J_OPTS"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}

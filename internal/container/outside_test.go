@@ -77,7 +77,9 @@ func TestAskName(t *testing.T) {
 }
 
 func FuzzNamedIn(f *testing.F) {
-	question := dnsmessage.Message{Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName("a."), Type: dnsmessage.TypePTR, Class: dnsmessage.ClassINET}}}
+	question := dnsmessage.Message{
+		Questions: []dnsmessage.Question{{Name: dnsmessage.MustNewName("a."), Type: dnsmessage.TypePTR, Class: dnsmessage.ClassINET}},
+	}
 	packet, err := question.Pack()
 	if err != nil {
 		f.Fatal(err)

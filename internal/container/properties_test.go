@@ -48,13 +48,17 @@ func TestProperties(t *testing.T) {
 			broker.id=1
 			controller.quorum.bootstrap.servers=zoo1:2181,zoo2:2181
 			controller.listener.names=CONTROLLER
-			listener.security.protocol.map=LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT`, "zookeeper.connect"},
-		{"a broker that got its id from ZooKeeper", []string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092", "KAFKA_BROKER_ID=-1"}, `
+			listener.security.protocol.map=LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT`,
+			"zookeeper.connect"},
+		{"a broker that got its id from ZooKeeper",
+			[]string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092", "KAFKA_BROKER_ID=-1"}, `
 			node.id=1001
 			controller.quorum.bootstrap.servers=zoo1:2181`, "broker.id"},
-		{"a secured broker with ZooKeeper", []string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=SASL_SSL://k:9092", "KAFKA_SECURITY_INTER_BROKER_PROTOCOL=SASL_SSL"}, `
+		{"a secured broker with ZooKeeper", []string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=SASL_SSL://k:9092",
+			"KAFKA_SECURITY_INTER_BROKER_PROTOCOL=SASL_SSL"}, `
 			listeners=SASL_SSL://0.0.0.0:9092`, "zookeeper.connect"},
-		{"the lab's zoo1", []string{"ZOOKEEPER_CLIENT_PORT=2181", "ZOOKEEPER_SERVER_ID=1", "ZOOKEEPER_SERVERS=zoo1:2888:3888", "KAFKA_METRICS_LISTENER=http://0.0.0.0:9404"}, `
+		{"the lab's zoo1", []string{"ZOOKEEPER_CLIENT_PORT=2181", "ZOOKEEPER_SERVER_ID=1", "ZOOKEEPER_SERVERS=zoo1:2888:3888",
+			"KAFKA_METRICS_LISTENER=http://0.0.0.0:9404"}, `
 			process.roles=controller
 			node.id=3001
 			controller.quorum.voters=3001@zoo1:2888
@@ -62,15 +66,18 @@ func TestProperties(t *testing.T) {
 			listeners=CONTROLLER://0.0.0.0:2888,CLIENTS://0.0.0.0:2181
 			metrics.listener=http://0.0.0.0:9404
 			console.listener=none`, "advertised.listeners"},
-		{"a ZooKeeper of three", []string{"ZOOKEEPER_CLIENT_PORT=22181", "ZOOKEEPER_SERVER_ID=2", "ZOOKEEPER_SERVERS=zoo1:2888:3888;0.0.0.0:2889:3888;zoo3:2888:3888"}, `
+		{"a ZooKeeper of three", []string{"ZOOKEEPER_CLIENT_PORT=22181", "ZOOKEEPER_SERVER_ID=2",
+			"ZOOKEEPER_SERVERS=zoo1:2888:3888;0.0.0.0:2889:3888;zoo3:2888:3888"}, `
 			node.id=3002
 			controller.quorum.voters=3001@zoo1:2888,3002@box:2889,3003@zoo3:2888
 			listeners=CONTROLLER://0.0.0.0:2889,CLIENTS://0.0.0.0:22181`, ""},
 		{"a ZooKeeper alone", []string{"ZOOKEEPER_CLIENT_PORT=2181", "ZOOKEEPER_TICK_TIME=2000"}, `
 			node.id=3001
 			controller.quorum.voters=3001@box:2888`, ""},
-		{"KRaft", []string{"KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@k:29093", "KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER",
-			"KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:29093", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092", "KAFKA_LOG_DIRS=/tmp/kraft-combined-logs"}, `
+		{"KRaft", []string{"KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@k:29093",
+			"KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER",
+			"KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:29093", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092",
+			"KAFKA_LOG_DIRS=/tmp/kraft-combined-logs"}, `
 			process.roles=broker,controller
 			log.dirs=/tmp/kraft-combined-logs
 			listeners=PLAINTEXT://:9092,CONTROLLER://:29093`, "offsets.topic.replication.factor"},

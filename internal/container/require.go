@@ -76,14 +76,17 @@ const secretsDir = "/etc/kafka/secrets/"
 // readSecrets replaces the names of stores and of the files with their passwords, as both images
 // have them (KAFKA_SSL_KEYSTORE_FILENAME and so on), by the broker's own properties.
 func readSecrets(p map[string]string, read func(path string) ([]byte, error)) error {
-	for name, key := range map[string]string{"ssl.keystore.filename": "ssl.keystore.location", "ssl.truststore.filename": "ssl.truststore.location"} {
+	for name, key := range map[string]string{
+		"ssl.keystore.filename": "ssl.keystore.location", "ssl.truststore.filename": "ssl.truststore.location",
+	} {
 		if file := p[name]; file != "" {
 			p[key] = secretsDir + file
 		}
 		delete(p, name)
 	}
 	for name, key := range map[string]string{
-		"ssl.keystore.credentials": "ssl.keystore.password", "ssl.key.credentials": "ssl.key.password", "ssl.truststore.credentials": "ssl.truststore.password",
+		"ssl.keystore.credentials": "ssl.keystore.password", "ssl.key.credentials": "ssl.key.password",
+		"ssl.truststore.credentials": "ssl.truststore.password",
 	} {
 		if file := p[name]; file != "" {
 			secret, err := read(secretsDir + file)

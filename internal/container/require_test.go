@@ -19,10 +19,12 @@ func TestCheck(t *testing.T) {
 		{[]string{kraft}, "KAFKA_ADVERTISED_LISTENERS is required."},
 		{[]string{kraft, "KAFKA_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093"}, ""},
 		{[]string{"KAFKA_PROCESS_ROLES=controller"}, "KAFKA_LISTENERS is required."},
-		{[]string{"KAFKA_PROCESS_ROLES=controller", "KAFKA_LISTENERS=C://:1", advertised}, "KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller."},
+		{[]string{"KAFKA_PROCESS_ROLES=controller", "KAFKA_LISTENERS=C://:1", advertised},
+			"KAFKA_ADVERTISED_LISTENERS is not supported on a KRaft controller."},
 		{[]string{"KAFKA_PROCESS_ROLES=controller", "KAFKA_LISTENERS=C://:1"}, ""},
 		{nil, ""},
-		{[]string{`KAFKA_PROCESS_ROLES="broker,controller"`, `KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092"`}, `KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092" has quotes in its value: write KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092`},
+		{[]string{`KAFKA_PROCESS_ROLES="broker,controller"`, `KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092"`},
+			`KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092" has quotes in its value: write KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092`},
 		{[]string{"KAFKA_ZOOKEEPER_CONNECT='zoo1:2181'", advertised}, "write KAFKA_ZOOKEEPER_CONNECT=zoo1:2181"},
 		{[]string{"KAFKA_BROKER_ID='", `KAFKA_SSL_KEY_PASSWORD="a"`, `KAFKA_HEAP_OPTS="-Xmx1g"`, advertised}, ""},
 		{[]string{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL", advertised}, ""},
@@ -50,31 +52,37 @@ func TestReadSecrets(t *testing.T) {
 		return nil, fs.ErrNotExist
 	}
 	p := propertiesOf(ParseEnviron([]string{
-		"KAFKA_SSL_KEYSTORE_FILENAME=a.jks", "KAFKA_SSL_KEYSTORE_CREDENTIALS=store_creds", "KAFKA_SSL_KEY_CREDENTIALS=key_creds", "KAFKA_SSL_TRUSTSTORE_FILENAME=t.jks",
+		"KAFKA_SSL_KEYSTORE_FILENAME=a.jks", "KAFKA_SSL_KEYSTORE_CREDENTIALS=store_creds", "KAFKA_SSL_KEY_CREDENTIALS=key_creds",
+		"KAFKA_SSL_TRUSTSTORE_FILENAME=t.jks",
 	}))
 	if err := readSecrets(p, read); err != nil {
 		t.Fatal(err)
 	}
 	want := map[string]string{
-		"ssl.keystore.location": "/etc/kafka/secrets/a.jks", "ssl.keystore.password": "one", "ssl.key.password": "two", "ssl.truststore.location": "/etc/kafka/secrets/t.jks",
+		"ssl.keystore.location": "/etc/kafka/secrets/a.jks", "ssl.keystore.password": "one", "ssl.key.password": "two",
+		"ssl.truststore.location": "/etc/kafka/secrets/t.jks",
 	}
 	if !maps.Equal(p, want) {
 		t.Errorf("%v, want %v", p, want)
 	}
-	if err := readSecrets(map[string]string{"ssl.truststore.credentials": "none"}, read); err == nil || !strings.Contains(err.Error(), "KAFKA_SSL_TRUSTSTORE_CREDENTIALS") {
+	if err := readSecrets(map[string]string{"ssl.truststore.credentials": "none"}, read); err == nil ||
+		!strings.Contains(err.Error(), "KAFKA_SSL_TRUSTSTORE_CREDENTIALS") {
 		t.Error(err)
 	}
 }
 
 // As in Java, each entry of a JAAS file applies to its own listener and mechanism.
 func TestReadJAAS(t *testing.T) {
-	const plain, scram = "org.apache.kafka.common.security.plain.PlainLoginModule required", "org.apache.kafka.common.security.scram.ScramLoginModule required"
+	const plain, scram = "org.apache.kafka.common.security.plain.PlainLoginModule required",
+		"org.apache.kafka.common.security.scram.ScramLoginModule required"
 	read := func(string) ([]byte, error) {
 		return []byte("KafkaServer {\n " + plain + " username=\"a\" user_b=\"c\\\"d\";\n " + scram + " username=x password=y;\n};\n" +
-			"outside.KafkaServer { " + plain + " user_o=\"p\"; };\nClient { org.apache.zookeeper.server.auth.DigestLoginModule required username=z; };"), nil
+			"outside.KafkaServer { " + plain +
+			" user_o=\"p\"; };\nClient { org.apache.zookeeper.server.auth.DigestLoginModule required username=z; };"), nil
 	}
 	e := ParseEnviron([]string{
-		"KAFKA_OPTS=-Xmx1g -Djava.security.auth.login.config=/etc/kafka/server_jaas.conf", "KAFKA_LISTENERS=SASL_SSL://:1,OUTSIDE://:2,PLAINTEXT://:3",
+		"KAFKA_OPTS=-Xmx1g -Djava.security.auth.login.config=/etc/kafka/server_jaas.conf",
+		"KAFKA_LISTENERS=SASL_SSL://:1,OUTSIDE://:2,PLAINTEXT://:3",
 		"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=SASL_SSL:SASL_SSL,OUTSIDE:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT",
 	})
 	p := propertiesOf(e)

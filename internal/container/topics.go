@@ -30,7 +30,8 @@ func parseTopics(e Environ) ([]topicRequest, error) {
 		}
 		w, ok := parseTopic(entry)
 		if !ok {
-			return nil, fmt.Errorf("%s has an entry %s; each is name:partitions:replicas:policy, of which only the name is needed, and the policy is delete, compact or both with a plus between them",
+			return nil, fmt.Errorf("%s has an entry %s; each is name:partitions:replicas:policy, of which only the name "+
+				"is needed, and the policy is delete, compact or both with a plus between them",
 				variable, entry)
 		}
 		all = append(all, w)
@@ -62,7 +63,8 @@ func parseTopic(entry string) (topicRequest, bool) {
 // arguments returns the kafka-topics arguments that create the topic. config is a file with the
 // settings of the client.
 func (w topicRequest) arguments(bootstrap, config string) []string {
-	args := []string{"kafka-topics", "--bootstrap-server", bootstrap, "--command-config", config, "--create", "--if-not-exists", "--topic", w.name,
+	args := []string{"kafka-topics", "--bootstrap-server", bootstrap, "--command-config", config,
+		"--create", "--if-not-exists", "--topic", w.name,
 		"--partitions", strconv.Itoa(w.partitions), "--replication-factor", strconv.Itoa(w.replicas)}
 	if w.policy != "" {
 		args = append(args, "--config", "cleanup.policy="+w.policy)

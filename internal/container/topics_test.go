@@ -7,7 +7,9 @@ import (
 )
 
 func TestWishes(t *testing.T) {
-	got, err := parseTopics(Environ{"BROLGA_TOPICS": "orders:6:1:compact, plain ,logs:3:2:compact+delete,", "KAFKA_CREATE_TOPICS": "other:1:1"})
+	got, err := parseTopics(Environ{
+		"BROLGA_TOPICS": "orders:6:1:compact, plain ,logs:3:2:compact+delete,", "KAFKA_CREATE_TOPICS": "other:1:1",
+	})
 	want := []topicRequest{{"orders", 6, 1, "compact"}, {"plain", 1, 1, ""}, {"logs", 3, 2, "compact,delete"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%v, %v", got, err)
@@ -24,7 +26,8 @@ func TestWishes(t *testing.T) {
 		}
 	}
 	args := strings.Join(want[0].arguments("kafka1:19092", "/c"), " ")
-	if args != "kafka-topics --bootstrap-server kafka1:19092 --command-config /c --create --if-not-exists --topic orders --partitions 6 --replication-factor 1 --config cleanup.policy=compact" {
+	if args != "kafka-topics --bootstrap-server kafka1:19092 --command-config /c --create --if-not-exists --topic "+
+		"orders --partitions 6 --replication-factor 1 --config cleanup.policy=compact" {
 		t.Error(args)
 	}
 }

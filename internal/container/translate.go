@@ -115,7 +115,8 @@ func (t *translation) fromBitnami() {
 		case strings.HasPrefix(name, bitnamiPrefix):
 			t.bitnami = true
 			// Bitnami's image has no way to write an underscore, except in these names of listeners.
-			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_", "_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
+			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_",
+				"_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
 			t.rename(name, prefix+rest)
 		case name == "KAFKA_KRAFT_CLUSTER_ID", name == "KAFKA_CLUSTER_ID":
 			t.rename(name, clusterIDVariable)
@@ -192,7 +193,8 @@ const landoopHost = "ADV_HOST"
 func (t *translation) fromUnprefixed() {
 	meant := false
 	if t.env.has(landoopHost) {
-		t.notes = append(t.notes, "This image is the broker and its console only: the Schema Registry, Connect and the REST proxy, which an image with "+landoopHost+" has beside them, need containers of their own")
+		t.notes = append(t.notes, "This image is the broker and its console only: "+
+			"the Schema Registry, Connect and the REST proxy, which an image with "+landoopHost+" has beside them, need containers of their own")
 	}
 	for _, d := range unprefixed {
 		if meant = meant || d.telling && t.env.has(d.variable); meant && d.is != "" {

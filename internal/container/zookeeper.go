@@ -50,7 +50,8 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 			k.port, err = strconv.Atoi(port)
 		}
 		if host == "" || err != nil || k.port < 1 || k.port > 65535 {
-			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an entry %s; each is host:peerPort:electionPort, and semicolons separate them", entry)
+			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an entry %s; each is host:peerPort:electionPort, and semicolons separate them",
+				entry)
 		}
 		if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
 			k.host = hostname

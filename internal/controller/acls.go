@@ -62,7 +62,8 @@ func checkACL(a *auth.ACL) *fault {
 	case a.ResourceType == auth.Cluster && a.ResourceName != auth.ClusterName:
 		return invalid("The only valid name for the CLUSTER resource is " + auth.ClusterName)
 	case !strings.Contains(a.Principal, ":"):
-		return invalid("Could not parse principal from `" + a.Principal + "` (no colon is present separating the principal type from the principal name)")
+		return invalid("Could not parse principal from `" + a.Principal +
+			"` (no colon is present separating the principal type from the principal name)")
 	}
 	if reason := rangeFault(a.Host); reason != "" {
 		return invalid("Invalid CIDR notation '" + a.Host + "': " + reason)

@@ -11,7 +11,9 @@ func TestACLsAreCreatedAndDeleted(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
 	acl := func(change func(*wire.CreateAclsRequestAclCreation)) wire.CreateAclsRequestAclCreation {
-		a := wire.CreateAclsRequestAclCreation{ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3}
+		a := wire.CreateAclsRequestAclCreation{
+			ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3,
+		}
 		change(&a)
 		return a
 	}
@@ -26,8 +28,12 @@ func TestACLsAreCreatedAndDeleted(t *testing.T) {
 		return resp.Results
 	}
 	results := create(acl(same), acl(same), acl(func(a *creation) { a.Operation = 4 }),
-		acl(func(a *creation) { a.ResourceType = 1 }), acl(func(a *creation) { a.ResourcePatternType = 2 }), acl(func(a *creation) { a.Operation = 1 }),
-		acl(func(a *creation) { a.PermissionType = 1 }), acl(func(a *creation) { a.ResourceName = "" }), acl(func(a *creation) { a.ResourceType = 4 }),
+		acl(func(a *creation) {
+			a.ResourceType = 1
+		}), acl(func(a *creation) { a.ResourcePatternType = 2 }), acl(func(a *creation) { a.Operation = 1 }),
+		acl(func(a *creation) {
+			a.PermissionType = 1
+		}), acl(func(a *creation) { a.ResourceName = "" }), acl(func(a *creation) { a.ResourceType = 4 }),
 		acl(func(a *creation) { a.Principal = "alice" }), acl(func(a *creation) { a.Host = "10.0.0.0/33" }))
 	for i, r := range results {
 		if refused := i > 2; (r.ErrorCode == wire.InvalidRequest) != refused || (r.ErrorMessage != nil) != refused {
@@ -36,13 +42,16 @@ func TestACLsAreCreatedAndDeleted(t *testing.T) {
 	}
 	create(acl(same))
 	index := f.image().ACLIndex()
-	if q := (auth.Request{Principal: auth.User("a"), Operation: auth.Read, Resource: auth.Topic, Name: "t"}); index.Len() != 2 || !index.Verdict(&q).Allowed {
+	if q := (auth.Request{Principal: auth.User("a"), Operation: auth.Read, Resource: auth.Topic, Name: "t"}); index.Len() != 2 ||
+		!index.Verdict(&q).Allowed {
 		t.Errorf("%d entries, want 2 that allow", index.Len())
 	}
 	every := wire.DeleteAclsRequestDeleteAclsFilter{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
 	reading := every
 	reading.Operation = 3
-	resp, err := f.c.DeleteAcls(Caller{}, &wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{reading, every, {ResourceTypeFilter: 3}}})
+	resp, err := f.c.DeleteAcls(Caller{}, &wire.DeleteAclsRequest{
+		Filters: []wire.DeleteAclsRequestDeleteAclsFilter{reading, every, {ResourceTypeFilter: 3}},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -76,7 +76,9 @@ func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionReques
 }
 
 // alterPartition adds the record of one change, or returns why it is refused.
-func (d *decision) alterPartition(caller Caller, broker int32, t *metadata.Topic, asked *partitionRequest) (partitionResponse, wire.ErrorCode) {
+func (d *decision) alterPartition(
+	caller Caller, broker int32, t *metadata.Topic, asked *partitionRequest,
+) (partitionResponse, wire.ErrorCode) {
 	var none partitionResponse
 	if t == nil {
 		return none, wire.UnknownTopicId

@@ -58,7 +58,8 @@ func TestAlterPartition(t *testing.T) {
 	} {
 		before := l.image().TopicByName("t").Partition(0).PartitionEpoch
 		answer, code := l.alterISR(step.isr)
-		if code != wire.None || answer.LeaderId != 1 || answer.LeaderEpoch != 0 || answer.PartitionEpoch != before+1 || !slices.Equal(answer.Isr, step.isr) {
+		if code != wire.None || answer.LeaderId != 1 || answer.LeaderEpoch != 0 || answer.PartitionEpoch != before+1 ||
+			!slices.Equal(answer.Isr, step.isr) {
 			t.Fatalf("%v: %s, %+v", step.isr, code.Name(), answer)
 		}
 		l.mustBe(fmt.Sprint(step.isr), step.want)
@@ -82,27 +83,49 @@ func TestAlterPartitionIsRefused(t *testing.T) {
 		change change
 		want   wire.ErrorCode
 	}{
-		"old broker epoch": {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, _ *partitionRequest) { r.BrokerEpoch-- }), wire.StaleBrokerEpoch},
-		"unknown broker":   {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, _ *partitionRequest) { r.BrokerId = 9 }), wire.StaleBrokerEpoch},
+		"old broker epoch": {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, _ *partitionRequest) {
+			r.BrokerEpoch--
+		}), wire.StaleBrokerEpoch},
+		"unknown broker": {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, _ *partitionRequest) {
+			r.BrokerId = 9
+		}), wire.StaleBrokerEpoch},
 		"not the leader": {nil, []int32{1, 2}, func(l *life) func(*wire.AlterPartitionRequest, *partitionRequest) {
 			return func(r *wire.AlterPartitionRequest, _ *partitionRequest) { r.BrokerId, r.BrokerEpoch = 2, l.epochs[2] }
 		}, wire.InvalidRequest},
-		"later leader epoch":    {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderEpoch++ }), wire.NotController},
-		"earlier leader epoch":  {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderEpoch-- }), wire.FencedLeaderEpoch},
-		"later partition epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.PartitionEpoch++ }), wire.NotController},
-		"old partition epoch":   {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.PartitionEpoch-- }), wire.InvalidUpdateVersion},
-		"no such partition":     {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.PartitionIndex = 7 }), wire.UnknownTopicOrPartition},
+		"later leader epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.LeaderEpoch++
+		}), wire.NotController},
+		"earlier leader epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.LeaderEpoch--
+		}), wire.FencedLeaderEpoch},
+		"later partition epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.PartitionEpoch++
+		}), wire.NotController},
+		"old partition epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.PartitionEpoch--
+		}), wire.InvalidUpdateVersion},
+		"no such partition": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.PartitionIndex = 7
+		}), wire.UnknownTopicOrPartition},
 		"no such topic": {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 			r.Topics = []wire.AlterPartitionRequestTopicData{{TopicId: wire.UUID{1}, Partitions: []partitionRequest{*p}}}
 		}), wire.UnknownTopicId},
-		"empty":                  {nil, nil, nil, wire.InvalidRequest},
-		"without the leader":     {nil, []int32{2, 3}, nil, wire.InvalidRequest},
-		"not a replica":          {nil, []int32{1, 4}, nil, wire.InvalidRequest},
-		"member twice":           {nil, []int32{1, 2, 2}, nil, wire.InvalidRequest},
-		"recovered to recovers":  {nil, []int32{1}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderRecoveryState = metadata.Recovering }), wire.InvalidRequest},
-		"unknown recovery state": {nil, []int32{1}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderRecoveryState = 2 }), wire.InvalidRequest},
-		"fenced member":          {func(l *life) { l.fence(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
-		"member of an old life":  {func(l *life) { l.restart(2, true); l.unfence(2); l.epochs[2]-- }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
+		"empty":              {nil, nil, nil, wire.InvalidRequest},
+		"without the leader": {nil, []int32{2, 3}, nil, wire.InvalidRequest},
+		"not a replica":      {nil, []int32{1, 4}, nil, wire.InvalidRequest},
+		"member twice":       {nil, []int32{1, 2, 2}, nil, wire.InvalidRequest},
+		"recovered to recovers": {nil, []int32{1}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.LeaderRecoveryState = metadata.Recovering
+		}), wire.InvalidRequest},
+		"unknown recovery state": {nil, []int32{1}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
+			p.LeaderRecoveryState = 2
+		}), wire.InvalidRequest},
+		"fenced member": {func(l *life) { l.fence(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
+		"member of an old life": {func(l *life) {
+			l.restart(2, true)
+			l.unfence(2)
+			l.epochs[2]--
+		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 		"member shuts down": {func(l *life) {
 			l.create("other", 20, 3) // so that there is something to lead
 			l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
@@ -172,7 +195,9 @@ func TestManyPartitionsAtOnce(t *testing.T) {
 	asked := wire.AlterPartitionRequestTopicData{TopicId: topic.ID}
 	for id, p := range topic.Partitions() {
 		if p.Leader == 1 {
-			asked.Partitions = append(asked.Partitions, partitionRequest{PartitionIndex: id, NewIsrWithEpochs: []isrMember{{BrokerId: 1, BrokerEpoch: l.epochs[1]}}})
+			asked.Partitions = append(asked.Partitions, partitionRequest{
+				PartitionIndex: id, NewIsrWithEpochs: []isrMember{{BrokerId: 1, BrokerEpoch: l.epochs[1]}},
+			})
 		}
 	}
 	unknown := wire.AlterPartitionRequestTopicData{TopicId: wire.UUID{77}, Partitions: asked.Partitions[:2]}

@@ -32,7 +32,9 @@ func TestLogTellsWhatSomebodyChanged(t *testing.T) {
 	topic := wire.CreateTopicsRequestCreatableTopic{Name: "orders", NumPartitions: 4, ReplicationFactor: 3,
 		Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: "retention.ms", Value: new("7")}}}
 	for _, validateOnly := range []bool{true, false} {
-		resp, err := f.c.CreateTopics(caller, &wire.CreateTopicsRequest{ValidateOnly: validateOnly, Topics: []wire.CreateTopicsRequestCreatableTopic{topic}})
+		resp, err := f.c.CreateTopics(caller, &wire.CreateTopicsRequest{
+			ValidateOnly: validateOnly, Topics: []wire.CreateTopicsRequestCreatableTopic{topic},
+		})
 		if err != nil || resp.Topics[0].ErrorCode != wire.None {
 			t.Fatal(resp, err)
 		}
@@ -41,20 +43,24 @@ func TestLogTellsWhatSomebodyChanged(t *testing.T) {
 		}
 	}
 	id := f.image().TopicByName("orders").ID.String()
-	says("a new topic", `"Created a topic" topic=orders partitions=4 replicas=3 topicId=`+id+` configs="retention.ms=7" client=ops principal=User:alice`)
-	if _, err := f.c.CreatePartitions(caller, &wire.CreatePartitionsRequest{Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "orders", Count: 6}}}); err != nil {
+	says("a new topic", `"Created a topic" topic=orders partitions=4 replicas=3 topicId=`+id+
+		` configs="retention.ms=7" client=ops principal=User:alice`)
+	if _, err := f.c.CreatePartitions(caller,
+		&wire.CreatePartitionsRequest{Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "orders", Count: 6}}}); err != nil {
 		t.Fatal(err)
 	}
 	says("more partitions", `"Added partitions to a topic" topic=orders partitions=2`)
 	f.alter(metadata.Resource{Type: metadata.TopicResource, Name: "orders"}, "retention.ms", "5")
 	says("a config", `"Changed configs" of="topic orders" configs="retention.ms=5"`)
-	f.alter(metadata.Resource{Type: metadata.BrokerResource, Name: "1"}, "listener.name.x.ssl.key.password", "geheim", "some.plugin.secret", "geheim")
+	f.alter(metadata.Resource{Type: metadata.BrokerResource, Name: "1"}, "listener.name.x.ssl.key.password", "geheim",
+		"some.plugin.secret", "geheim")
 	if strings.Contains(out.String(), "geheim") || strings.Count(out.String(), "[hidden]") != 2 {
 		t.Errorf("secrets: %s", out.String())
 	}
 	out.Reset()
 	name := "orders"
-	if _, err := f.c.DeleteTopics(Caller{Version: 6, ClientID: "ops"}, &wire.DeleteTopicsRequest{Topics: []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}}); err != nil {
+	if _, err := f.c.DeleteTopics(Caller{Version: 6, ClientID: "ops"},
+		&wire.DeleteTopicsRequest{Topics: []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}}); err != nil {
 		t.Fatal(err)
 	}
 	says("a deletion", `"Deleted a topic" topic=orders partitions=6 topicId=`+id+" client=ops")

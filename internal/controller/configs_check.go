@@ -62,15 +62,18 @@ func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *fa
 	case broker && c.key == minISRKey && d.image.ELREnabled() && c.value == nil:
 		return refuse(wire.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRKey)
 	case broker && c.key == cordonedDirsKey && !metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)):
-		return refuse(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0", cordonedDirsKey)
+		return refuse(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0",
+			cordonedDirsKey)
 	case broker && c.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(a.old[c.key], c.value):
-		return refuse(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.", cordonedDirsKey)
+		return refuse(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
+			cordonedDirsKey)
 	case broker && c.key == durabilityKey && a.resource.Name != "":
 		return refuse(wire.InvalidConfig, "%s holds for the whole cluster: change it with --entity-default, not for one broker.", durabilityKey)
 	case broker && c.key == durabilityKey && c.value == nil:
 		return refuse(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
 	case c.value != nil && len(*c.value) > math.MaxInt16:
-		return refuse(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.", math.MaxInt16)
+		return refuse(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.",
+			math.MaxInt16)
 	}
 	return nil
 }

@@ -20,7 +20,9 @@ const (
 // IncrementalAlterConfigs changes single configs of topics, brokers, the cluster, groups and
 // client metrics (KIP-339), in one batch. A resource's changes are applied together or not at
 // all. Log levels (resource type BROKER_LOGGER) are not metadata and are refused.
-func (c *Controller) IncrementalAlterConfigs(caller Caller, req *wire.IncrementalAlterConfigsRequest) (*wire.IncrementalAlterConfigsResponse, error) {
+func (c *Controller) IncrementalAlterConfigs(
+	caller Caller, req *wire.IncrementalAlterConfigsRequest,
+) (*wire.IncrementalAlterConfigsResponse, error) {
 	return decide(c, func(d *decision) (*wire.IncrementalAlterConfigsResponse, error) {
 		d.caller = caller
 		resources := make([]metadata.Resource, len(req.Resources))

@@ -6,7 +6,9 @@ import (
 )
 
 // ControllerRegistration records a controller's endpoints and supported features (KIP-919).
-func (c *Controller) ControllerRegistration(_ Caller, req *wire.ControllerRegistrationRequest) (*wire.ControllerRegistrationResponse, error) {
+func (c *Controller) ControllerRegistration(
+	_ Caller, req *wire.ControllerRegistrationRequest,
+) (*wire.ControllerRegistrationResponse, error) {
 	return decide(c, func(d *decision) (*wire.ControllerRegistrationResponse, error) {
 		resp := &wire.ControllerRegistrationResponse{}
 		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {

@@ -22,7 +22,8 @@ func describe(resp wire.Message) string {
 	switch resp := resp.(type) {
 	case *wire.CreateTopicsResponse:
 		for _, t := range resp.Topics {
-			add(t.ErrorCode, t.ErrorMessage, "%q %d partitions, %d replicas, id %v", t.Name, t.NumPartitions, t.ReplicationFactor, !t.TopicId.IsZero())
+			add(t.ErrorCode, t.ErrorMessage, "%q %d partitions, %d replicas, id %v",
+				t.Name, t.NumPartitions, t.ReplicationFactor, !t.TopicId.IsZero())
 			for _, c := range t.Configs {
 				lines = append(lines, fmt.Sprintf("%q   %s = %s source %d read-only %v sensitive %v",
 					t.Name, c.Name, optional(c.Value), c.ConfigSource, c.ReadOnly, c.IsSensitive))

@@ -90,10 +90,13 @@ func TestControllerRegistration(t *testing.T) {
 	f := newFixture(t)
 	req := &wire.ControllerRegistrationRequest{ControllerId: 2, IncarnationId: wire.UUID{5}}
 	req.Listeners = []wire.ControllerRegistrationRequestListener{{Name: "CONTROLLER", Host: "h", Port: 9093}}
-	req.Features = []wire.ControllerRegistrationRequestFeature{{Name: metadata.MetadataVersion, MinSupportedVersion: 7, MaxSupportedVersion: 33}}
+	req.Features = []wire.ControllerRegistrationRequestFeature{
+		{Name: metadata.MetadataVersion, MinSupportedVersion: 7, MaxSupportedVersion: 33},
+	}
 	resp, err := f.c.ControllerRegistration(Caller{}, req)
 	c := f.image().Controller(2)
-	if err != nil || resp.ErrorCode != wire.None || c == nil || c.IncarnationID != req.IncarnationId || c.Endpoints[0].Port != 9093 || c.Features[0].Max != 33 {
+	if err != nil || resp.ErrorCode != wire.None || c == nil || c.IncarnationID != req.IncarnationId ||
+		c.Endpoints[0].Port != 9093 || c.Features[0].Max != 33 {
 		t.Fatalf("%+v, %v: %+v", resp, err, c)
 	}
 	end := f.image().EndOffset()

@@ -55,8 +55,9 @@ func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, 
 		d: d, topic: topic, partition: partition, from: from,
 		isr: from.ISR, replicas: from.Replicas, adding: from.AddingReplicas, removing: from.RemovingReplicas,
 		recovery: from.LeaderRecoveryState,
-		moved:    metadata.NoLeader, incomplete: metadata.NoLeader, wiped: metadata.NoLeader, leavingBroker: metadata.NoLeader, joiningBroker: metadata.NoLeader,
-		minISR: settings.minISR, elr: d.image.ELREnabled(),
+		moved:    metadata.NoLeader, incomplete: metadata.NoLeader, wiped: metadata.NoLeader, leavingBroker: metadata.NoLeader,
+		joiningBroker: metadata.NoLeader,
+		minISR:        settings.minISR, elr: d.image.ELREnabled(),
 	}
 }
 

@@ -148,7 +148,9 @@ func partitionExchanges() []exchange {
 		grow("assigned", topic{Name: "t1", Count: 6, Assignments: []assigned{{BrokerIds: []int32{1}}}}),
 		grow("too many additional partitions", topic{Name: "t1", Count: 20_000}),
 		grow("very many additional partitions", topic{Name: "t1", Count: 2_147_483_647}),
-		fixed("only validate more partitions", 3, &wire.CreatePartitionsRequest{TimeoutMs: 10000, ValidateOnly: true, Topics: []topic{{Name: "t1", Count: 50}}}),
+		fixed("only validate more partitions", 3, &wire.CreatePartitionsRequest{
+			TimeoutMs: 10000, ValidateOnly: true, Topics: []topic{{Name: "t1", Count: 50}},
+		}),
 		grow("more partitions after validating", topic{Name: "t1", Count: 6}),
 	}
 }
@@ -268,7 +270,9 @@ func reassignmentExchanges() []exchange {
 	type topics = wire.ListPartitionReassignmentsRequestListPartitionReassignmentsTopics
 	return []exchange{
 		fixed("all reassignments", 0, &wire.ListPartitionReassignmentsRequest{}),
-		fixed("some reassignments", 0, &wire.ListPartitionReassignmentsRequest{Topics: []topics{{Name: "t1", PartitionIndexes: []int32{0, 99}}, {Name: "nope", PartitionIndexes: []int32{0}}}}),
+		fixed("some reassignments", 0, &wire.ListPartitionReassignmentsRequest{
+			Topics: []topics{{Name: "t1", PartitionIndexes: []int32{0, 99}}, {Name: "nope", PartitionIndexes: []int32{0}}},
+		}),
 		fixed("no reassignments", 0, &wire.ListPartitionReassignmentsRequest{Topics: []topics{}}),
 	}
 }

@@ -143,7 +143,9 @@ func TestZombieLeader(t *testing.T) {
 	}
 	old := l.epochs[1]
 	l.restart(1, true)
-	if _, code := l.alterISR([]int32{1}, zombie, func(r *wire.AlterPartitionRequest, _ *partitionRequest) { r.BrokerEpoch = old }); code != wire.StaleBrokerEpoch {
+	if _, code := l.alterISR([]int32{1}, zombie, func(r *wire.AlterPartitionRequest, _ *partitionRequest) {
+		r.BrokerEpoch = old
+	}); code != wire.StaleBrokerEpoch {
 		t.Errorf("when another process took its id: %s", code.Name())
 	}
 	l.mustBe("nothing changed", "leader 2 epoch 1 isr [2 3]")

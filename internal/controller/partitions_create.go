@@ -110,7 +110,9 @@ func (d *decision) addPartitions(asked *wire.CreatePartitionsRequestCreatePartit
 	return nil
 }
 
-func (d *decision) assignAdditional(asked *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int) ([]assignment, *fault) {
+func (d *decision) assignAdditional(
+	asked *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int,
+) ([]assignment, *fault) {
 	if asked.Assignments == nil {
 		return d.place(n, replicas)
 	}

@@ -52,7 +52,8 @@ func (p *performance) observe(name string, began, ended time.Duration) {
 	defer p.mu.Unlock()
 	if over := ended - p.begun; over >= p.period {
 		if p.events > 0 {
-			p.log.Info(fmt.Sprintf("In the last %d ms period, %d controller events were completed, which took an average of %.2f ms each. The slowest event was %s, which took %.2f ms.",
+			p.log.Info(fmt.Sprintf("In the last %d ms period, %d controller events were completed, which took an average of %.2f ms each. "+
+				"The slowest event was %s, which took %.2f ms.",
 				over.Milliseconds(), p.events, ms(p.total)/float64(p.events), p.name, ms(p.slowest)))
 		}
 		p.begun, p.events, p.total, p.slowest = ended, 0, 0, 0

@@ -10,7 +10,8 @@ import (
 // TestTopicsWithFewBrokers: which new topics a cluster accepts while brokers are fenced,
 // shutting down or cordoned, and Kafka's error messages for the others.
 func TestTopicsWithFewBrokers(t *testing.T) {
-	const onlyTwo = "Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because only 2 broker(s) " +
+	const onlyTwo = "Unable to replicate the partition 3 time(s): " +
+		"The target replication factor of 3 cannot be reached because only 2 broker(s) " +
 		"are registered or some brokers have all their log directories cordoned."
 	fence := func(ids ...int32) func(l *life) {
 		return func(l *life) {

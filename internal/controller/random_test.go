@@ -324,7 +324,8 @@ func (w *world) partitionRules(image *metadata.Image, key partitionKey, p *metad
 	if !ok {
 		return
 	}
-	changed := fmt.Sprint(*was.Placement) != fmt.Sprint(*p.Placement) || was.Leader != p.Leader || was.LeaderRecoveryState != p.LeaderRecoveryState
+	changed := fmt.Sprint(*was.Placement) != fmt.Sprint(*p.Placement) || was.Leader != p.Leader ||
+		was.LeaderRecoveryState != p.LeaderRecoveryState
 	switch {
 	case p.LeaderEpoch < was.LeaderEpoch || p.PartitionEpoch < was.PartitionEpoch:
 		w.rt.Fatalf("%s: an epoch fell from %d, %d", state, was.LeaderEpoch, was.PartitionEpoch)

@@ -15,7 +15,9 @@ type (
 // AlterPartitionReassignments assigns new replicas to partitions, or cancels a reassignment
 // (KIP-455, KIP-860). Refusals are in the response, by partition. New replicas are added at
 // once; the old ones are removed by the AlterPartition that brings the last new one in sync.
-func (c *Controller) AlterPartitionReassignments(_ Caller, req *wire.AlterPartitionReassignmentsRequest) (*wire.AlterPartitionReassignmentsResponse, error) {
+func (c *Controller) AlterPartitionReassignments(
+	_ Caller, req *wire.AlterPartitionReassignmentsRequest,
+) (*wire.AlterPartitionReassignmentsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterPartitionReassignmentsResponse, error) {
 		resp := &wire.AlterPartitionReassignmentsResponse{AllowReplicationFactorChange: req.AllowReplicationFactorChange}
 		done := make(map[partitionKey]bool)

@@ -7,7 +7,9 @@ import (
 
 // ListPartitionReassignments lists the current reassignments, all or those of the named
 // partitions (KIP-455). Unknown topics and partitions are left out.
-func (c *Controller) ListPartitionReassignments(_ Caller, req *wire.ListPartitionReassignmentsRequest) (*wire.ListPartitionReassignmentsResponse, error) {
+func (c *Controller) ListPartitionReassignments(
+	_ Caller, req *wire.ListPartitionReassignmentsRequest,
+) (*wire.ListPartitionReassignmentsResponse, error) {
 	return decide(c, func(d *decision) (*wire.ListPartitionReassignmentsResponse, error) {
 		resp := &wire.ListPartitionReassignmentsResponse{}
 		if req.Topics == nil {

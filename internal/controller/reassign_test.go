@@ -87,7 +87,9 @@ func TestReassign(t *testing.T) {
 		}},
 		"cancel": {[]int32{1, 2, 3}, nil, []step{
 			{"begun", func(l *life) { l.mustReassign(4, 5) }, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [1 2 3]"},
-			{"one is in sync", func(l *life) { l.mustAlter(4, 1, 2, 3) }, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [4 1 2 3]"},
+			{"one is in sync", func(l *life) {
+				l.mustAlter(4, 1, 2, 3)
+			}, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [4 1 2 3]"},
 			{"taken back", func(l *life) { l.mustReassign() }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
 		}},
 		"cancel when a new one leads": {[]int32{1, 2}, nil, []step{
@@ -143,10 +145,13 @@ func TestInvalidReassignmentIsRejected(t *testing.T) {
 		want      wire.ErrorCode
 		text      string
 	}{
-		"unknown topic":   {nil, "nope", true, []int32{1}, wire.UnknownTopicOrPartition, "Unable to find a topic named nope."},
-		"unknown broker":  {nil, "t", true, []int32{1, 9}, wire.InvalidReplicaAssignment, "The manual partition assignment includes broker 9, but no such broker is registered."},
-		"broker twice":    {nil, "t", true, []int32{1, 1}, wire.InvalidReplicaAssignment, "The manual partition assignment includes the broker 1 more than once."},
-		"nobody":          {nil, "t", true, []int32{}, wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list."},
+		"unknown topic": {nil, "nope", true, []int32{1}, wire.UnknownTopicOrPartition, "Unable to find a topic named nope."},
+		"unknown broker": {nil, "t", true, []int32{1, 9}, wire.InvalidReplicaAssignment,
+			"The manual partition assignment includes broker 9, but no such broker is registered."},
+		"broker twice": {nil, "t", true, []int32{1, 1}, wire.InvalidReplicaAssignment,
+			"The manual partition assignment includes the broker 1 more than once."},
+		"nobody": {nil, "t", true, []int32{}, wire.InvalidReplicaAssignment,
+			"The manual partition assignment includes an empty replica list."},
 		"nothing to undo": {nil, "t", true, nil, wire.NoReassignmentInProgress, wire.NoReassignmentInProgress.Error()},
 		"other size":      {nil, "t", false, []int32{4, 5}, wire.InvalidReplicationFactor, "The replication factor is changed from 3 to 2"},
 		"other size than the target": {func(l *life) { l.mustReassign(4, 5) }, "t", false, []int32{3, 4, 5}, wire.InvalidReplicationFactor,
@@ -197,9 +202,10 @@ func TestCancelUncleanly(t *testing.T) {
 // result of the first.
 func TestReassignSamePartitionTwice(t *testing.T) {
 	l := newLifeOf(t, 5, []int32{1, 2, 3})
-	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: true, Topics: []wire.AlterPartitionReassignmentsRequestReassignableTopic{
-		{Name: "t", Partitions: []reassignable{{Replicas: []int32{4, 5}}, {Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}}}},
-	}}
+	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: true,
+		Topics: []wire.AlterPartitionReassignmentsRequestReassignableTopic{
+			{Name: "t", Partitions: []reassignable{{Replicas: []int32{4, 5}}, {Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}}}},
+		}}
 	resp, err := l.c.AlterPartitionReassignments(Caller{}, req)
 	if err != nil {
 		t.Fatal(err)

@@ -93,7 +93,8 @@ func (s *scale) step(what string, count int, of string, most time.Duration, do f
 	do()
 	took, cpu := time.Since(begin), ownCPU(s.t)-cpu
 	count = max(1, count)
-	s.t.Logf("%-50s %8.3f s, %8.3f CPU s, %10v a %s; heap %d MiB", what, took.Seconds(), cpu.Seconds(), (cpu / time.Duration(count)).Round(10*time.Nanosecond), of, heapNow()>>20)
+	s.t.Logf("%-50s %8.3f s, %8.3f CPU s, %10v a %s; heap %d MiB",
+		what, took.Seconds(), cpu.Seconds(), (cpu / time.Duration(count)).Round(10*time.Nanosecond), of, heapNow()>>20)
 	const constant = 200 * time.Millisecond
 	limited := !raceEnabled && (os.Getenv("BROLGA_TEST_FULL") == "1" || os.Getenv("PARTITIONS") != "")
 	if limited && cpu > constant+most*time.Duration(count) {
@@ -151,7 +152,9 @@ func (s *scale) createAll() {
 	for done := 0; done < s.partitions; {
 		var req wire.CreateTopicsRequest
 		for n := 0; n+scaleTopic < maxNewPartitions && done < s.partitions; n += scaleTopic + 1 {
-			req.Topics = append(req.Topics, newTopic{Name: fmt.Sprintf("topic-%07d", done), NumPartitions: scaleTopic, ReplicationFactor: scaleReplicas})
+			req.Topics = append(req.Topics, newTopic{
+				Name: fmt.Sprintf("topic-%07d", done), NumPartitions: scaleTopic, ReplicationFactor: scaleReplicas,
+			})
 			done += scaleTopic
 		}
 		resp, err := s.c.CreateTopics(Caller{}, &req)

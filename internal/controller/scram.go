@@ -30,7 +30,9 @@ func scramHash(mechanism int8) func() hash.Hash {
 
 // AlterUserScramCredentials stores and deletes SCRAM credentials, at most one change per user
 // and request. Each succeeds or fails on its own (KIP-554).
-func (c *Controller) AlterUserScramCredentials(_ Caller, req *wire.AlterUserScramCredentialsRequest) (*wire.AlterUserScramCredentialsResponse, error) {
+func (c *Controller) AlterUserScramCredentials(
+	_ Caller, req *wire.AlterUserScramCredentialsRequest,
+) (*wire.AlterUserScramCredentialsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterUserScramCredentialsResponse, error) {
 		changes := make(scramChanges, len(req.Deletions)+len(req.Upsertions))
 		for i := range req.Deletions {

@@ -61,14 +61,17 @@ func TestScramCredentialsAreRefused(t *testing.T) {
 	empty := upsertion("empty", 1, 4096)
 	empty.SaltedPassword = nil
 	got := f.alterScram(
-		[]scramDeletion{{Name: "unknown", Mechanism: 1}, {Name: "known", Mechanism: 2}, {Name: "both", Mechanism: 1}, {Name: "other", Mechanism: 3}},
+		[]scramDeletion{
+			{Name: "unknown", Mechanism: 1}, {Name: "known", Mechanism: 2}, {Name: "both", Mechanism: 1}, {Name: "other", Mechanism: 3},
+		},
 		upsertion("", 1, 4096), upsertion("few", 1, 4095), upsertion("many", 2, 16385), upsertion("odd", 0, 4096), upsertion("odd9", 9, 4096),
 		upsertion("twice", 1, 4096), upsertion("twice", 2, 4096), upsertion("both", 1, 4096), empty, upsertion("good", 2, 16384),
 	)
 	want := map[string]wire.ErrorCode{
 		"unknown": wire.ResourceNotFound, "known": wire.ResourceNotFound, "other": wire.UnsupportedSaslMechanism,
-		"": wire.UnacceptableCredential, "few": wire.UnacceptableCredential, "many": wire.UnacceptableCredential, "empty": wire.UnacceptableCredential,
-		"odd": wire.UnsupportedSaslMechanism, "odd9": wire.UnsupportedSaslMechanism, "twice": wire.DuplicateResource,
+		"": wire.UnacceptableCredential, "few": wire.UnacceptableCredential, "many": wire.UnacceptableCredential,
+		"empty": wire.UnacceptableCredential,
+		"odd":   wire.UnsupportedSaslMechanism, "odd9": wire.UnsupportedSaslMechanism, "twice": wire.DuplicateResource,
 		"both": wire.ResourceNotFound, "good": wire.None,
 	}
 	for user, code := range want {

@@ -88,7 +88,9 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 	resp.Topics = append(resp.Topics, last...)
 }
 
-func (d *decision) createTopic(caller Caller, t *wire.CreateTopicsRequestCreatableTopic) (wire.CreateTopicsResponseCreatableTopicResult, *fault) {
+func (d *decision) createTopic(
+	caller Caller, t *wire.CreateTopicsRequestCreatableTopic,
+) (wire.CreateTopicsResponseCreatableTopicResult, *fault) {
 	var none wire.CreateTopicsResponseCreatableTopicResult
 	if f := d.checkNewName(t.Name); f != nil {
 		return none, f

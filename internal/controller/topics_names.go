@@ -33,7 +33,8 @@ func checkPartitionNames(topic string, partitions int) *fault {
 	if length <= maxFileName {
 		return nil
 	}
-	return refuse(wire.InvalidPartitions, "A topic whose name has %d characters cannot have %d partitions: the directory of the last one would need a name of %d characters, and file systems take %d.",
+	return refuse(wire.InvalidPartitions, "A topic whose name has %d characters cannot have %d partitions: "+
+		"the directory of the last one would need a name of %d characters, and file systems take %d.",
 		len(topic), partitions, length, maxFileName)
 }
 

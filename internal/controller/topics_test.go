@@ -209,7 +209,8 @@ func TestReassignmentsAreListed(t *testing.T) {
 		}
 		for _, topic := range resp.Topics {
 			p := topic.Partitions[0]
-			if topic.Name != "moving" || len(topic.Partitions) != 1 || p.PartitionIndex != 1 || p.AddingReplicas[0] != 2 || p.RemovingReplicas[0] != 1 {
+			if topic.Name != "moving" || len(topic.Partitions) != 1 || p.PartitionIndex != 1 || p.AddingReplicas[0] != 2 ||
+				p.RemovingReplicas[0] != 1 {
 				t.Errorf("%s: %+v", name, topic)
 			}
 		}
@@ -218,7 +219,8 @@ func TestReassignmentsAreListed(t *testing.T) {
 
 func TestAutoTopic(t *testing.T) {
 	own := load(t)
-	kafkas := load(t, "offsets.topic.replication.factor=3", "offsets.topic.num.partitions=7", "num.partitions=4", "default.replication.factor=2")
+	kafkas := load(t, "offsets.topic.replication.factor=3", "offsets.topic.num.partitions=7", "num.partitions=4",
+		"default.replication.factor=2")
 	for _, c := range []struct {
 		name                 string
 		static               *config.Static
@@ -229,15 +231,19 @@ func TestAutoTopic(t *testing.T) {
 		{"t", kafkas, 4, 2, ""},
 		{metadata.OffsetsTopic, own, 50, 1, "compression.type=producer cleanup.policy=compact segment.bytes=104857600"},
 		{metadata.OffsetsTopic, kafkas, 7, 3, "compression.type=producer cleanup.policy=compact segment.bytes=104857600"},
-		{metadata.TransactionTopic, own, 50, 1, "unclean.leader.election.enable=false compression.type=uncompressed cleanup.policy=compact min.insync.replicas=1 segment.bytes=104857600"},
-		{metadata.ShareStateTopic, own, 50, 1, "cleanup.policy=delete compression.type=producer segment.bytes=104857600 min.insync.replicas=1 retention.ms=-1"},
+		{metadata.TransactionTopic, own, 50, 1,
+			"unclean.leader.election.enable=false compression.type=uncompressed cleanup.policy=compact min.insync.replicas=1 " +
+				"segment.bytes=104857600"},
+		{metadata.ShareStateTopic, own, 50, 1,
+			"cleanup.policy=delete compression.type=producer segment.bytes=104857600 min.insync.replicas=1 retention.ms=-1"},
 	} {
 		topic := AutoTopic(c.name, c.static)
 		var configs []string
 		for _, kv := range topic.Configs {
 			configs = append(configs, kv.Name+"="+*kv.Value)
 		}
-		if topic.Name != c.name || int(topic.NumPartitions) != c.partitions || int(topic.ReplicationFactor) != c.replicas || strings.Join(configs, " ") != c.configs {
+		if topic.Name != c.name || int(topic.NumPartitions) != c.partitions || int(topic.ReplicationFactor) != c.replicas ||
+			strings.Join(configs, " ") != c.configs {
 			t.Errorf("%s: %d partitions, %d replicas, %v", topic.Name, topic.NumPartitions, topic.ReplicationFactor, configs)
 		}
 		if c.static != own {

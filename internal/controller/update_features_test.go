@@ -28,16 +28,27 @@ func TestUpdateFeaturesIsRefused(t *testing.T) {
 		update featureUpdate
 		want   string
 	}{
-		{featureUpdate{Feature: "bogus", MaxVersionLevel: 1, UpgradeType: 1}, "Invalid update version 1 for feature bogus. Local controller 1 does not support this feature."},
-		{featureUpdate{Feature: "bogus", MaxVersionLevel: 0, UpgradeType: 1}, "Invalid update version 0 for feature bogus. Feature bogus not found."},
-		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 99, UpgradeType: 1}, "Invalid update version 99 for feature metadata.version. Local controller 1 only supports versions 7-33"},
-		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 1}, "Invalid update version 29 for feature metadata.version. " + down},
-		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 2}, "Unsupported metadata.version downgrade from 33 to 29. Refusing to perform the requested downgrade because it might delete metadata information."},
-		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 3}, "Unsupported metadata.version downgrade from 33 to 29. Unsafe metadata downgrade is not supported in this version."},
-		{featureUpdate{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: 9}, "Invalid update version 1 for feature group.version. The controller does not support the given upgrade type."},
-		{featureUpdate{Feature: "group.version", MaxVersionLevel: -1, UpgradeType: 1}, "Invalid update version -1 for feature group.version. A feature version cannot be less than 0."},
-		{featureUpdate{Feature: "group.version", MaxVersionLevel: 0, UpgradeType: 1}, "Invalid update version 0 for feature group.version. " + down},
-		{featureUpdate{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 2}, "Invalid update version 1 for feature kraft.version. Can't downgrade to a newer version."},
+		{featureUpdate{Feature: "bogus", MaxVersionLevel: 1, UpgradeType: 1},
+			"Invalid update version 1 for feature bogus. Local controller 1 does not support this feature."},
+		{featureUpdate{Feature: "bogus", MaxVersionLevel: 0, UpgradeType: 1},
+			"Invalid update version 0 for feature bogus. Feature bogus not found."},
+		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 99, UpgradeType: 1},
+			"Invalid update version 99 for feature metadata.version. Local controller 1 only supports versions 7-33"},
+		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 1},
+			"Invalid update version 29 for feature metadata.version. " + down},
+		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 2},
+			"Unsupported metadata.version downgrade from 33 to 29. " +
+				"Refusing to perform the requested downgrade because it might delete metadata information."},
+		{featureUpdate{Feature: "metadata.version", MaxVersionLevel: 29, UpgradeType: 3},
+			"Unsupported metadata.version downgrade from 33 to 29. Unsafe metadata downgrade is not supported in this version."},
+		{featureUpdate{Feature: "group.version", MaxVersionLevel: 1, UpgradeType: 9},
+			"Invalid update version 1 for feature group.version. The controller does not support the given upgrade type."},
+		{featureUpdate{Feature: "group.version", MaxVersionLevel: -1, UpgradeType: 1},
+			"Invalid update version -1 for feature group.version. A feature version cannot be less than 0."},
+		{featureUpdate{Feature: "group.version", MaxVersionLevel: 0, UpgradeType: 1},
+			"Invalid update version 0 for feature group.version. " + down},
+		{featureUpdate{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 2},
+			"Invalid update version 1 for feature kraft.version. Can't downgrade to a newer version."},
 	} {
 		resp := f.update(false, featureUpdate{Feature: "group.version", MaxVersionLevel: 0, UpgradeType: 2}, tc.update)
 		_, got, _ := strings.Cut(*resp.ErrorMessage, "had an error: ")

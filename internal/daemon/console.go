@@ -33,7 +33,8 @@ func (n *instance) serveConsole() error {
 		return nil
 	}
 	if _, _, err := console.ParseListener(where); err != nil {
-		return fmt.Errorf("Invalid value %s for configuration %s: it must be http://host:port, http://host:port/path, either also with https, or %s", where, key, console.Off)
+		return fmt.Errorf("Invalid value %s for configuration %s: "+
+			"it must be http://host:port, http://host:port/path, either also with https, or %s", where, key, console.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
@@ -59,7 +60,8 @@ func (n *instance) serveConsole() error {
 			n.log.Warn("console.users.file has no effect: people log in to the console with their users of the cluster")
 		}
 	} else {
-		n.log.Warn("The console cannot show this broker: it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
+		n.log.Warn("The console cannot show this broker: " +
+			"it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
 	}
 	s, found, err := console.Listen(where, o)
 	if errors.Is(err, console.ErrListen) {
@@ -71,8 +73,10 @@ func (n *instance) serveConsole() error {
 	}
 	n.console = s
 	n.log.Info("The console is on " + found)
-	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") && s.LoginRequired() && !onlyLocal(host) {
-		n.log.Warn("The console takes passwords in the clear, and others can reach it: let console.listener begin with https, or put a proxy with TLS before it")
+	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
+		s.LoginRequired() && !onlyLocal(host) {
+		n.log.Warn("The console takes passwords in the clear, and others can reach it: " +
+			"let console.listener begin with https, or put a proxy with TLS before it")
 	}
 	return nil
 }

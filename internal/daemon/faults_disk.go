@@ -98,7 +98,8 @@ func (d *wrongDisk) mend() int64 {
 // before is a vfs.Injector.
 func (d *wrongDisk) before(op vfs.Op, name string) error {
 	f := d.fault.Load()
-	if f == nil || !slices.Contains(f.ops, op) || f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {
+	if f == nil || !slices.Contains(f.ops, op) ||
+		f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {
 		return nil
 	}
 	switch {

@@ -46,7 +46,10 @@ type HangingDiskOptions struct {
 
 // NewHangingDisk wraps fs in the watched file systems Data and Meta. Start begins the checks.
 func NewHangingDisk(fs vfs.FS, o HangingDiskOptions) *HangingDisk {
-	return &HangingDisk{HangingDiskOptions: o, Data: vfs.NewWatch(fs), Meta: vfs.NewWatch(fs), limit: max(2, int(o.Session/diskCheckInterval)), stop: make(chan struct{})}
+	return &HangingDisk{
+		HangingDiskOptions: o, Data: vfs.NewWatch(fs), Meta: vfs.NewWatch(fs), limit: max(2, int(o.Session/diskCheckInterval)),
+		stop: make(chan struct{}),
+	}
 }
 
 const (

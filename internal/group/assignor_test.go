@@ -122,7 +122,9 @@ func TestUniformPrefersRacks(t *testing.T) {
 		t.Errorf("racks a and b have %s", got)
 	}
 	// The first member had all of them and gives up what is far away.
-	in.members[1].had, in.members[0].had = newAssignment([]assigned{{topicPartition{id, 0}, 0}, {topicPartition{id, 1}, 0}, {topicPartition{id, 2}, 0}, {topicPartition{id, 3}, 0}}), nil
+	in.members[1].had, in.members[0].had = newAssignment([]assigned{
+		{topicPartition{id, 0}, 0}, {topicPartition{id, 1}, 0}, {topicPartition{id, 2}, 0}, {topicPartition{id, 3}, 0},
+	}), nil
 	targets = uniformAssignor{}.assign(in)
 	if got := fmt.Sprint(targets["1"].numbers(), targets["2"].numbers()); got != "[1 3] [0 2]" {
 		t.Errorf("after a second member joined, racks a and b have %s", got)

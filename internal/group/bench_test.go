@@ -75,9 +75,13 @@ func (c *crowd) join(b *testing.B) {
 func (c *crowd) sync(b *testing.B) {
 	assignment := make([]byte, 60)
 	c.each(func(i int, m *client) {
-		req := &wire.SyncGroupRequest{GroupId: m.group, MemberId: m.memberID, GenerationId: m.generation, ProtocolType: &m.kind, ProtocolName: &m.protocols[0].Name}
+		req := &wire.SyncGroupRequest{
+			GroupId: m.group, MemberId: m.memberID, GenerationId: m.generation, ProtocolType: &m.kind, ProtocolName: &m.protocols[0].Name,
+		}
 		for k := range c.joined[i].Members {
-			req.Assignments = append(req.Assignments, wire.SyncGroupRequestAssignment{MemberId: c.joined[i].Members[k].MemberId, Assignment: assignment})
+			req.Assignments = append(req.Assignments, wire.SyncGroupRequestAssignment{
+				MemberId: c.joined[i].Members[k].MemberId, Assignment: assignment,
+			})
 		}
 		resp := c.w.c.SyncGroup(5, req)
 		resp.Append(nil, 5)
@@ -209,7 +213,8 @@ func BenchmarkLoad(b *testing.B) {
 	const records = 100_000
 	log := shardtest.NewLog()
 	for i := range records {
-		r := offsetCommitRecord(fmt.Sprint("group-", i%1000), "topic", int32(i/1000), &committedOffset{offset: int64(i), expireMs: noExpiry, metadata: "m"})
+		r := offsetCommitRecord(fmt.Sprint("group-", i%1000), "topic", int32(i/1000),
+			&committedOffset{offset: int64(i), expireMs: noExpiry, metadata: "m"})
 		s := newState()
 		if _, err := s.apply(0, r); err != nil {
 			b.Fatal(err)

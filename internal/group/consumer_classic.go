@@ -53,7 +53,9 @@ func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
 	}
 	targetEpoch := c.target(&mem)
 	had := mem.current
-	mem.current = reconcile(had, targetEpoch, mem.target, ownedBy(&subscription, c.topics), true, func(p topicPartition) bool { return c.free(p, mem.id) })
+	mem.current = reconcile(had, targetEpoch, mem.target, ownedBy(&subscription, c.topics), true, func(p topicPartition) bool {
+		return c.free(p, mem.id)
+	})
 	if !mem.current.same(&had) {
 		t.Append(currentRecord(c.id, mem.id, &mem.current))
 	}

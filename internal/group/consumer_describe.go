@@ -65,8 +65,9 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 		meta := mem.meta
 		row := wire.ConsumerGroupDescribeResponseMember{
 			MemberId: mem.id, InstanceId: meta.InstanceId, RackId: meta.RackId, MemberEpoch: mem.current.epoch,
-			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames, SubscribedTopicRegex: meta.SubscribedTopicRegex,
-			Assignment: c.described(mem.current.partitions), TargetAssignment: c.described(mem.target), MemberType: newMember,
+			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames,
+			SubscribedTopicRegex: meta.SubscribedTopicRegex,
+			Assignment:           c.described(mem.current.partitions), TargetAssignment: c.described(mem.target), MemberType: newMember,
 		}
 		if row.SubscribedTopicRegex == nil {
 			row.SubscribedTopicRegex = new(string) // as in Kafka
@@ -84,7 +85,9 @@ func (c *change) described(a assignment) wire.ConsumerGroupDescribeResponseAssig
 	var told wire.ConsumerGroupDescribeResponseAssignment
 	for id, partitions := range a.topics {
 		if topic, ok := c.topics.TopicByID(id); ok {
-			told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupDescribeResponseTopicPartitions{TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers()})
+			told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupDescribeResponseTopicPartitions{
+				TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers(),
+			})
 		}
 	}
 	return told

@@ -32,7 +32,9 @@ type heartbeatResult struct {
 //
 // mayDescribe reports whether the client may see a topic. A regular expression stands only for
 // such topics.
-func (c *Coordinator) ConsumerGroupHeartbeat(client Client, version int16, req *wire.ConsumerGroupHeartbeatRequest, mayDescribe func(topic string) bool) *wire.ConsumerGroupHeartbeatResponse {
+func (c *Coordinator) ConsumerGroupHeartbeat(
+	client Client, version int16, req *wire.ConsumerGroupHeartbeatRequest, mayDescribe func(topic string) bool,
+) *wire.ConsumerGroupHeartbeatResponse {
 	if refusal := c.checkConsumerHeartbeat(version, req); refusal != nil {
 		return refusal
 	}
@@ -57,7 +59,8 @@ func (c *Coordinator) ConsumerGroupHeartbeat(client Client, version int16, req *
 		}
 		topics, err := resolveRegex(c.opts.Topics(), result.resolve, mayDescribe)
 		if err != nil {
-			return heartbeatError(wire.InvalidRegularExpression, fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", result.resolve, err))
+			return heartbeatError(wire.InvalidRegularExpression,
+				fmt.Sprintf("SubscribedTopicRegex `%s` is not a valid regular expression: %s.", result.resolve, err))
 		}
 		h.resolved = topics
 	}
@@ -102,7 +105,8 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 		return invalid("Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.")
 	}
 	if a := req.ServerAssignor; a != nil && !slices.Contains(c.opts.Config.ConsumerAssignors, *a) {
-		return heartbeatError(wire.UnsupportedAssignor, fmt.Sprintf("ServerAssignor %s is not supported. Supported assignors: %s.", *a, strings.Join(c.opts.Config.ConsumerAssignors, ", ")))
+		return heartbeatError(wire.UnsupportedAssignor,
+			fmt.Sprintf("ServerAssignor %s is not supported. Supported assignors: %s.", *a, strings.Join(c.opts.Config.ConsumerAssignors, ", ")))
 	}
 	return nil
 }
@@ -176,7 +180,9 @@ func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeat
 	}
 	session := g.touch(&mem)
 	session.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
-	resp := &wire.ConsumerGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t)}
+	resp := &wire.ConsumerGroupHeartbeatResponse{
+		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t),
+	}
 	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.said
 	// An answer may be lost, and librdkafka then repeats a request that asks for nothing.
 	session.untold = !mem.current.partitions.same(had.partitions) || session.untold && !(h.said && h.reported.same(mem.current.partitions))
@@ -210,7 +216,9 @@ func (c *change) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bo
 func toldAssignment(a assignment) *wire.ConsumerGroupHeartbeatResponseAssignment {
 	told := &wire.ConsumerGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ConsumerGroupHeartbeatResponseTopicPartitions{}}
 	for topic, partitions := range a.topics {
-		told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: partitions.numbers()})
+		told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupHeartbeatResponseTopicPartitions{
+			TopicId: topic, Partitions: partitions.numbers(),
+		})
 	}
 	return told
 }

@@ -48,7 +48,11 @@ func TestLostAnswerIsRepeated(t *testing.T) {
 		}
 		wantCode(t, "a gives up", a.heartbeat(), wire.None)
 		wantCode(t, "a has given up", a.heartbeat(), wire.None)
-		if still := a.send(func() *wire.ConsumerGroupHeartbeatRequest { r := a.request(); r.TopicPartitions = nil; return r }()); still.Assignment != nil {
+		if still := a.send(func() *wire.ConsumerGroupHeartbeatRequest {
+			r := a.request()
+			r.TopicPartitions = nil
+			return r
+		}()); still.Assignment != nil {
 			t.Errorf("a is told what it has reported: %+v", still.Assignment)
 		}
 		wantCode(t, "b takes", b.heartbeat(), wire.None)

@@ -26,7 +26,9 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 		case known && id != h.MemberId:
 			old := c.consumerGroup.members[id]
 			if old.current.epoch != awayEpoch && !old.speaksClassic() {
-				return refuse(wire.UnreleasedInstanceId, "Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.", h.MemberId, *h.InstanceId, id)
+				return refuse(wire.UnreleasedInstanceId,
+					"Static member %s with instance id %s cannot join the group because the instance id is owned by %s member.",
+					h.MemberId, *h.InstanceId, id)
 			}
 			return c.replace(old, strings.Clone(h.MemberId)), false, nil
 		}
@@ -37,19 +39,25 @@ func (c *change) memberOf(h *consumerHeartbeat) (mem *consumerMember, isNew bool
 	case mem == nil && c.count() >= c.m.config.ConsumerMaxSize:
 		return refuse(wire.GroupMaxSizeReached, "The consumer group has reached its maximum capacity of %d members.", c.m.config.ConsumerMaxSize)
 	case mem == nil && !c.fits(h.MemberId):
-		return refuse(wire.GroupMaxSizeReached, "The consumer group has reached its maximum capacity: its target assignment could not be stored any more.")
+		return refuse(wire.GroupMaxSizeReached,
+			"The consumer group has reached its maximum capacity: its target assignment could not be stored any more.")
 	case mem == nil:
 		return &consumerMember{id: strings.Clone(h.MemberId), meta: &wire.ConsumerGroupMemberMetadataValue{RebalanceTimeoutMs: -1}}, true, nil
 	}
 	has := &mem.current
-	lostAnswer := has.epoch != awayEpoch && h.MemberEpoch == has.previousEpoch && h.said && !slices.ContainsFunc(h.reported, func(p assigned) bool { return !has.partitions.has(p.topicPartition) })
+	lostAnswer := has.epoch != awayEpoch && h.MemberEpoch == has.previousEpoch && h.said &&
+		!slices.ContainsFunc(h.reported, func(p assigned) bool { return !has.partitions.has(p.topicPartition) })
 	switch {
 	case h.MemberEpoch == joinEpoch || h.MemberEpoch == has.epoch || lostAnswer:
 		return mem, false, nil
 	case h.MemberEpoch > has.epoch:
-		return refuse(wire.FencedMemberEpoch, "The consumer group member has a greater member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch, has.epoch)
+		return refuse(wire.FencedMemberEpoch,
+			"The consumer group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
+				"The member must abandon all its partitions and rejoin.", h.MemberEpoch, has.epoch)
 	}
-	return refuse(wire.FencedMemberEpoch, "The consumer group member has a smaller member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch, has.epoch)
+	return refuse(wire.FencedMemberEpoch,
+		"The consumer group member has a smaller member epoch (%d) than the one known by the group coordinator (%d). "+
+			"The member must abandon all its partitions and rejoin.", h.MemberEpoch, has.epoch)
 }
 
 // replace lets a static member that comes back under a new id have what it had.
@@ -81,7 +89,8 @@ func (c *change) free(p topicPartition, member string) bool {
 
 // same reports whether both are the same record.
 func (a *memberAssignment) same(b *memberAssignment) bool {
-	return a.epoch == b.epoch && a.previousEpoch == b.previousEpoch && a.state == b.state && a.partitions.same(b.partitions) && a.revoking.same(b.revoking)
+	return a.epoch == b.epoch && a.previousEpoch == b.previousEpoch && a.state == b.state && a.partitions.same(b.partitions) &&
+		a.revoking.same(b.revoking)
 }
 
 // merge returns the member's metadata with what the heartbeat says, or was if it says nothing new.
@@ -122,7 +131,8 @@ func (h *consumerHeartbeat) saysNothingNew(was *wire.ConsumerGroupMemberMetadata
 	return (h.RebalanceTimeoutMs == -1 || h.RebalanceTimeoutMs == was.RebalanceTimeoutMs) &&
 		same(h.InstanceId, was.InstanceId) && same(h.RackId, was.RackId) && same(h.ServerAssignor, was.ServerAssignor) &&
 		(same(regex, was.SubscribedTopicRegex) || *regex == "" && was.SubscribedTopicRegex == nil) &&
-		(h.SubscribedTopicNames == nil || slices.Equal(h.SubscribedTopicNames, was.SubscribedTopicNames) || slices.Equal(sortedNames(h.SubscribedTopicNames), was.SubscribedTopicNames))
+		(h.SubscribedTopicNames == nil || slices.Equal(h.SubscribedTopicNames, was.SubscribedTopicNames) ||
+			slices.Equal(sortedNames(h.SubscribedTopicNames), was.SubscribedTopicNames))
 }
 
 func sortedNames(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -143,7 +153,8 @@ func (g *consumerGroup) consumerLeaves(t *shard.Turn, h *consumerHeartbeat) hear
 	switch code {
 	case wire.None:
 	case wire.FencedInstanceId:
-		return refused(code, fmt.Sprintf("Static member %s with instance id %s was fenced by member %s.", h.MemberId, *h.InstanceId, g.static[*h.InstanceId]))
+		return refused(code, fmt.Sprintf("Static member %s with instance id %s was fenced by member %s.",
+			h.MemberId, *h.InstanceId, g.static[*h.InstanceId]))
 	default:
 		return refused(code, fmt.Sprintf("Member %s is not a member of group %s.", h.MemberId, g.id))
 	}

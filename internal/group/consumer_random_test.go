@@ -34,7 +34,9 @@ func (c *randomConsumer) step(others []*randomConsumer, mv move) {
 			if c.instanceID != nil && mv.detail%2 == 0 {
 				epoch = awayEpoch
 			}
-			req := &wire.ConsumerGroupHeartbeatRequest{GroupId: c.group, MemberId: c.id, InstanceId: c.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1}
+			req := &wire.ConsumerGroupHeartbeatRequest{
+				GroupId: c.group, MemberId: c.id, InstanceId: c.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1,
+			}
 			c.begin(req)
 		}
 		c.lives++
@@ -168,7 +170,8 @@ func (w *world) checkSettled(consumers []*randomConsumer) {
 	w.t.Helper()
 	g := w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(consumers) {
-		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members", g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
+		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members",
+			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
 	}
 	times, wanted := map[string]int{}, map[string]bool{}
 	for _, c := range consumers {

@@ -19,11 +19,13 @@ func consumerTombstone(key wire.Record) shard.Record {
 }
 
 func epochRecord(group string, epoch int32, topicsHash int64) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupMetadataKey{GroupId: group}, &wire.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: topicsHash})
+	return consumerRecord(&wire.ConsumerGroupMetadataKey{GroupId: group},
+		&wire.ConsumerGroupMetadataValue{Epoch: epoch, MetadataHash: topicsHash})
 }
 
 func targetEpochRecord(group string, epoch int32, nowMs int64) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group}, &wire.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
+	return consumerRecord(&wire.ConsumerGroupTargetAssignmentMetadataKey{GroupId: group},
+		&wire.ConsumerGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
 }
 
 func memberRecord(group, member string, v *wire.ConsumerGroupMemberMetadataValue) shard.Record {
@@ -33,16 +35,19 @@ func memberRecord(group, member string, v *wire.ConsumerGroupMemberMetadataValue
 func targetRecord(group, member string, target assignment) shard.Record {
 	v := &wire.ConsumerGroupTargetAssignmentMemberValue{}
 	for topic, partitions := range target.topics {
-		v.TopicPartitions = append(v.TopicPartitions, wire.ConsumerGroupTargetAssignmentMemberValueTopicPartition{TopicId: topic, Partitions: partitions.numbers()})
+		v.TopicPartitions = append(v.TopicPartitions, wire.ConsumerGroupTargetAssignmentMemberValueTopicPartition{
+			TopicId: topic, Partitions: partitions.numbers(),
+		})
 	}
 	return consumerRecord(&wire.ConsumerGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
 
 func currentRecord(group, member string, a *memberAssignment) shard.Record {
-	return consumerRecord(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}, &wire.ConsumerGroupCurrentMemberAssignmentValue{
-		MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state),
-		AssignedPartitions: heldTopics(a.partitions), PartitionsPendingRevocation: heldTopics(a.revoking),
-	})
+	return consumerRecord(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member},
+		&wire.ConsumerGroupCurrentMemberAssignmentValue{
+			MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch, State: int8(a.state),
+			AssignedPartitions: heldTopics(a.partitions), PartitionsPendingRevocation: heldTopics(a.revoking),
+		})
 }
 
 func heldTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions {
@@ -52,7 +57,9 @@ func heldTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTo
 		for i := range partitions {
 			epochs[i] = partitions[i].since
 		}
-		list = append(list, wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions{TopicId: topic, Partitions: partitions.numbers(), AssignmentEpochs: epochs})
+		list = append(list, wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions{
+			TopicId: topic, Partitions: partitions.numbers(), AssignmentEpochs: epochs,
+		})
 	}
 	return list
 }
@@ -140,7 +147,9 @@ func currentOf(v *wire.ConsumerGroupCurrentMemberAssignmentValue) memberAssignme
 
 // heldOf reads partitions. Releases before 4.3 did not write when each was assigned: then a
 // commit has to come in the member's own epoch.
-func heldOf(v *wire.ConsumerGroupCurrentMemberAssignmentValue, topics []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions) assignment {
+func heldOf(
+	v *wire.ConsumerGroupCurrentMemberAssignmentValue, topics []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions,
+) assignment {
 	var partitions []assigned
 	for _, topic := range topics {
 		for i, p := range topic.Partitions {

@@ -131,7 +131,8 @@ func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string 
 		s.commit(t, m, d.CmdArgs, option("epoch"), option("version"))
 	case "group":
 		d := s.w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
-		return fmt.Sprintf("%s, epoch %d, assigned in %d by %s, %d members\n", d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName, len(d.Members))
+		return fmt.Sprintf("%s, epoch %d, assigned in %d by %s, %d members\n",
+			d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName, len(d.Members))
 	default:
 		d.Fatalf(t, "there is no command %s", d.Cmd)
 	}
@@ -153,9 +154,12 @@ func (s *consumerScenario) commit(t *testing.T, m *scenarioConsumer, args []data
 			t.Fatal(err)
 		}
 	}
-	req := &wire.OffsetCommitRequest{GroupId: "g", MemberId: m.id, GroupInstanceId: m.instanceID, GenerationIdOrMemberEpoch: generation, RetentionTimeMs: -1, Topics: []wire.OffsetCommitRequestTopic{
-		{Name: args[1].Key, Partitions: []wire.OffsetCommitRequestPartition{{PartitionIndex: partition, CommittedOffset: offset, CommittedLeaderEpoch: -1}}},
-	}}
+	req := &wire.OffsetCommitRequest{GroupId: "g", MemberId: m.id, GroupInstanceId: m.instanceID,
+		GenerationIdOrMemberEpoch: generation, RetentionTimeMs: -1, Topics: []wire.OffsetCommitRequestTopic{
+			{Name: args[1].Key, Partitions: []wire.OffsetCommitRequestPartition{
+				{PartitionIndex: partition, CommittedOffset: offset, CommittedLeaderEpoch: -1},
+			}},
+		}}
 	resp := begin(s.w, "commit", func() *wire.OffsetCommitResponse { return s.w.c.OffsetCommit(v, req) }).result()
 	fmt.Fprintf(&s.told, "%s commit: %s\n", args[0].Key, outcome(resp.Topics[0].Partitions[0].ErrorCode))
 }

@@ -122,7 +122,8 @@ func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[strin
 	if !decisionFits(size + recordBytes(end)) {
 		// Joins have been refused for long, so topics must have got many partitions.
 		t.Records = nil
-		g.m.log.Error("the targets of a group are too large, it keeps the earlier ones", "group", g.id, "bytes", size, "most", shard.MaxBatchBytes)
+		g.m.log.Error("the targets of a group are too large, it keeps the earlier ones", "group", g.id, "bytes", size,
+			"most", shard.MaxBatchBytes)
 		return
 	}
 	t.Append(end)

@@ -67,10 +67,13 @@ func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	}
 	classic := &wire.ConsumerGroupMemberMetadataValueClassicMemberMetadata{SessionTimeoutMs: mem.sessionTimeoutMs}
 	for _, p := range mem.protocols {
-		classic.SupportedProtocols = append(classic.SupportedProtocols, wire.ConsumerGroupMemberMetadataValueClassicProtocol{Name: p.name, Metadata: p.metadata})
+		classic.SupportedProtocols = append(classic.SupportedProtocols, wire.ConsumerGroupMemberMetadataValueClassicProtocol{
+			Name: p.name, Metadata: p.metadata,
+		})
 	}
 	return &wire.ConsumerGroupMemberMetadataValue{
-		InstanceId: mem.instanceID, RackId: s.RackId, ClientId: mem.clientID, ClientHost: mem.clientHost, RebalanceTimeoutMs: mem.rebalanceTimeoutMs,
+		InstanceId: mem.instanceID, RackId: s.RackId, ClientId: mem.clientID, ClientHost: mem.clientHost,
+		RebalanceTimeoutMs:   mem.rebalanceTimeoutMs,
 		SubscribedTopicNames: sortedNames(s.Topics), ClassicMemberMetadata: classic,
 	}, true
 }
@@ -106,7 +109,9 @@ func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 	var a wire.ConsumerProtocolAssignment
 	for id, partitions := range mem.current.partitions.topics {
 		if topic, ok := topics.TopicByID(id); ok {
-			a.AssignedPartitions = append(a.AssignedPartitions, wire.ConsumerProtocolAssignmentTopicPartition{Topic: topic.Name, Partitions: partitions.numbers()})
+			a.AssignedPartitions = append(a.AssignedPartitions, wire.ConsumerProtocolAssignmentTopicPartition{
+				Topic: topic.Name, Partitions: partitions.numbers(),
+			})
 		}
 	}
 	return wire.AppendAssignment(nil, &a, version)
@@ -124,7 +129,9 @@ func (g *consumerGroup) downgrade(t *shard.Turn) {
 	for _, mem := range members {
 		generation = max(generation, mem.current.epoch)
 	}
-	meta := &wire.GroupMetadataValue{ProtocolType: kind, Generation: generation, Protocol: g.commonProtocol(), Leader: &members[0].id, CurrentStateTimestamp: t.NowMs}
+	meta := &wire.GroupMetadataValue{
+		ProtocolType: kind, Generation: generation, Protocol: g.commonProtocol(), Leader: &members[0].id, CurrentStateTimestamp: t.NowMs,
+	}
 	for _, mem := range members {
 		row := wire.GroupMetadataValueMemberMetadata{
 			MemberId: mem.id, GroupInstanceId: mem.meta.InstanceId, ClientId: mem.meta.ClientId, ClientHost: mem.meta.ClientHost,

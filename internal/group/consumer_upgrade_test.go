@@ -10,7 +10,9 @@ import (
 
 // partitionsOfT is an assignment as the leader of a classic group writes it.
 func partitionsOfT(userData []byte, partitions ...int32) string {
-	a := wire.ConsumerProtocolAssignment{AssignedPartitions: []wire.ConsumerProtocolAssignmentTopicPartition{{Topic: "t", Partitions: partitions}}, UserData: userData}
+	a := wire.ConsumerProtocolAssignment{
+		AssignedPartitions: []wire.ConsumerProtocolAssignmentTopicPartition{{Topic: "t", Partitions: partitions}}, UserData: userData,
+	}
 	return string(wire.AppendAssignment(nil, &a, 1))
 }
 

@@ -11,7 +11,9 @@ import (
 
 // consumerSnapshot writes down all of a group's replicated state, for comparisons.
 func consumerSnapshot(c *consumerState) []string {
-	lines := []string{fmt.Sprint("epoch ", c.epoch, " target ", c.targetEpoch, c.targetMs, " hash ", c.topicsHash, " classic ", c.classic, c.static)}
+	lines := []string{
+		fmt.Sprint("epoch ", c.epoch, " target ", c.targetEpoch, c.targetMs, " hash ", c.topicsHash, " classic ", c.classic, c.static),
+	}
 	for id, mem := range c.members {
 		lines = append(lines, fmt.Sprint(id, " ", string(mem.meta.Append(nil, 0)), mem.target, mem.current))
 	}
@@ -69,14 +71,19 @@ func (w *world) newConsumer(group, id string, topics ...string) *consumer {
 
 // request returns the next heartbeat: a full one if the consumer joins.
 func (c *consumer) request() *wire.ConsumerGroupHeartbeatRequest {
-	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: c.group, MemberId: c.id, MemberEpoch: c.epoch, InstanceId: c.instanceID, RebalanceTimeoutMs: -1}
+	req := &wire.ConsumerGroupHeartbeatRequest{
+		GroupId: c.group, MemberId: c.id, MemberEpoch: c.epoch, InstanceId: c.instanceID, RebalanceTimeoutMs: -1,
+	}
 	req.TopicPartitions = []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	if c.epoch == joinEpoch {
 		clear(c.owned)
-		req.RackId, req.RebalanceTimeoutMs, req.SubscribedTopicNames, req.SubscribedTopicRegex, req.ServerAssignor = c.rack, 60_000, c.topics, c.regex, c.assignor
+		req.RackId, req.RebalanceTimeoutMs, req.SubscribedTopicNames, req.SubscribedTopicRegex, req.ServerAssignor = c.rack,
+			60_000, c.topics, c.regex, c.assignor
 	}
 	for _, topic := range slices.SortedFunc(maps.Keys(c.owned), compareIDs) {
-		req.TopicPartitions = append(req.TopicPartitions, wire.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: topic, Partitions: c.owned[topic]})
+		req.TopicPartitions = append(req.TopicPartitions, wire.ConsumerGroupHeartbeatRequestTopicPartitions{
+			TopicId: topic, Partitions: c.owned[topic],
+		})
 	}
 	return req
 }
@@ -112,7 +119,9 @@ func (c *consumer) heartbeat() wire.ErrorCode {
 // leave leaves the group; a static member that comes back leaves with awayEpoch.
 func (c *consumer) leave(epoch int32) wire.ErrorCode {
 	c.w.t.Helper()
-	return c.send(&wire.ConsumerGroupHeartbeatRequest{GroupId: c.group, MemberId: c.id, InstanceId: c.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1}).ErrorCode
+	return c.send(&wire.ConsumerGroupHeartbeatRequest{
+		GroupId: c.group, MemberId: c.id, InstanceId: c.instanceID, MemberEpoch: epoch, RebalanceTimeoutMs: -1,
+	}).ErrorCode
 }
 
 // has names the partitions of the consumer, as in "t:0,1 u:3".

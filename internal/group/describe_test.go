@@ -22,11 +22,16 @@ func TestListGroups(t *testing.T) {
 			states, types []string
 			want          string
 		}{
-			{nil, nil, "[empty Empty classic consumer moving PreparingRebalance classic consumer pending Empty classic  simple Empty classic  stable Stable classic consumer]"},
+			{
+				nil, nil, "[empty Empty classic consumer moving PreparingRebalance classic consumer pending Empty classic  " +
+					"simple Empty classic  stable Stable classic consumer]",
+			},
 			{[]string{"stable"}, nil, "[stable Stable classic consumer]"},
 			{[]string{" PREPARINGrebalance", "Stable"}, nil, "[moving PreparingRebalance classic consumer stable Stable classic consumer]"},
 			{[]string{"Empty"}, []string{"Classic"}, "[empty Empty classic consumer pending Empty classic  simple Empty classic ]"},
-			{nil, []string{"CLASSIC", "consumer"}, "[empty Empty classic consumer moving PreparingRebalance classic consumer pending Empty classic  simple Empty classic  stable Stable classic consumer]"},
+			{nil, []string{"CLASSIC", "consumer"},
+				"[empty Empty classic consumer moving PreparingRebalance classic consumer pending Empty classic  simple " +
+					"Empty classic  stable Stable classic consumer]"},
 			{nil, []string{"consumer"}, "[]"},
 			{[]string{"NoSuchState"}, nil, "[]"},
 		} {
@@ -57,7 +62,8 @@ func TestDescribeGroups(t *testing.T) {
 		t.Run("metadata and protocol belong to a stable group only", func(t *testing.T) {
 			a.took(a.join().result())
 			d := describe(6, "g")
-			if d.GroupState != "CompletingRebalance" || d.ProtocolType != "consumer" || d.ProtocolData != "" || len(d.Members[0].MemberMetadata) != 0 {
+			if d.GroupState != "CompletingRebalance" || d.ProtocolType != "consumer" || d.ProtocolData != "" ||
+				len(d.Members[0].MemberMetadata) != 0 {
 				t.Errorf("described as %+v", d)
 			}
 		})
@@ -67,7 +73,8 @@ func TestDescribeGroups(t *testing.T) {
 			}
 		})
 		t.Run("unknown, version 6", func(t *testing.T) {
-			if d := describe(6, "nobody"); d.GroupState != "Dead" || d.ErrorCode != wire.GroupIdNotFound || *d.ErrorMessage != "Group nobody not found." {
+			if d := describe(6, "nobody"); d.GroupState != "Dead" || d.ErrorCode != wire.GroupIdNotFound ||
+				*d.ErrorMessage != "Group nobody not found." {
 				t.Errorf("described as %+v", d)
 			}
 		})

@@ -18,7 +18,9 @@ var discard = slog.New(slog.DiscardHandler)
 // reviveAnything restores the state from an arbitrary record.
 func reviveAnything(t *testing.T, id string, meta *wire.GroupMetadataValue) {
 	o := Options{
-		Runtime: shard.NewRuntime(nil), Config: defaultConfig(), Topics: func() Topics { return newFakeTopics() }, Log: discard, Metrics: new(metrics.Group),
+		Runtime: shard.NewRuntime(nil), Config: defaultConfig(), Topics: func() Topics {
+			return newFakeTopics()
+		}, Log: discard, Metrics: new(metrics.Group),
 		Partitions: func() int32 { return 1 }, MaxMessageBytes: func() int { return 1 << 20 }, NewUUID: func() wire.UUID { return wire.UUID{} },
 	}
 	m := newMachine(0, &o)
@@ -54,8 +56,12 @@ func TestKAFKA8069OffsetsWithoutTimestampsDoNotExpireAtLoad(t *testing.T) {
 		now := time.Now().UnixMilli()
 		for _, version := range []int16{0, 1, 2, 3, 4} {
 			id := fmt.Sprint("v", version)
-			w.put(groupMetadataKey(id), value(min(version, 1), &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 3, Protocol: &protocol}))
-			w.put(offsetCommitKey(id, "t", 0), value(version, &wire.OffsetCommitValue{Offset: 5, LeaderEpoch: -1, CommitTimestamp: now, ExpireTimestamp: -1}))
+			w.put(groupMetadataKey(id), value(min(version, 1), &wire.GroupMetadataValue{
+				ProtocolType: "consumer", Generation: 3, Protocol: &protocol,
+			}))
+			w.put(offsetCommitKey(id, "t", 0), value(version, &wire.OffsetCommitValue{
+				Offset: 5, LeaderEpoch: -1, CommitTimestamp: now, ExpireTimestamp: -1,
+			}))
 		}
 		w.restart()
 		w.advance(30 * time.Minute)

@@ -427,7 +427,8 @@ func TestMemberIDsAlwaysFitAString(t *testing.T) {
 func TestUniqueProtocols(t *testing.T) {
 	list := []wire.JoinGroupRequestProtocol{{Name: "a", Metadata: []byte{1}}, {Name: "b"}, {Name: "a", Metadata: []byte{2}}}
 	got := uniqueProtocols(list)
-	if !slices.EqualFunc(got, []string{"a", "b"}, func(p wire.JoinGroupRequestProtocol, n string) bool { return p.Name == n }) || got[0].Metadata[0] != 1 {
+	if !slices.EqualFunc(got, []string{"a", "b"}, func(p wire.JoinGroupRequestProtocol, n string) bool { return p.Name == n }) ||
+		got[0].Metadata[0] != 1 {
 		t.Fatalf("%+v", got)
 	}
 }

@@ -54,7 +54,8 @@ type machine struct {
 
 func newMachine(partition int32, o *Options) *machine {
 	m := &machine{
-		partition: partition, config: o.Config, topics: o.Topics, groupConfig: o.ConsumerGroup, shareConfig: o.ShareGroup, shareStates: o.ShareStates, newUUID: o.NewUUID,
+		partition: partition, config: o.Config, topics: o.Topics, groupConfig: o.ConsumerGroup, shareConfig: o.ShareGroup,
+		shareStates: o.ShareStates, newUUID: o.NewUUID,
 		maxBytes: o.MaxMessageBytes, metrics: o.Metrics,
 		log: o.Log.With("topic", offsetsTopic, "partition", partition),
 	}
@@ -65,7 +66,8 @@ func newMachine(partition int32, o *Options) *machine {
 func (m *machine) reset() {
 	m.state = *newState()
 	m.groups = map[string]*classicGroup{}
-	m.sessions, m.assigning, m.rushes, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{}, map[string]rush{}, map[string]bool{}
+	m.sessions, m.assigning, m.rushes, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{},
+		map[string]rush{}, map[string]bool{}
 	m.ForgetTurns()
 	m.pendingJoins, m.expiry, m.guards = 0, expirySweep{}, map[int64]offsetGuard{}
 }

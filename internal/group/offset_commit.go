@@ -53,7 +53,9 @@ func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest)
 
 // resolveCommit prepares the response for one topic and adds its existing partitions to the
 // items.
-func (c *Coordinator) resolveCommit(version int16, req *wire.OffsetCommitRequestTopic, resp *wire.OffsetCommitResponseTopic, items []commitItem) []commitItem {
+func (c *Coordinator) resolveCommit(
+	version int16, req *wire.OffsetCommitRequestTopic, resp *wire.OffsetCommitResponseTopic, items []commitItem,
+) []commitItem {
 	resp.Name, resp.TopicId = req.Name, req.TopicId
 	resp.Partitions = make([]wire.OffsetCommitResponsePartition, len(req.Partitions))
 	answers := make([]*wire.ErrorCode, len(req.Partitions))
@@ -66,7 +68,9 @@ func (c *Coordinator) resolveCommit(version int16, req *wire.OffsetCommitRequest
 
 // resolvePartitions adds the existing partitions to the items and sets the error of the
 // others.
-func (c *Coordinator) resolvePartitions(byID bool, req *wire.OffsetCommitRequestTopic, answers []*wire.ErrorCode, items []commitItem) []commitItem {
+func (c *Coordinator) resolvePartitions(
+	byID bool, req *wire.OffsetCommitRequestTopic, answers []*wire.ErrorCode, items []commitItem,
+) []commitItem {
 	topic, missing := c.lookupTopic(byID, req.Name, req.TopicId)
 	for i := range req.Partitions {
 		p := &req.Partitions[i]

@@ -48,7 +48,9 @@ type deleteResult struct {
 	codes []wire.ErrorCode
 }
 
-func (c *Coordinator) resolveDelete(req *wire.OffsetDeleteRequestTopic, resp *wire.OffsetDeleteResponseTopic, items []deleteItem) []deleteItem {
+func (c *Coordinator) resolveDelete(
+	req *wire.OffsetDeleteRequestTopic, resp *wire.OffsetDeleteResponseTopic, items []deleteItem,
+) []deleteItem {
 	resp.Name = req.Name
 	resp.Partitions = make([]wire.OffsetDeleteResponsePartition, len(req.Partitions))
 	topic, missing := c.lookupTopic(false, req.Name, wire.ZeroUUID)

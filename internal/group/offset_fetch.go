@@ -55,7 +55,9 @@ func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wir
 	return resp
 }
 
-func (c *Coordinator) startFetch(version int16, req *wire.OffsetFetchRequestGroup, stable bool) *shard.Reply[*wire.OffsetFetchResponseGroup] {
+func (c *Coordinator) startFetch(
+	version int16, req *wire.OffsetFetchRequestGroup, stable bool,
+) *shard.Reply[*wire.OffsetFetchResponseGroup] {
 	c.resolveTopics(version, req.Topics)
 	return shard.Start(c.partitions, req.GroupId, func(m *machine, t *shard.Turn, r *shard.Reply[*wire.OffsetFetchResponseGroup]) {
 		if code := m.checkFetch(req); code != wire.None {
@@ -102,7 +104,9 @@ func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequ
 	}
 }
 
-func (c *Coordinator) endFetch(version int16, req *wire.OffsetFetchRequestGroup, w *shard.Reply[*wire.OffsetFetchResponseGroup]) *wire.OffsetFetchResponseGroup {
+func (c *Coordinator) endFetch(
+	version int16, req *wire.OffsetFetchRequestGroup, w *shard.Reply[*wire.OffsetFetchResponseGroup],
+) *wire.OffsetFetchResponseGroup {
 	resp, code := w.Wait()
 	switch {
 	case code != wire.None:

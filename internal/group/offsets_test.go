@@ -104,7 +104,8 @@ func TestFetchBeforeVersion8(t *testing.T) {
 			t.Errorf("all topics: %+v", resp)
 		}
 		w.resign()
-		if resp := fetch(1, one); resp.Topics[0].Partitions[0].ErrorCode != wire.NotCoordinator || resp.Topics[0].Partitions[0].CommittedOffset != -1 {
+		if resp := fetch(1, one); resp.Topics[0].Partitions[0].ErrorCode != wire.NotCoordinator ||
+			resp.Topics[0].Partitions[0].CommittedOffset != -1 {
 			t.Errorf("version 1 elsewhere: %+v", resp)
 		}
 		if resp := fetch(2, one); resp.ErrorCode != wire.NotCoordinator || len(resp.Topics) != 0 {
@@ -174,13 +175,21 @@ func TestCommitRefusals(t *testing.T) {
 		}{
 			{"unknown topic", func(r *wire.OffsetCommitRequest) { r.Topics[0].Name = "x" }, wire.UnknownTopicOrPartition},
 			{"unknown partition", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].PartitionIndex = 4 }, wire.UnknownTopicOrPartition},
-			{"negative partition", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].PartitionIndex = -1 }, wire.UnknownTopicOrPartition},
-			{"long metadata", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].CommittedMetadata = &long }, wire.OffsetMetadataTooLarge},
+			{"negative partition", func(r *wire.OffsetCommitRequest) {
+				r.Topics[0].Partitions[0].PartitionIndex = -1
+			}, wire.UnknownTopicOrPartition},
+			{"long metadata", func(r *wire.OffsetCommitRequest) {
+				r.Topics[0].Partitions[0].CommittedMetadata = &long
+			}, wire.OffsetMetadataTooLarge},
 			{"metadata of 4,096 characters", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].CommittedMetadata = &euros }, wire.None},
 			{"negative offset", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].CommittedOffset = -2 }, wire.None},
 			{"offset beyond the end", func(r *wire.OffsetCommitRequest) { r.Topics[0].Partitions[0].CommittedOffset = 1 << 60 }, wire.None},
-			{"member of an empty group", func(r *wire.OffsetCommitRequest) { r.MemberId, r.GenerationIdOrMemberEpoch = "x", 1 }, wire.UnknownMemberId},
-			{"member of no group", func(r *wire.OffsetCommitRequest) { r.GroupId, r.MemberId, r.GenerationIdOrMemberEpoch = "h", "x", 1 }, wire.GroupIdNotFound},
+			{"member of an empty group", func(r *wire.OffsetCommitRequest) {
+				r.MemberId, r.GenerationIdOrMemberEpoch = "x", 1
+			}, wire.UnknownMemberId},
+			{"member of no group", func(r *wire.OffsetCommitRequest) {
+				r.GroupId, r.MemberId, r.GenerationIdOrMemberEpoch = "h", "x", 1
+			}, wire.GroupIdNotFound},
 			{"a group without a name", func(r *wire.OffsetCommitRequest) { r.GroupId = "" }, wire.None},
 		} {
 			t.Run(tt.name, func(t *testing.T) {

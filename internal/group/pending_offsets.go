@@ -46,7 +46,9 @@ func (s *state) addPending(key *wire.OffsetCommitKey, o pendingOffset) {
 	if gs.pending == nil {
 		gs.pending = pendingOffsets{}
 	}
-	list := slices.DeleteFunc(slices.Clone(gs.pending[key.Topic][key.Partition]), func(old pendingOffset) bool { return old.producerID == o.producerID })
+	list := slices.DeleteFunc(slices.Clone(gs.pending[key.Topic][key.Partition]), func(old pendingOffset) bool {
+		return old.producerID == o.producerID
+	})
 	gs.pending.set(key.Topic, key.Partition, append(list, o))
 	if s.transactions[o.producerID] == nil {
 		s.transactions[o.producerID] = map[string]struct{}{}
@@ -60,7 +62,9 @@ func (gs *groupState) dropOlderPending(topic string, partition int32, recordOffs
 	if len(list) == 0 {
 		return
 	}
-	gs.pending.set(topic, partition, slices.DeleteFunc(slices.Clone(list), func(p pendingOffset) bool { return p.recordOffset < recordOffset }))
+	gs.pending.set(topic, partition, slices.DeleteFunc(slices.Clone(list), func(p pendingOffset) bool {
+		return p.recordOffset < recordOffset
+	}))
 }
 
 // endTransaction commits or drops the producer's pending offsets.

@@ -37,7 +37,8 @@ func contradiction(m *machine) string {
 			return fmt.Sprintf("group %q, %s: %s", id, g.state, text)
 		}
 		recorded := m.state.group(id)
-		if m.Uncommitted() == 0 && g.state == empty && len(g.pendingJoins) == 0 && (recorded == nil || recorded.meta == nil || len(recorded.meta.Members) == 0) {
+		if m.Uncommitted() == 0 && g.state == empty && len(g.pendingJoins) == 0 &&
+			(recorded == nil || recorded.meta == nil || len(recorded.meta.Members) == 0) {
 			return fmt.Sprintf("idle group %q was kept", id)
 		}
 	}
@@ -84,7 +85,8 @@ func (g *classicGroup) contradiction() string {
 	}
 	r := &g.members
 	switch {
-	case len(r.byID) != r.len() || len(r.static) != static || fresh.bytes != r.bytes || fresh.least != r.least || fmt.Sprint(fresh.counts) != fmt.Sprint(r.counts):
+	case len(r.byID) != r.len() || len(r.static) != static || fresh.bytes != r.bytes || fresh.least != r.least ||
+		fmt.Sprint(fresh.counts) != fmt.Sprint(r.counts):
 		return fmt.Sprintf("roster %+v, want %+v", r, fresh)
 	case joining != g.awaitingJoin || unsynced != g.awaitingSync:
 		return fmt.Sprintf("%d join and %d are unsynced, counted %d and %d", joining, unsynced, g.awaitingJoin, g.awaitingSync)
@@ -134,7 +136,9 @@ func (a *actor) step(w *world, mv move) {
 		a.memberID, a.generation, a.leader, a.inSync = "", -1, false, false
 	case 1:
 		begin(w, "leave", func() *wire.LeaveGroupResponse {
-			return w.c.LeaveGroup(5, &wire.LeaveGroupRequest{GroupId: a.group, Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: a.memberID, GroupInstanceId: a.instanceID}}})
+			return w.c.LeaveGroup(5, &wire.LeaveGroupRequest{
+				GroupId: a.group, Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: a.memberID, GroupInstanceId: a.instanceID}},
+			})
 		})
 	case 2: // the subscription changes
 		a.protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription([]string{"t", "u"}[mv.detail%2])}}
@@ -163,7 +167,9 @@ func (a *actor) progress(w *world) {
 		}
 	default:
 		hb := begin(w, "heartbeat", func() *wire.HeartbeatResponse {
-			return w.c.Heartbeat(&wire.HeartbeatRequest{GroupId: a.group, MemberId: a.memberID, GroupInstanceId: a.instanceID, GenerationId: a.generation})
+			return w.c.Heartbeat(&wire.HeartbeatRequest{
+				GroupId: a.group, MemberId: a.memberID, GroupInstanceId: a.instanceID, GenerationId: a.generation,
+			})
 		})
 		if hb.answered() {
 			a.react(hb.result().ErrorCode)

@@ -10,7 +10,9 @@ package group
 //
 // reported are the partitions that the member says it owns; said is false if it did not say.
 // free reports whether no other member may still read a partition.
-func reconcile(has memberAssignment, targetEpoch int32, target, reported assignment, said bool, free func(p topicPartition) bool) memberAssignment {
+func reconcile(
+	has memberAssignment, targetEpoch int32, target, reported assignment, said bool, free func(p topicPartition) bool,
+) memberAssignment {
 	owns := func(list assignment) bool {
 		if !said {
 			return len(list) > 0

@@ -56,7 +56,8 @@ var golden = []struct {
 			return groupMetadataRecord("grp", &wire.GroupMetadataValue{
 				ProtocolType: "consumer", Generation: 5, Protocol: &protocol, Leader: &leader, CurrentStateTimestamp: 1700000000000,
 				Members: []wire.GroupMetadataValueMemberMetadata{
-					{MemberId: "m1", GroupInstanceId: &instance, ClientId: "c", ClientHost: "/127.0.0.1", RebalanceTimeout: 60000, SessionTimeout: 10000, Subscription: []byte{1, 2}, Assignment: []byte{3}},
+					{MemberId: "m1", GroupInstanceId: &instance, ClientId: "c", ClientHost: "/127.0.0.1", RebalanceTimeout: 60000,
+						SessionTimeout: 10000, Subscription: []byte{1, 2}, Assignment: []byte{3}},
 					{MemberId: "m2", ClientHost: "/127.0.0.1", RebalanceTimeout: 60000, SessionTimeout: 10000, Subscription: []byte{1, 2}},
 				},
 			})
@@ -68,7 +69,9 @@ var golden = []struct {
 	{
 		"empty group",
 		func() shard.Record {
-			return groupMetadataRecord("grp", &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 6, CurrentStateTimestamp: 1700000000000})
+			return groupMetadataRecord("grp", &wire.GroupMetadataValue{
+				ProtocolType: "consumer", Generation: 6, CurrentStateTimestamp: 1700000000000,
+			})
 		},
 		"00020003677270",
 		"00030008636f6e73756d657200000006ffffffff0000018bcfe5680000000000",
@@ -101,7 +104,9 @@ func TestSizesAreBounds(t *testing.T) {
 		if got, bound := len(groupMetadataRecord("g", v).Value), groupMetadataBytes(v); got > bound {
 			t.Errorf("%d bytes with %d members, bound %d", got, len(v.Members), bound)
 		}
-		v.Members = append(v.Members, wire.GroupMetadataValueMemberMetadata{MemberId: "member", GroupInstanceId: &leader, ClientId: "c", ClientHost: "h", Subscription: []byte{1}, Assignment: []byte{2}})
+		v.Members = append(v.Members, wire.GroupMetadataValueMemberMetadata{
+			MemberId: "member", GroupInstanceId: &leader, ClientId: "c", ClientHost: "h", Subscription: []byte{1}, Assignment: []byte{2},
+		})
 	}
 	if got, bound := recordBytes(offsetTombstone("group", "topic", 1)), tombstoneBytes("group", "topic"); got > bound {
 		t.Errorf("a tombstone of %d bytes, bound %d", got, bound)
@@ -147,9 +152,10 @@ func TestOlderRecordVersions(t *testing.T) {
 	t.Run("group metadata", func(t *testing.T) {
 		for version := int16(0); version <= 4; version++ {
 			instance, protocol := "i", "range"
-			v := &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 3, Protocol: &protocol, CurrentStateTimestamp: 7, Members: []wire.GroupMetadataValueMemberMetadata{
-				{MemberId: "m", GroupInstanceId: &instance, RebalanceTimeout: 60, SessionTimeout: 10},
-			}}
+			v := &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 3, Protocol: &protocol, CurrentStateTimestamp: 7,
+				Members: []wire.GroupMetadataValueMemberMetadata{
+					{MemberId: "m", GroupInstanceId: &instance, RebalanceTimeout: 60, SessionTimeout: 10},
+				}}
 			gs := replayed(t, shard.Record{Key: groupMetadataKey("g"), Value: value(version, v)}).group("g")
 			m := newMachine(0, &Options{MaxMessageBytes: func() int { return 1 << 20 }, Log: discard})
 			g := emptyGroup(m, "g", gs.meta)
@@ -163,7 +169,8 @@ func TestOlderRecordVersions(t *testing.T) {
 // Records of streams groups, old ones of share groups and unknown ones are ignored.
 func TestForeignRecordsAreSkipped(t *testing.T) {
 	for _, recordType := range []int16{9, 17, 24, 999, -1} {
-		s := replayed(t, shard.Record{Key: wire.AppendInt16(nil, recordType), Value: []byte{1, 2, 3}}, shard.Record{Key: wire.AppendInt16(nil, recordType)})
+		s := replayed(t, shard.Record{Key: wire.AppendInt16(nil, recordType), Value: []byte{1, 2, 3}},
+			shard.Record{Key: wire.AppendInt16(nil, recordType)})
 		if len(s.groups) != 0 {
 			t.Errorf("type %d made %v", recordType, s.groups)
 		}

@@ -47,7 +47,8 @@ func (g *shareGroup) forgetTopics(t *shard.Turn, ids []wire.UUID) *wire.DeleteSh
 
 // all returns the topics of which there is or may be a state.
 func (s *sharedTopics) all() []wire.UUID {
-	ids := slices.Concat(slices.Collect(maps.Keys(s.initialized)), slices.Collect(maps.Keys(s.initializing)), slices.Collect(maps.Keys(s.deleting)))
+	ids := slices.Concat(slices.Collect(maps.Keys(s.initialized)), slices.Collect(maps.Keys(s.initializing)),
+		slices.Collect(maps.Keys(s.deleting)))
 	slices.SortFunc(ids, compareIDs)
 	return slices.Compact(ids)
 }

@@ -64,7 +64,8 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 		}
 		for id, partitions := range mem.current.partitions.topics {
 			if topic, ok := topics.TopicByID(id); ok {
-				row.Assignment.TopicPartitions = append(row.Assignment.TopicPartitions, wire.ShareGroupDescribeResponseTopicPartitions{TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers()})
+				row.Assignment.TopicPartitions = append(row.Assignment.TopicPartitions,
+					wire.ShareGroupDescribeResponseTopicPartitions{TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers()})
 			}
 		}
 		d.Members = append(d.Members, row)

@@ -22,7 +22,9 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 		return refuseShare(wire.InvalidRequest, "%s", problem)
 	}
 	h := &shareHeartbeat{req, client}
-	resp, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse { return m.shareHeartbeat(t, h) })
+	resp, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse {
+		return m.shareHeartbeat(t, h)
+	})
 	if code != wire.None {
 		return refuseShare(code, "")
 	}
@@ -85,9 +87,14 @@ func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGr
 		return refuseShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
 	case mem == nil:
 	case h.MemberEpoch > mem.current.epoch:
-		return refuseShare(wire.FencedMemberEpoch, "The share group member has a greater member epoch (%d) than the one known by the group coordinator (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch)
+		return refuseShare(wire.FencedMemberEpoch,
+			"The share group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
+				"The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch)
 	case h.MemberEpoch != joinEpoch && h.MemberEpoch != mem.current.epoch && h.MemberEpoch != mem.current.previousEpoch:
-		return refuseShare(wire.FencedMemberEpoch, "The share group member has a smaller member epoch (%d) than the one known by the group coordinator (%d), and it does not match the previous member epoch (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch, mem.current.previousEpoch)
+		return refuseShare(wire.FencedMemberEpoch,
+			"The share group member has a smaller member epoch (%d) than the one known by the group coordinator (%d), and it does not match the "+
+				"previous member epoch (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch,
+			mem.current.epoch, mem.current.previousEpoch)
 	}
 	return g.heartbeat(t, h, mem)
 }
@@ -115,11 +122,14 @@ func (g *shareGroup) heartbeat(t *shard.Turn, h *shareHeartbeat, before *consume
 		mem.current = memberAssignment{epoch: targetEpoch, previousEpoch: had.epoch, partitions: mem.target}
 		t.Append(shareCurrentRecord(c.id, mem.id, &mem.current))
 	}
-	resp := &wire.ShareGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(c.interval(&mem), t)}
+	resp := &wire.ShareGroupHeartbeatResponse{
+		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: g.touch(&mem).expect(c.interval(&mem), t),
+	}
 	if h.SubscribedTopicNames != nil || h.MemberEpoch != mem.current.epoch || !mem.current.partitions.same(had.partitions) {
 		resp.Assignment = &wire.ShareGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ShareGroupHeartbeatResponseTopicPartitions{}}
 		for topic, partitions := range mem.current.partitions.topics {
-			resp.Assignment.TopicPartitions = append(resp.Assignment.TopicPartitions, wire.ShareGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: partitions.numbers()})
+			resp.Assignment.TopicPartitions = append(resp.Assignment.TopicPartitions,
+				wire.ShareGroupHeartbeatResponseTopicPartitions{TopicId: topic, Partitions: partitions.numbers()})
 		}
 	}
 	return resp

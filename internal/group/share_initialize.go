@@ -68,7 +68,9 @@ func (c *change) initialize(again bool) {
 			start = firstStart
 		}
 		for _, p := range topic.partitions {
-			row.Partitions = append(row.Partitions, wire.InitializeShareGroupStateRequestPartitionData{Partition: p, StateEpoch: c.epoch, StartOffset: start})
+			row.Partitions = append(row.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
+				Partition: p, StateEpoch: c.epoch, StartOffset: start,
+			})
 		}
 		req.Topics = append(req.Topics, row)
 	}
@@ -101,7 +103,9 @@ type begunStates struct {
 }
 
 func beginStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) begunStates {
-	begun, query := begunStates{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
+	begun, query := begunStates{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
+		GroupId: req.GroupId,
+	}
 	for _, t := range begun.Results {
 		row := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: t.TopicId}
 		for _, p := range t.Partitions {

@@ -87,7 +87,9 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 const noStart = -1
 
 func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeShareGroupOffsetsResponsePartition {
-	return wire.DescribeShareGroupOffsetsResponsePartition{PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStart}
+	return wire.DescribeShareGroupOffsetsResponsePartition{
+		PartitionIndex: partition, StartOffset: start, LeaderEpoch: leaderEpoch, Lag: noStart,
+	}
 }
 
 // end is the end of a partition, or why it is not known.
@@ -104,7 +106,9 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 		for _, p := range t.Partitions {
 			if p.ErrorCode == wire.None && p.StartOffset != noStart && p.DeliveryCompleteCount != -1 {
 				const latest = -1
-				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: latest})
+				row.Partitions = append(row.Partitions, wire.ListOffsetsRequestListOffsetsPartition{
+					PartitionIndex: p.Partition, CurrentLeaderEpoch: -1, Timestamp: latest,
+				})
 			}
 		}
 		if len(row.Partitions) > 0 {
@@ -152,7 +156,9 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 	topics, places := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
 	for _, t := range req.Topics {
 		topic, _ := topics.TopicByName(t.TopicName)
-		row := wire.AlterShareGroupOffsetsResponseTopic{TopicName: t.TopicName, TopicId: topic.ID, Partitions: make([]wire.AlterShareGroupOffsetsResponsePartition, len(t.Partitions))}
+		row := wire.AlterShareGroupOffsetsResponseTopic{
+			TopicName: t.TopicName, TopicId: topic.ID, Partitions: make([]wire.AlterShareGroupOffsetsResponsePartition, len(t.Partitions)),
+		}
 		moved := wire.InitializeShareGroupStateRequestInitializeStateData{TopicId: topic.ID}
 		for i, p := range t.Partitions {
 			out := &row.Partitions[i]
@@ -162,7 +168,9 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 				out.ErrorCode, out.ErrorMessage = wire.UnknownTopicOrPartition, &message
 				continue
 			}
-			moved.Partitions = append(moved.Partitions, wire.InitializeShareGroupStateRequestPartitionData{Partition: p.PartitionIndex, StartOffset: max(p.StartOffset, 0)})
+			moved.Partitions = append(moved.Partitions, wire.InitializeShareGroupStateRequestPartitionData{
+				Partition: p.PartitionIndex, StartOffset: max(p.StartOffset, 0),
+			})
 			places[topicPartition{topic.ID, p.PartitionIndex}] = out
 		}
 		if len(moved.Partitions) > 0 {
@@ -198,7 +206,9 @@ const alterTries = 5
 
 // moveStates begins the states of an empty group's partitions anew.
 func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*begunStates, wire.ErrorCode) {
-	verdict, code := shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode { return m.alterShareOffsets(t, query) })
+	verdict, code := shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
+		return m.alterShareOffsets(t, query)
+	})
 	if code == wire.None {
 		code = verdict
 	}

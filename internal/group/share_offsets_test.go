@@ -24,7 +24,9 @@ func (w *world) alterShare(group, topic string, partition int32, offset int64) w
 func (w *world) deleteShareOffsets(group, topic string) wire.ErrorCode {
 	w.t.Helper()
 	resp := begin(w, "deleting offsets", func() *wire.DeleteShareGroupOffsetsResponse {
-		return w.c.DeleteShareGroupOffsets(&wire.DeleteShareGroupOffsetsRequest{GroupId: group, Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: topic}}})
+		return w.c.DeleteShareGroupOffsets(&wire.DeleteShareGroupOffsetsRequest{
+			GroupId: group, Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: topic}},
+		})
 	}).result()
 	if resp.ErrorCode != wire.None {
 		return resp.ErrorCode
@@ -43,7 +45,9 @@ func (w *world) deleteGroup(id string) wire.ErrorCode {
 func (w *world) shareOffsets(group string) string {
 	w.t.Helper()
 	resp := begin(w, "describing offsets", func() *wire.DescribeShareGroupOffsetsResponse {
-		return w.c.DescribeShareGroupOffsets(&wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: group}}})
+		return w.c.DescribeShareGroupOffsets(&wire.DescribeShareGroupOffsetsRequest{
+			Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: group}},
+		})
 	}).result().Groups[0]
 	text := ""
 	for _, t := range resp.Topics {
@@ -78,7 +82,9 @@ func TestShareGroupOffsets(t *testing.T) {
 		// What is named twice is told once, and what does not exist has no offset, as in Kafka.
 		named := begin(w, "describing offsets", func() *wire.DescribeShareGroupOffsetsResponse {
 			return w.c.DescribeShareGroupOffsets(&wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{
-				{GroupId: "g", Topics: []wire.DescribeShareGroupOffsetsRequestTopic{{TopicName: "t", Partitions: []int32{1, 1, 9}}, {TopicName: "no", Partitions: []int32{0}}}},
+				{GroupId: "g", Topics: []wire.DescribeShareGroupOffsetsRequestTopic{
+					{TopicName: "t", Partitions: []int32{1, 1, 9}}, {TopicName: "no", Partitions: []int32{0}},
+				}},
 			}})
 		}).result().Groups[0]
 		text := ""

@@ -121,7 +121,9 @@ func (w *world) disturbShares(mv move, partitions *int32) {
 		})
 	case 8, 9:
 		begin(w, "forget", func() *wire.DeleteShareGroupOffsetsResponse {
-			return w.c.DeleteShareGroupOffsets(&wire.DeleteShareGroupOffsetsRequest{GroupId: "g", Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: "t"}}})
+			return w.c.DeleteShareGroupOffsets(&wire.DeleteShareGroupOffsetsRequest{
+				GroupId: "g", Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: "t"}},
+			})
 		})
 	case 10:
 		begin(w, "delete", func() *wire.DeleteGroupsResponse {
@@ -136,7 +138,8 @@ func (w *world) checkShared(members []*randomSharer) {
 	w.t.Helper()
 	g := w.c.ShareGroupDescribe(&wire.ShareGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(members) {
-		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members", g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
+		w.t.Fatalf("the group does not come to rest: %s, epochs %d and %d, %d members",
+			g.GroupState, g.GroupEpoch, g.AssignmentEpoch, len(g.Members))
 	}
 	times := map[topicPartition]int{}
 	for _, s := range members {

@@ -13,13 +13,16 @@ func (shareRecords) epoch(group string, epoch int32, topicsHash int64) shard.Rec
 }
 
 func (shareRecords) targetEpoch(group string, epoch int32, nowMs int64) shard.Record {
-	return consumerRecord(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group}, &wire.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
+	return consumerRecord(&wire.ShareGroupTargetAssignmentMetadataKey{GroupId: group},
+		&wire.ShareGroupTargetAssignmentMetadataValue{AssignmentEpoch: epoch, AssignmentTimestamp: nowMs})
 }
 
 func (shareRecords) target(group, member string, target assignment) shard.Record {
 	v := &wire.ShareGroupTargetAssignmentMemberValue{}
 	for topic, partitions := range target.topics {
-		v.TopicPartitions = append(v.TopicPartitions, wire.ShareGroupTargetAssignmentMemberValueTopicPartition{TopicId: topic, Partitions: partitions.numbers()})
+		v.TopicPartitions = append(v.TopicPartitions, wire.ShareGroupTargetAssignmentMemberValueTopicPartition{
+			TopicId: topic, Partitions: partitions.numbers(),
+		})
 	}
 	return consumerRecord(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
@@ -42,7 +45,9 @@ func shareMemberRecord(group, member string, v *wire.ConsumerGroupMemberMetadata
 func shareCurrentRecord(group, member string, a *memberAssignment) shard.Record {
 	v := &wire.ShareGroupCurrentMemberAssignmentValue{MemberEpoch: a.epoch, PreviousMemberEpoch: a.previousEpoch}
 	for topic, partitions := range a.partitions.topics {
-		v.AssignedPartitions = append(v.AssignedPartitions, wire.ShareGroupCurrentMemberAssignmentValueTopicPartitions{TopicId: topic, Partitions: partitions.numbers()})
+		v.AssignedPartitions = append(v.AssignedPartitions, wire.ShareGroupCurrentMemberAssignmentValueTopicPartitions{
+			TopicId: topic, Partitions: partitions.numbers(),
+		})
 	}
 	return consumerRecord(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}, v)
 }

@@ -76,7 +76,9 @@ func (s *sharedTopics) without(topics []deletedTopic) (next *sharedTopics, chang
 
 func sharedTopicsOf(v *wire.ShareGroupStatePartitionMetadataValue) *sharedTopics {
 	s := newSharedTopics()
-	for into, rows := range map[*map[wire.UUID]sharedTopic][]wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{&s.initialized: v.InitializedTopics, &s.initializing: v.InitializingTopics} {
+	for into, rows := range map[*map[wire.UUID]sharedTopic][]wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{
+		&s.initialized: v.InitializedTopics, &s.initializing: v.InitializingTopics,
+	} {
 		for _, t := range rows {
 			(*into)[t.TopicId] = sharedTopic{t.TopicName, slices.Sorted(slices.Values(t.Partitions))}
 		}
@@ -92,7 +94,9 @@ func (s *sharedTopics) value() *wire.ShareGroupStatePartitionMetadataValue {
 	rows := func(of map[wire.UUID]sharedTopic) []wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo {
 		var list []wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo
 		for _, id := range slices.SortedFunc(maps.Keys(of), compareIDs) {
-			list = append(list, wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{TopicId: id, TopicName: of[id].name, Partitions: of[id].partitions})
+			list = append(list, wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo{
+				TopicId: id, TopicName: of[id].name, Partitions: of[id].partitions,
+			})
 		}
 		return list
 	}
@@ -137,7 +141,9 @@ func (s *state) applyShareGroup(key, value []byte) error {
 		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
 			var meta *wire.ConsumerGroupMemberMetadataValue
 			if v, ok := v.(*wire.ShareGroupMemberMetadataValue); ok {
-				meta = &wire.ConsumerGroupMemberMetadataValue{RackId: v.RackId, ClientId: v.ClientId, ClientHost: v.ClientHost, SubscribedTopicNames: v.SubscribedTopicNames}
+				meta = &wire.ConsumerGroupMemberMetadataValue{
+					RackId: v.RackId, ClientId: v.ClientId, ClientHost: v.ClientHost, SubscribedTopicNames: v.SubscribedTopicNames,
+				}
 			}
 			c.setMeta(k.MemberId, meta)
 		}
@@ -156,9 +162,12 @@ func (s *state) applyShareGroup(key, value []byte) error {
 		if c := s.shareGroup(k.GroupId, v != nil); c != nil {
 			var current *wire.ConsumerGroupCurrentMemberAssignmentValue
 			if v, ok := v.(*wire.ShareGroupCurrentMemberAssignmentValue); ok {
-				current = &wire.ConsumerGroupCurrentMemberAssignmentValue{MemberEpoch: v.MemberEpoch, PreviousMemberEpoch: v.PreviousMemberEpoch, State: v.State}
+				current = &wire.ConsumerGroupCurrentMemberAssignmentValue{
+					MemberEpoch: v.MemberEpoch, PreviousMemberEpoch: v.PreviousMemberEpoch, State: v.State,
+				}
 				for _, t := range v.AssignedPartitions {
-					current.AssignedPartitions = append(current.AssignedPartitions, wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions{TopicId: t.TopicId, Partitions: t.Partitions})
+					current.AssignedPartitions = append(current.AssignedPartitions,
+						wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions{TopicId: t.TopicId, Partitions: t.Partitions})
 				}
 			}
 			c.setCurrent(k.MemberId, current)

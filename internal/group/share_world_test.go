@@ -93,7 +93,9 @@ func (f *fakeShares) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wir
 	for _, t := range q.Topics {
 		row := wire.ReadShareGroupStateSummaryResponseReadStateSummaryResult{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
-			out := wire.ReadShareGroupStateSummaryResponsePartitionResult{Partition: p.Partition, ErrorCode: f.refusal, StartOffset: -1, DeliveryCompleteCount: -1}
+			out := wire.ReadShareGroupStateSummaryResponsePartitionResult{
+				Partition: p.Partition, ErrorCode: f.refusal, StartOffset: -1, DeliveryCompleteCount: -1,
+			}
 			key := shareKey(q.GroupId, t.TopicId, p.Partition)
 			if s := f.states[key]; s != nil && f.refusal == wire.None {
 				out.StateEpoch, out.StartOffset, out.DeliveryCompleteCount = s.epoch, s.start, 0
@@ -196,7 +198,9 @@ func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	for _, t := range q.Topics {
 		row := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
 		for _, p := range t.Partitions {
-			row.Partitions = append(row.Partitions, wire.ListOffsetsResponseListOffsetsPartitionResponse{PartitionIndex: p.PartitionIndex, Offset: 100})
+			row.Partitions = append(row.Partitions, wire.ListOffsetsResponseListOffsetsPartitionResponse{
+				PartitionIndex: p.PartitionIndex, Offset: 100,
+			})
 		}
 		r.Topics = append(r.Topics, row)
 	}

@@ -28,7 +28,8 @@ func TestStaticMemberComesBackWithoutARebalance(t *testing.T) {
 		a, b := w.staticPair()
 		next := b.again()
 		resp := next.took(next.join().result())
-		if resp.GenerationId != b.generation || resp.MemberId == b.memberID || resp.Leader != a.memberID || resp.SkipAssignment || len(resp.Members) != 0 {
+		if resp.GenerationId != b.generation || resp.MemberId == b.memberID || resp.Leader != a.memberID ||
+			resp.SkipAssignment || len(resp.Members) != 0 {
 			t.Fatalf("joined as %+v", resp)
 		}
 		if got := next.sync(nil).result(); string(got.Assignment) != "b" {
@@ -149,7 +150,9 @@ func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
 		join := next.join()
 		join.waiting()
 		hb := begin(w, "heartbeat", func() *wire.HeartbeatResponse {
-			return w.c.Heartbeat(&wire.HeartbeatRequest{GroupId: "g", MemberId: b.memberID, GroupInstanceId: b.instanceID, GenerationId: b.generation})
+			return w.c.Heartbeat(&wire.HeartbeatRequest{
+				GroupId: "g", MemberId: b.memberID, GroupInstanceId: b.instanceID, GenerationId: b.generation,
+			})
 		})
 		w.log.Release()
 		next.took(join.result())

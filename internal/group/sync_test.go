@@ -55,7 +55,8 @@ func TestSyncRefusals(t *testing.T) {
 		kind, other := "consumer", "connect"
 		sync := func(version int16, change func(r *wire.SyncGroupRequest)) wire.ErrorCode {
 			r := &wire.SyncGroupRequest{
-				GroupId: "g", MemberId: follower.memberID, GenerationId: follower.generation, ProtocolType: &kind, ProtocolName: &follower.protocols[0].Name,
+				GroupId: "g", MemberId: follower.memberID, GenerationId: follower.generation, ProtocolType: &kind,
+				ProtocolName: &follower.protocols[0].Name,
 			}
 			change(r)
 			return begin(w, "sync", func() *wire.SyncGroupResponse { return w.c.SyncGroup(version, r) }).result().ErrorCode

@@ -15,7 +15,9 @@ const txnOffsetTopicIDs = 6
 // verify asks the transaction coordinator whether the group's partition of __consumer_offsets
 // belongs to the transaction, or adds it. It is called only for the first commit of a
 // transaction and may block.
-func (c *Coordinator) TxnOffsetCommit(version int16, req *wire.TxnOffsetCommitRequest, verify func(partition int32) wire.ErrorCode) *wire.TxnOffsetCommitResponse {
+func (c *Coordinator) TxnOffsetCommit(
+	version int16, req *wire.TxnOffsetCommitRequest, verify func(partition int32) wire.ErrorCode,
+) *wire.TxnOffsetCommitResponse {
 	resp := &wire.TxnOffsetCommitResponse{Topics: make([]wire.TxnOffsetCommitResponseTopic, len(req.Topics))}
 	r := commitRequest{
 		version: offsetCommitLatest, groupID: req.GroupId, memberID: req.MemberId, instanceID: req.GroupInstanceId,
@@ -41,8 +43,12 @@ func (c *Coordinator) TxnOffsetCommit(version int16, req *wire.TxnOffsetCommitRe
 const offsetCommitLatest = 10
 
 // resolveTxnCommit is resolveCommit for a topic of a transaction.
-func (c *Coordinator) resolveTxnCommit(version int16, req *wire.TxnOffsetCommitRequestTopic, resp *wire.TxnOffsetCommitResponseTopic, items []commitItem) []commitItem {
-	plain := wire.OffsetCommitRequestTopic{Name: req.Name, TopicId: req.TopicId, Partitions: make([]wire.OffsetCommitRequestPartition, len(req.Partitions))}
+func (c *Coordinator) resolveTxnCommit(
+	version int16, req *wire.TxnOffsetCommitRequestTopic, resp *wire.TxnOffsetCommitResponseTopic, items []commitItem,
+) []commitItem {
+	plain := wire.OffsetCommitRequestTopic{
+		Name: req.Name, TopicId: req.TopicId, Partitions: make([]wire.OffsetCommitRequestPartition, len(req.Partitions)),
+	}
 	for i := range req.Partitions {
 		p := &req.Partitions[i]
 		plain.Partitions[i] = wire.OffsetCommitRequestPartition{
@@ -119,7 +125,9 @@ type Marker struct {
 }
 
 func (m *Marker) txn() shard.Txn {
-	t := shard.Txn{Kind: shard.Aborts, Bumped: m.Bumped, ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch}
+	t := shard.Txn{
+		Kind: shard.Aborts, Bumped: m.Bumped, ProducerID: m.ProducerID, ProducerEpoch: m.ProducerEpoch, CoordinatorEpoch: m.CoordinatorEpoch,
+	}
 	if m.Commit {
 		t.Kind = shard.Commits
 	}

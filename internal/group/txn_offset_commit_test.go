@@ -10,7 +10,9 @@ import (
 func allowed(int32) wire.ErrorCode { return wire.None }
 
 // txnCommit commits an offset in a transaction.
-func (w *world) txnCommit(group string, producer int64, epoch int16, partition int32, offset int64, verify func(int32) wire.ErrorCode) wire.ErrorCode {
+func (w *world) txnCommit(
+	group string, producer int64, epoch int16, partition int32, offset int64, verify func(int32) wire.ErrorCode,
+) wire.ErrorCode {
 	req := &wire.TxnOffsetCommitRequest{GroupId: group, ProducerId: producer, ProducerEpoch: epoch, GenerationIdOrMemberEpoch: -1}
 	req.Topics = []wire.TxnOffsetCommitRequestTopic{{Name: "t", Partitions: []wire.TxnOffsetCommitRequestPartition{
 		{PartitionIndex: partition, CommittedOffset: offset, CommittedLeaderEpoch: -1},

@@ -94,7 +94,9 @@ func inWorld(t *testing.T, change func(o *Options), fn func(w *world)) {
 }
 
 func newWorld(t testing.TB, change func(o *Options)) *world {
-	w := &world{t: t, log: shardtest.NewLog(), topics: newFakeTopics(), shares: newFakeShares(), counts: new(metrics.Group), joinTime: time.Millisecond}
+	w := &world{
+		t: t, log: shardtest.NewLog(), topics: newFakeTopics(), shares: newFakeShares(), counts: new(metrics.Group), joinTime: time.Millisecond,
+	}
 	var serial uint64
 	var mu sync.Mutex
 	w.opts = Options{
@@ -298,7 +300,9 @@ func (c *client) heartbeat() wire.ErrorCode {
 
 func (c *client) leave() wire.ErrorCode {
 	c.w.t.Helper()
-	req := &wire.LeaveGroupRequest{GroupId: c.group, Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: c.memberID, GroupInstanceId: c.instanceID}}}
+	req := &wire.LeaveGroupRequest{
+		GroupId: c.group, Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: c.memberID, GroupInstanceId: c.instanceID}},
+	}
 	resp := begin(c.w, "leave of "+c.id, func() *wire.LeaveGroupResponse { return c.w.c.LeaveGroup(5, req) }).result()
 	if resp.ErrorCode != wire.None {
 		return resp.ErrorCode

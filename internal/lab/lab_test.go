@@ -242,14 +242,17 @@ func TestTheFileOfABroker(t *testing.T) {
 			t.Errorf("%s lacks %s", got, want)
 		}
 	}
-	if got := string(o.properties(4)); !strings.Contains(got, "process.roles=broker\n") || strings.Contains(got, "CONTROLLER://localhost:19196") {
+	if got := string(o.properties(4)); !strings.Contains(got, "process.roles=broker\n") ||
+		strings.Contains(got, "CONTROLLER://localhost:19196") {
 		t.Errorf("the fourth is a controller: %s", got)
 	}
 }
 
 func TestOptionsAreChecked(t *testing.T) {
 	for _, change := range []func(*Options){
-		func(o *Options) { o.Brokers = 0 }, func(o *Options) { o.Brokers = 16 }, func(o *Options) { o.Port = 0 }, func(o *Options) { o.ControllerPort = 65535 },
+		func(o *Options) {
+			o.Brokers = 0
+		}, func(o *Options) { o.Brokers = 16 }, func(o *Options) { o.Port = 0 }, func(o *Options) { o.ControllerPort = 65535 },
 	} {
 		o := defaults()
 		o.Dir = t.TempDir()

@@ -164,8 +164,12 @@ func TestOffsetCommitsStaySmall(t *testing.T) {
 	b := batch.NewBuilder(batch.NoProducer())
 	var raw, key, value []byte
 	for i := range commits {
-		key = wire.AppendCoordinatorKey(key[:0], &wire.OffsetCommitKey{Group: fmt.Sprint("group-", i%3), Topic: "orders", Partition: int32(i % 5)})
-		value = wire.AppendCoordinatorValue(value[:0], &wire.OffsetCommitValue{Offset: int64(i), LeaderEpoch: 1, CommitTimestamp: w.nowMs.Load()}, 4)
+		key = wire.AppendCoordinatorKey(key[:0], &wire.OffsetCommitKey{
+			Group: fmt.Sprint("group-", i%3), Topic: "orders", Partition: int32(i % 5),
+		})
+		value = wire.AppendCoordinatorValue(value[:0], &wire.OffsetCommitValue{
+			Offset: int64(i), LeaderEpoch: 1, CommitTimestamp: w.nowMs.Load(),
+		}, 4)
 		b.Reset(batch.NoProducer())
 		b.Append(w.nowMs.Load(), key, value)
 		raw = b.Build(raw[:0])

@@ -62,7 +62,8 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 		return err
 	}
 	if unsynced > 0 {
-		d.cfg.Logger.Warn("The time to stop was up before everything was synced: the next start recovers the rest", "dir", dd.path, "partitions", unsynced)
+		d.cfg.Logger.Warn("The time to stop was up before everything was synced: the next start recovers the rest",
+			"dir", dd.path, "partitions", unsynced)
 		return nil
 	}
 	d.mu.RLock()

@@ -56,7 +56,10 @@ func FuzzDirectory(f *testing.F) {
 
 // FuzzDirName: the name of a sub-directory belongs to one partition or to none.
 func FuzzDirName(f *testing.F) {
-	for _, s := range []string{"t-0", "t-0.0123456789abcdef0123456789abcdef-delete", "t-0.0123456789abcdef0123456789abcdef-future", "t-0-stray", "__cluster_metadata-0", "..-1"} {
+	for _, s := range []string{
+		"t-0", "t-0.0123456789abcdef0123456789abcdef-delete", "t-0.0123456789abcdef0123456789abcdef-future", "t-0-stray",
+		"__cluster_metadata-0", "..-1",
+	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, name string) {

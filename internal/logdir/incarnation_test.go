@@ -17,16 +17,24 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 		lost      int64 // records
 		want      int64
 	}{
-		"killed":                      {machine: "m", want: 7},
-		"killed, not synced since":    {machine: "m", noSync: true, want: UnknownBrokerEpoch},
-		"another machine":             {machine: "n", want: UnknownBrokerEpoch},
-		"nobody knows the machine":    {machine: "", want: UnknownBrokerEpoch},
-		"another machine, fsync":      {machine: "n", fsync: true, want: 7},
-		"power failure, fsync":        {machine: "n", fsync: true, noSync: true, meanwhile: (*world).loseUnsynced, want: 7},
-		"one directory is older":      {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) { w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":6,"machine":"m"}`) }},
-		"one directory says nothing":  {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) { w.mem.Remove("b/" + incarnationName) }},
-		"one directory says nonsense": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) { w.put("b/"+incarnationName, `{"vers`) }},
-		"one is of a later version":   {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) { w.put("b/"+incarnationName, `{"version":2,"brokerEpoch":7,"machine":"m"}`) }},
+		"killed":                   {machine: "m", want: 7},
+		"killed, not synced since": {machine: "m", noSync: true, want: UnknownBrokerEpoch},
+		"another machine":          {machine: "n", want: UnknownBrokerEpoch},
+		"nobody knows the machine": {machine: "", want: UnknownBrokerEpoch},
+		"another machine, fsync":   {machine: "n", fsync: true, want: 7},
+		"power failure, fsync":     {machine: "n", fsync: true, noSync: true, meanwhile: (*world).loseUnsynced, want: 7},
+		"one directory is older": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":6,"machine":"m"}`)
+		}},
+		"one directory says nothing": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+			w.mem.Remove("b/" + incarnationName)
+		}},
+		"one directory says nonsense": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+			w.put("b/"+incarnationName, `{"vers`)
+		}},
+		"one is of a later version": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+			w.put("b/"+incarnationName, `{"version":2,"brokerEpoch":7,"machine":"m"}`)
+		}},
 		"a write was interrupted": {machine: "m", want: 7, meanwhile: func(w *world) {
 			b := w.readFile("a/t-0/" + firstLog)
 			w.put("a/t-0/"+firstLog, b+b[:30])

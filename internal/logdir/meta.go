@@ -72,7 +72,8 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	case "1":
 		m.Version = 1
 	default:
-		return m, fmt.Errorf("a newer release has written this file: it has version %s, and this release knows 1; start the newer release again", version)
+		return m, fmt.Errorf("a newer release has written this file: it has version %s, and this release knows 1; start the newer release again",
+			version)
 	}
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
 	if err != nil || id < 0 {

@@ -21,11 +21,15 @@ import (
 // Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), maker: maker{wake: make(chan struct{}, 1)},
-		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{}, busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{}, rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1), deletesDue: map[*commitlog.Log]int64{},
+		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
+		busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{},
+		rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1),
+		deletesDue:  map[*commitlog.Log]int64{},
 		brokerEpoch: UnknownBrokerEpoch}
 	d.futures = newFutures(d.cfg.MoveWindow)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
-		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty, Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.makeDir}
+		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
+		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.makeDir}
 	if cfg.ProducerIDExpirationMs > 0 {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
 		d.env.ProducerIDExpiration = d.idExpirationMs.Load
@@ -97,7 +101,8 @@ func (d *Dirs) checkDirectoryIDs() error {
 			continue // it could not be read
 		}
 		if other, ok := seen[dd.id]; ok {
-			return fmt.Errorf("the data directories %s and %s have the same directory.id %s: one is a copy of the other", other, dd.path, FormatID(dd.id))
+			return fmt.Errorf("the data directories %s and %s have the same directory.id %s: one is a copy of the other",
+				other, dd.path, FormatID(dd.id))
 		}
 		seen[dd.id] = dd.path
 	}

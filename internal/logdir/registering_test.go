@@ -16,7 +16,9 @@ func TestRegistering(t *testing.T) {
 		"killed after an orderly end":     {machine: "m", clean: true, same: true, claims: 7},
 		"power lost after an orderly end": {machine: "n", clean: true, same: true, claims: 7},
 		"power lost":                      {machine: "n", claims: UnknownBrokerEpoch},
-		"one directory says nothing":      {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *world) { w.mem.Remove("b/" + incarnationName) }},
+		"one directory says nothing": {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *world) {
+			w.mem.Remove("b/" + incarnationName)
+		}},
 		"one directory says another": {machine: "m", claims: 7, meanwhile: func(w *world) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":7,"machine":"m","registering":"`+FormatID(UUID{5})+`"}`)
 		}},

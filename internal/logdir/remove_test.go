@@ -99,7 +99,9 @@ func TestCreateAgain(t *testing.T) {
 	if _, err := d.Create(tp("a", 0), id(2), Home{}, nil); !errors.Is(err, ErrExists) {
 		t.Error(err)
 	}
-	for _, bad := range []commitlog.TopicPartition{{Topic: "../x"}, {Topic: ""}, {Topic: "a", Partition: -1}, {Topic: strings.Repeat("x", 250)}} {
+	for _, bad := range []commitlog.TopicPartition{
+		{Topic: "../x"}, {Topic: ""}, {Topic: "a", Partition: -1}, {Topic: strings.Repeat("x", 250)},
+	} {
 		if _, err := d.Create(bad, id(3), Home{}, nil); err == nil {
 			t.Errorf("%v was created", bad)
 		}

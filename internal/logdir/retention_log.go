@@ -19,13 +19,15 @@ func (d *Dirs) logRetained(p *partition, done *commitlog.Retained) {
 		case commitlog.StartOffsetBreach:
 			say(d.cfg.Logger.Info, "Deleting segment %s due to log start offset %d breach", segmentText(s), s.Limit)
 		case commitlog.SizeBreach:
-			say(d.cfg.Logger.Info, "Deleting segment %s due to log retention size %d breach. Log size after deletion will be %d.", segmentText(s), s.Limit, s.Left)
+			say(d.cfg.Logger.Info, "Deleting segment %s due to log retention size %d breach. Log size after deletion will be %d.",
+				segmentText(s), s.Limit, s.Left)
 		case commitlog.TimeBreach:
 			based := "largest record timestamp in"
 			if s.ByFileTime {
 				based = "last modified time of"
 			}
-			say(d.cfg.Logger.Info, "Deleting segment %s due to log retention time %dms breach based on the %s the segment", segmentText(s), s.Limit, based)
+			say(d.cfg.Logger.Info, "Deleting segment %s due to log retention time %dms breach based on the %s the segment",
+				segmentText(s), s.Limit, based)
 		}
 	}
 	// A segment may begin at 0, which is the initial value of heldBy.

@@ -17,10 +17,17 @@ func TestRetentionIsLogged(t *testing.T) {
 		after int64
 		want  []string
 	}{
-		"time":   {func(c *commitlog.Config) { c.RetentionMs = 1000 }, 0, 1001, []string{"LogSegment(baseOffset=0, size=", "due to log retention time 1000ms breach based on the largest record timestamp in the segment"}},
-		"size":   {func(c *commitlog.Config) { c.RetentionBytes = 0 }, 0, 0, []string{"due to log retention size 0 breach. Log size after deletion will be 0."}},
-		"start":  {func(c *commitlog.Config) {}, 2, 0, []string{"due to log start offset 2 breach"}},
-		"future": {func(c *commitlog.Config) { c.RetentionMs = 1000 }, 0, -60_000, []string{"contains future timestamp(s), making it ineligible to be deleted", "which is of 2026-"}},
+		"time": {func(c *commitlog.Config) {
+			c.RetentionMs = 1000
+		}, 0, 1001, []string{"LogSegment(baseOffset=0, size=",
+			"due to log retention time 1000ms breach based on the largest record timestamp in the segment"}},
+		"size": {func(c *commitlog.Config) {
+			c.RetentionBytes = 0
+		}, 0, 0, []string{"due to log retention size 0 breach. Log size after deletion will be 0."}},
+		"start": {func(c *commitlog.Config) {}, 2, 0, []string{"due to log start offset 2 breach"}},
+		"future": {func(c *commitlog.Config) {
+			c.RetentionMs = 1000
+		}, 0, -60_000, []string{"contains future timestamp(s), making it ineligible to be deleted", "which is of 2026-"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer

@@ -60,6 +60,8 @@ func (r *ControllerRegistrar) Close() {
 }
 
 // NewControllerRegistrar returns a ControllerRegistrar for the request that is not running yet.
-func NewControllerRegistrar(log *slog.Logger, c *Channel, image metadataView, request wire.ControllerRegistrationRequest) *ControllerRegistrar {
+func NewControllerRegistrar(
+	log *slog.Logger, c *Channel, image metadataView, request wire.ControllerRegistrationRequest,
+) *ControllerRegistrar {
 	return &ControllerRegistrar{log: log, channel: c, image: image, request: request, stop: make(chan struct{}), done: make(chan struct{})}
 }

@@ -138,7 +138,8 @@ func (r *Registrar) unanswered(err error) {
 		return
 	}
 	r.silenceLogged = now
-	r.Log.Warn("No active controller answers, and without one this broker serves nobody for long: are the controllers there, and are their addresses right?",
+	r.Log.Warn("No active controller answers, and without one this broker serves nobody for long: "+
+		"are the controllers there, and are their addresses right?",
 		"tried", r.Controllers(), "for", now.Sub(r.silentFrom).Round(time.Second).String(), "err", err)
 }
 

@@ -229,7 +229,8 @@ func (v *Voter) join() error {
 }
 
 func (v *Voter) removeFormer(m quorum.Member) error {
-	v.Log.Info("Removing the controller that this node was with an earlier metadata directory from the quorum", "directoryId", m.DirectoryID.String())
+	v.Log.Info("Removing the controller that this node was with an earlier metadata directory from the quorum",
+		"directoryId", m.DirectoryID.String())
 	req := &wire.RemoveRaftVoterRequest{ClusterId: &v.ClusterID, VoterId: m.NodeID, VoterDirectoryId: m.DirectoryID}
 	var resp wire.RemoveRaftVoterResponse
 	return v.askLeader(req, &resp, &resp.ErrorCode)

@@ -27,8 +27,9 @@ func TestACLIndexIsThatOfTheEntries(t *testing.T) {
 			}
 			id := wire.UUID{0: byte(step), 1: byte(step >> 8), 2: byte(len(ids)), 3: byte(r.IntN(256))}
 			record := &wire.AccessControlEntryRecord{
-				Id: id, ResourceType: 2, ResourceName: string("abc*"[r.IntN(4)]), PatternType: int8(3 + r.IntN(2)), Principal: "User:" + string("ab*"[r.IntN(3)]),
-				Host: "*", Operation: int8(2 + r.IntN(3)), PermissionType: int8(2 + r.IntN(2)),
+				Id: id, ResourceType: 2, ResourceName: string("abc*"[r.IntN(4)]), PatternType: int8(3 + r.IntN(2)),
+				Principal: "User:" + string("ab*"[r.IntN(3)]),
+				Host:      "*", Operation: int8(2 + r.IntN(3)), PermissionType: int8(2 + r.IntN(2)),
 			}
 			if err := e.Apply(record); err != nil {
 				t.Fatal(err)

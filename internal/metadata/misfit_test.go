@@ -28,13 +28,15 @@ func small(t *testing.T) *Image {
 // unchanged.
 func TestMisfits(t *testing.T) {
 	for name, r := range map[string]wire.Record{
-		"topic name twice":        &wire.TopicRecord{Name: "t", TopicId: wire.UUID{2}},
-		"topic id twice":          &wire.TopicRecord{Name: "u", TopicId: wire.UUID{1}},
-		"remove unknown topic":    &wire.RemoveTopicRecord{TopicId: wire.UUID{2}},
-		"partition of no topic":   &wire.PartitionRecord{TopicId: wire.UUID{2}},
-		"partition after a gap":   &wire.PartitionRecord{TopicId: wire.UUID{1}, PartitionId: 2},
-		"negative partition":      &wire.PartitionRecord{TopicId: wire.UUID{1}, PartitionId: -1},
-		"too few directories":     &wire.PartitionRecord{TopicId: wire.UUID{1}, PartitionId: 1, Replicas: []int32{1, 2}, Directories: []wire.UUID{{9}}},
+		"topic name twice":      &wire.TopicRecord{Name: "t", TopicId: wire.UUID{2}},
+		"topic id twice":        &wire.TopicRecord{Name: "u", TopicId: wire.UUID{1}},
+		"remove unknown topic":  &wire.RemoveTopicRecord{TopicId: wire.UUID{2}},
+		"partition of no topic": &wire.PartitionRecord{TopicId: wire.UUID{2}},
+		"partition after a gap": &wire.PartitionRecord{TopicId: wire.UUID{1}, PartitionId: 2},
+		"negative partition":    &wire.PartitionRecord{TopicId: wire.UUID{1}, PartitionId: -1},
+		"too few directories": &wire.PartitionRecord{
+			TopicId: wire.UUID{1}, PartitionId: 1, Replicas: []int32{1, 2}, Directories: []wire.UUID{{9}},
+		},
 		"change of no topic":      &wire.PartitionChangeRecord{TopicId: wire.UUID{2}},
 		"change of no partition":  &wire.PartitionChangeRecord{TopicId: wire.UUID{1}, PartitionId: 1},
 		"change of directories":   &wire.PartitionChangeRecord{TopicId: wire.UUID{1}, Directories: []wire.UUID{{9}, {8}}},

@@ -48,7 +48,8 @@ func TestKafkasRecords(t *testing.T) {
 		t.Fatalf("topic %+v", created)
 	}
 	// The broker was stopped, so there is no leader, and the broker is eligible to lead again.
-	if p := created.Partition(0); p.Leader != NoLeader || p.LeaderEpoch != 1 || len(p.ISR) != 0 || len(p.ELR) != 1 || len(p.LastKnownELR) != 1 {
+	if p := created.Partition(0); p.Leader != NoLeader || p.LeaderEpoch != 1 || len(p.ISR) != 0 || len(p.ELR) != 1 ||
+		len(p.LastKnownELR) != 1 {
 		t.Errorf("partition %+v %+v", p, p.Placement)
 	}
 	if image.Config(BrokerResource, "")["min.insync.replicas"] == "" {

@@ -36,7 +36,8 @@ type ControllerCounts struct {
 func (c *Controller) collect(out *emitter, now time.Time, q *Quorum) {
 	const stats, events = "kafka_controller_controllerstats_", "kafka_controller_controllereventmanager_"
 	out.plainCounter(stats+"uncleanleaderelections_total", "Leaders elected from outside the ISR.", &c.UncleanElections)
-	out.plainCounter(stats+"electionfromeligibleleaderreplicas_total", "Leaders elected from the eligible leader replicas.", &c.EligibleElections)
+	out.plainCounter(stats+"electionfromeligibleleaderreplicas_total", "Leaders elected from the eligible leader replicas.",
+		&c.EligibleElections)
 	out.plainCounter(stats+"leaderelections_total", "Leaders elected.", &c.Elections)
 	out.histogram(events+"eventqueuetimems", "Milliseconds that decisions waited for their turn.", "", "", c.Waited.snapshot(now))
 	out.histogram(events+"eventqueueprocessingtimems", "Milliseconds that decisions took.", "", "", c.Worked.snapshot(now))

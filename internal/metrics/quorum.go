@@ -50,7 +50,8 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	out.gauge(prefix+"current_leader", "Node id of the quorum's leader, -1 if unknown.", int(n.Leader))
 	out.gauge(prefix+"current_epoch", "Epoch of the quorum.", int(n.Epoch))
 	out.gauge(prefix+"current_vote", "Node id voted for in this epoch, -1 for none.", int(n.Vote))
-	out.value(out.desc(prefix+"current_vote_directory_id", "1 for the directory of the node voted for.", "current_vote_directory_id"), 1, n.VoteDirectory)
+	out.value(out.desc(prefix+"current_vote_directory_id", "1 for the directory of the node voted for.", "current_vote_directory_id"),
+		1, n.VoteDirectory)
 	out.gauge(prefix+"high_watermark", "Offset up to which the metadata log is committed.", int(n.HighWatermark))
 	out.gauge(prefix+"log_end_offset", "End of the metadata log on this node.", int(n.LogEndOffset))
 	out.gauge(prefix+"log_end_epoch", "Epoch of the last record of the metadata log on this node.", int(n.LogEndEpoch))
@@ -69,7 +70,8 @@ func (q *Quorum) collect(out *emitter, now time.Time) {
 	value("election_latency_max", "Longest of these.", longest)
 	value("append_records_rate", "Records appended per second as the leader.", q.Appended.perSecond(now))
 	value("fetch_records_rate", "Records per second that came from the leader.", q.Fetched.perSecond(now))
-	value("poll_idle_ratio_avg", "Part of the time in which the thread of the metadata log had nothing to do.", max(0, 1-q.Busy.perSecond(now)))
+	value("poll_idle_ratio_avg", "Part of the time in which the thread of the metadata log had nothing to do.",
+		max(0, 1-q.Busy.perSecond(now)))
 }
 
 func flag(b bool) int {

@@ -81,7 +81,9 @@ func TestNames(t *testing.T) {
 		return metrics.ReplicaCounts{Partitions: 5, Leaders: 4, UnderReplicated: 1, WaitingFetches: 2}
 	})
 	r.Group.Counts.Set(func() metrics.GroupCounts {
-		return metrics.GroupCounts{Groups: 2, Offsets: 7, Stable: 1, Empty: 1, Consumer: metrics.ConsumerGroupCounts{Assigning: 3, Reconciling: 1}}
+		return metrics.GroupCounts{
+			Groups: 2, Offsets: 7, Stable: 1, Empty: 1, Consumer: metrics.ConsumerGroupCounts{Assigning: 3, Reconciling: 1},
+		}
 	})
 	r.Controller.Counts.Set(func() metrics.ControllerCounts { return metrics.ControllerCounts{Active: true, Topics: 3} })
 	r.Quorum.Counts.Set(func() metrics.QuorumCounts {

@@ -47,7 +47,8 @@ func (r *Replica) collect(out *emitter) {
 	out.plainCounter(prefix+"isrshrinks_total", "Times a replica left an ISR.", &r.IsrShrinks)
 	out.plainCounter(prefix+"isrexpands_total", "Times a replica joined an ISR.", &r.IsrExpands)
 	out.plainCounter(prefix+"failedisrupdates_total", "Changes of an ISR that the controller refused.", &r.FailedIsrUpdates)
-	out.plainCounter("brolga_replica_committedtruncations_total", "Times a follower had to give up committed records.", &r.CommittedTruncations)
+	out.plainCounter("brolga_replica_committedtruncations_total", "Times a follower had to give up committed records.",
+		&r.CommittedTruncations)
 	out.plainCounter("brolga_replica_salvagedlogs_total", "Damaged logs that went on with what was left of them.", &r.SalvagedLogs)
 	c, ok := r.Counts.call()
 	if !ok {

@@ -116,7 +116,8 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 		// The goroutine that reads a request also processes it and writes the response: there are
 		// no queues.
 		for _, queue := range []string{"requestqueuetimems", "responsequeuetimems"} {
-			out.histogram(prefix+queue, "Always 0: there is no such queue.", "request", a.name, snapshot{count: a.Total.count.Load(), quantiles: noQuantiles()})
+			out.histogram(prefix+queue, "Always 0: there is no such queue.", "request", a.name,
+				snapshot{count: a.Total.count.Load(), quantiles: noQuantiles()})
 		}
 	}
 }

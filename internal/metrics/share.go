@@ -29,19 +29,23 @@ type AcquiredRecords struct {
 }
 
 func (s *Share) collect(out *emitter) {
-	results := out.desc("kafka_server_sharegroupmetrics_recordacknowledgements_total", "Records that members of share groups said something about.", "ackType")
+	results := out.desc("kafka_server_sharegroupmetrics_recordacknowledgements_total",
+		"Records that members of share groups said something about.", "ackType")
 	for i := range s.Results {
 		out.counter(results, s.Results[i].Value(), resultNames[i])
 	}
-	out.plainCounter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total", "Locks of share groups that ended by time.", &s.LockTimeouts)
+	out.plainCounter("kafka_server_sharepartitionmetrics_acquisitionlocktimeout_total", "Locks of share groups that ended by time.",
+		&s.LockTimeouts)
 	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuerecordcount", "Records written to dead-letter topics.", &s.DeadLetters)
-	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total", "Batches that dead-letter topics refused for good.", &s.LostLetters)
+	out.plainCounter("kafka_server_sharegroupmetrics_deadletterqueuefailedproducerequests_total",
+		"Batches that dead-letter topics refused for good.", &s.LostLetters)
 	if c, ok := s.Counts.call(); ok {
 		out.gauge("kafka_server_sharesessioncache_sharesessionscount", "Members of share groups with a session at this broker.", c.Sessions)
 		out.gauge("kafka_server_sharesessioncache_sharepartitionscount", "Partitions that share groups read here.", c.Partitions)
 	}
 	if all, ok := s.Acquired.call(); ok {
-		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records that members of a share group hold now.", "group", "topic", "partition")
+		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records that members of a share group hold now.",
+			"group", "topic", "partition")
 		for _, a := range all {
 			out.value(d, float64(a.Records), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
 		}

@@ -30,7 +30,9 @@ func auditEvents(t *testing.T, path string) []string {
 			t.Errorf("%q has no time or no node", line)
 		}
 		var b strings.Builder
-		for _, field := range []string{"event", "principal", "verdict", "listener", "mechanism", "operation", "resourceName", "rule", "repeated", "count"} {
+		for _, field := range []string{
+			"event", "principal", "verdict", "listener", "mechanism", "operation", "resourceName", "rule", "repeated", "count",
+		} {
 			if v, ok := e[field]; ok {
 				fmt.Fprintf(&b, " %v", v)
 			}
@@ -64,14 +66,16 @@ func TestAuditFile(t *testing.T) {
 	for range repeatsShown {
 		want = append(want, "decision User:bob Denied SASL_PLAINTEXT CREATE t DefaultDeny")
 	}
-	want = append(want, "login User:alice LoggedIn SASL_PLAINTEXT PLAIN", "decision User:alice Allowed SASL_PLAINTEXT CREATE kafka-cluster SuperUser",
+	want = append(want, "login User:alice LoggedIn SASL_PLAINTEXT PLAIN",
+		"decision User:alice Allowed SASL_PLAINTEXT CREATE kafka-cluster SuperUser",
 		"decision User:bob Denied SASL_PLAINTEXT CREATE t DefaultDeny 2")
 	slices.Sort(events)
 	slices.Sort(want)
 	if !slices.Equal(events, want) {
 		t.Errorf("events:\n%s\nwant:\n%s", strings.Join(events, "\n"), strings.Join(want, "\n"))
 	}
-	if _, err := tryStart(t, t.TempDir(), "audit.log.file=/no/such/directory/file"); err == nil || !strings.Contains(err.Error(), "configuration audit.log.file") {
+	if _, err := tryStart(t, t.TempDir(), "audit.log.file=/no/such/directory/file"); err == nil ||
+		!strings.Contains(err.Error(), "configuration audit.log.file") {
 		t.Errorf("a directory that is not there: %v", err)
 	}
 }

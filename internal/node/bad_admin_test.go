@@ -105,7 +105,8 @@ func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 			return
 		}
 		for what, topic := range map[string]wire.MetadataRequestTopic{
-			"no name and no id": {}, "an id": {TopicId: id}, "an id and a name": {TopicId: id, Name: &name}, "an unknown id": {TopicId: wire.UUID{1}},
+			"no name and no id": {}, "an id": {TopicId: id}, "an id and a name": {TopicId: id, Name: &name},
+			"an unknown id": {TopicId: wire.UUID{1}},
 		} {
 			want := wire.InvalidRequest
 			if version >= 12 {
@@ -184,7 +185,9 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	}
 	describe("1")
 	value := dynamic
-	for _, key := range []string{"ssl.truststore.password", "listener.name.plaintext.ssl.key.password", "no.such.password", "ssl.keystore.password"} {
+	for _, key := range []string{
+		"ssl.truststore.password", "listener.name.plaintext.ssl.key.password", "no.such.password", "ssl.keystore.password",
+	} {
 		n.everyVersion(wire.APIKeyIncrementalAlterConfigs, func(version int16) {
 			req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
 				ResourceType: 4, ResourceName: "1",
@@ -287,7 +290,9 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	end := p.HighWatermark()
 	n.everyVersion(wire.APIKeyOffsetForLeaderEpoch, func(version int16) {
 		req := &wire.OffsetForLeaderEpochRequest{ReplicaId: 1}
-		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: worksTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}}}
+		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{
+			{Topic: worksTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
+		}
 		resp := ask(n, req, version, &wire.OffsetForLeaderEpochResponse{})
 		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.EndOffset != end {
 			t.Errorf("version %d: %+v, want the end at %d", version, got, end)

@@ -237,7 +237,9 @@ func TestJoinRejectsNegativeRebalanceTimeout(t *testing.T) {
 		if version == 0 {
 			return // has no such field
 		}
-		for ms, want := range map[int32]wire.ErrorCode{-1: wire.InvalidRequest, -1 << 31: wire.InvalidRequest, 0: wire.None, 1<<31 - 1: wire.None} {
+		for ms, want := range map[int32]wire.ErrorCode{
+			-1: wire.InvalidRequest, -1 << 31: wire.InvalidRequest, 0: wire.None, 1<<31 - 1: wire.None,
+		} {
 			req := joinRequest(fmt.Sprint("g93-", version, ms))
 			req.RebalanceTimeoutMs = ms
 			if code := n.join(version, req).ErrorCode; code != want {
@@ -319,7 +321,9 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 		group := fmt.Sprint("g95s-", version)
 		joined := n.join(9, joinRequest(group))
 		text, protocol := "consumer", "range"
-		req := &wire.SyncGroupRequest{GroupId: group, MemberId: joined.MemberId, GenerationId: joined.GenerationId, ProtocolType: &text, ProtocolName: &protocol}
+		req := &wire.SyncGroupRequest{
+			GroupId: group, MemberId: joined.MemberId, GenerationId: joined.GenerationId, ProtocolType: &text, ProtocolName: &protocol,
+		}
 		req.Assignments = []wire.SyncGroupRequestAssignment{{MemberId: joined.MemberId, Assignment: huge}}
 		if code := ask(n, req, version, &wire.SyncGroupResponse{}).ErrorCode; code != wire.InvalidRequest {
 			t.Errorf("SyncGroup %d: %v", version, code.Name())
@@ -346,7 +350,9 @@ func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 				t.Errorf("version %d, %x: %v", version, metadata, code.Name())
 			}
 			ask(n, &wire.DescribeGroupsRequest{Groups: []string{req.GroupId}}, 5, &wire.DescribeGroupsResponse{})
-			del := ask(n, &wire.OffsetDeleteRequest{GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}}}, 0, &wire.OffsetDeleteResponse{})
+			del := ask(n, &wire.OffsetDeleteRequest{
+				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
+			}, 0, &wire.OffsetDeleteResponse{})
 			if del.ErrorCode != wire.None {
 				t.Errorf("OffsetDelete of a group with the metadata %x: %v", metadata, del.ErrorCode.Name())
 			}

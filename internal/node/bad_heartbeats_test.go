@@ -33,7 +33,9 @@ func TestInvalidConsumerGroupHeartbeatsAreRejected(t *testing.T) {
 		"blank group":          {func(h *wire.ConsumerGroupHeartbeatRequest) { h.GroupId = blank }, wire.InvalidRequest},
 		"blank instance":       {func(h *wire.ConsumerGroupHeartbeatRequest) { h.InstanceId = &blank }, wire.InvalidRequest},
 		"foreign assignor":     {func(h *wire.ConsumerGroupHeartbeatRequest) { h.ServerAssignor = &foreign }, wire.UnsupportedAssignor},
-		"bad expression":       {func(h *wire.ConsumerGroupHeartbeatRequest) { h.SubscribedTopicRegex = &unclosed }, wire.InvalidRegularExpression},
+		"bad expression": {func(h *wire.ConsumerGroupHeartbeatRequest) {
+			h.SubscribedTopicRegex = &unclosed
+		}, wire.InvalidRegularExpression},
 	}
 	for name, tt := range tests {
 		n.everyVersion(wire.APIKeyConsumerGroupHeartbeat, func(v int16) {
@@ -67,7 +69,9 @@ func TestWrongMemberEpochIsRejected(t *testing.T) {
 			t.Errorf("heartbeat %d epochs ahead: %v", off, got.Name())
 		}
 		commit := &wire.OffsetCommitRequest{GroupId: "g100", MemberId: "m", GenerationIdOrMemberEpoch: joined.MemberEpoch + off}
-		commit.Topics = []wire.OffsetCommitRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}}}
+		commit.Topics = []wire.OffsetCommitRequestTopic{
+			{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
+		}
 		if got := ask(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; got != wire.StaleMemberEpoch {
 			t.Errorf("commit %d epochs ahead: %v", off, got.Name())
 		}

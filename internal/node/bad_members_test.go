@@ -40,7 +40,9 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	text, protocol := "consumer", "range"
 	stale := member.GenerationId + 5
 	n.everyVersion(wire.APIKeySyncGroup, func(v int16) {
-		req := &wire.SyncGroupRequest{GroupId: "g97", MemberId: "nobody", GenerationId: member.GenerationId, ProtocolType: &text, ProtocolName: &protocol}
+		req := &wire.SyncGroupRequest{
+			GroupId: "g97", MemberId: "nobody", GenerationId: member.GenerationId, ProtocolType: &text, ProtocolName: &protocol,
+		}
 		check("SyncGroup as nobody", v, ask(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.UnknownMemberId)
 		req.MemberId, req.GenerationId = member.MemberId, stale
 		check("SyncGroup of another generation", v, ask(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.IllegalGeneration)
@@ -211,7 +213,9 @@ func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 	n := startForGroups(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyOffsetCommit, func(version int16) {
-		for length, want := range map[int]wire.ErrorCode{4096: wire.None, 4097: wire.OffsetMetadataTooLarge, 32_767: wire.OffsetMetadataTooLarge} {
+		for length, want := range map[int]wire.ErrorCode{
+			4096: wire.None, 4097: wire.OffsetMetadataTooLarge, 32_767: wire.OffsetMetadataTooLarge,
+		} {
 			text := strings.Repeat("m", length)
 			req := &wire.OffsetCommitRequest{}
 			req.SetDefaults()

@@ -199,7 +199,8 @@ func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 		for _, r := range resp.Topics {
 			got[r.Name] = r.ErrorCode
 		}
-		if len(resp.Topics) != 3 || got["twice"] != wire.InvalidRequest || got["__cluster_metadata"] != wire.InvalidRequest || got[good] != wire.None {
+		if len(resp.Topics) != 3 || got["twice"] != wire.InvalidRequest || got["__cluster_metadata"] != wire.InvalidRequest ||
+			got[good] != wire.None {
 			t.Errorf("version %d: %+v", version, got)
 		}
 		n.mustWork("78")

@@ -20,7 +20,9 @@ import (
 // build creates the rooms and connects them; nothing runs yet.
 func (n *Node) build() error {
 	n.runtime = shard.NewRuntime(n.o.Clock)
-	n.probes = membership.NewProbes(n.o.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) { n.controller.BrokerProcessDead(id, epoch) })
+	n.probes = membership.NewProbes(n.o.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
+		n.controller.BrokerProcessDead(id, epoch)
+	})
 	if err := n.openMetadata(); err != nil {
 		return err
 	}
@@ -62,7 +64,9 @@ func (n *Node) buildBroker() {
 	n.buildShareGroups()
 	n.buildShareLeader()
 	n.groups = group.New(group.Options{
-		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics { return group.TopicsOf(n.publisher.Image()) }, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
+		Runtime: n.runtime, Config: groupConfig(n.cfg), Topics: func() group.Topics {
+			return group.TopicsOf(n.publisher.Image())
+		}, ConsumerGroup: n.consumerGroupConfig, ShareGroup: n.shareGroupConfig, ShareStates: n.sharePersister, ListOffsets: n.listOffsets,
 		Partitions: n.offsetsPartitions, MaxMessageBytes: n.offsetsMaxMessageBytes, NewUUID: bootstrap.NewUUID,
 		Log:     n.logger(logging.Group),
 		Metrics: &n.metrics.Group, Alive: n.alive,

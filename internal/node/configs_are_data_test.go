@@ -25,7 +25,9 @@ func TestConfigsCannotReadSecrets(t *testing.T) {
 	set := func(name, value string) kadm.AlterConfig {
 		return kadm.AlterConfig{Op: kadm.SetConfig, Name: name, Value: &value}
 	}
-	provider := []kadm.AlterConfig{set("config.providers", "env"), set("config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider")}
+	provider := []kadm.AlterConfig{
+		set("config.providers", "env"), set("config.providers.env.class", "org.apache.kafka.common.config.provider.EnvVarConfigProvider"),
+	}
 	for _, name := range []string{"log.retention.ms", "ssl.keystore.location", "listener.name.x.ssl.keystore.location"} {
 		reference := set(name, "${env:BROLGA_TEST_SECRET}")
 		for _, change := range [][]kadm.AlterConfig{{reference}, append(provider, reference)} {

@@ -18,7 +18,8 @@ func (n *Node) newChannel() *membership.Channel {
 		return n.controllerAddress(id)
 	}
 	c.Heartbeats = peer.NewConn(n.peerOptions("heartbeat", membership.HeartbeatTimeout), c.Address)
-	c.Requests = peer.NewConn(n.peerOptions("controller", n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), c.Address)
+	c.Requests = peer.NewConn(n.peerOptions("controller",
+		n.durationOr("controller.socket.timeout.ms", membership.RequestTimeout.Milliseconds())), c.Address)
 	return c
 }
 

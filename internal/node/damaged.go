@@ -22,7 +22,8 @@ func Restarts(err error) bool {
 // broker alone.
 func (n *Node) logDamaged(tp commitlog.TopicPartition, err error) (handled bool) {
 	if !directories.OthersHave(n.publisher.Image(), n.cfg.NodeID(), tp) {
-		n.log.Error("A log is damaged, and no other broker is in sync that it could be copied from", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+		n.log.Error("A log is damaged, and no other broker is in sync that it could be copied from", "topic", tp.Topic,
+			"partition", tp.Partition, "err", err)
 		return false
 	}
 	n.log.Error("A log is damaged: it is set aside and copied anew", "topic", tp.Topic, "partition", tp.Partition, "err", err)

@@ -38,9 +38,10 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if leader == metadata.NoLeader {
 		return wire.LeaderNotAvailable
 	}
-	req := &wire.ProduceRequest{Acks: -1, TimeoutMs: int32(shareRequestTimeout.Milliseconds()), TopicData: []wire.ProduceRequestTopicProduceData{{
-		Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
-	}}}
+	req := &wire.ProduceRequest{Acks: -1, TimeoutMs: int32(shareRequestTimeout.Milliseconds()),
+		TopicData: []wire.ProduceRequestTopicProduceData{{
+			Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
+		}}}
 	resp := new(wire.ProduceResponse)
 	if err := n.shareSender.ask(leader, "dead letters", req, resp); err != nil {
 		return wire.NetworkException // perhaps written, and written again

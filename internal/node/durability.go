@@ -103,7 +103,8 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 // before it ends.
 func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	first := n.publisher.Applied().EndOffset() == 0
-	n.log.Info("Records count as written "+map[bool]string{true: "when the disks have them", false: "when the system has them"}[fsync], durabilityKey,
+	n.log.Info("Records count as written "+map[bool]string{true: "when the disks have them", false: "when the system has them"}[fsync],
+		durabilityKey,
 		map[bool]string{true: durableFsync, false: "os"}[fsync])
 	if fsync && first && n.cfg.Alone() { // otherwise another process has done it already
 		if err := n.dirs.SyncAll(); err != nil {
@@ -178,10 +179,11 @@ func (n *Node) runRecordDurability() {
 }
 
 func (n *Node) recordDurability(value string) error {
-	resp, err := n.channel.AlterConfigs(&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
-		ResourceType: metadata.BrokerResource,
-		Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
-	}}})
+	resp, err := n.channel.AlterConfigs(
+		&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
+			ResourceType: metadata.BrokerResource,
+			Configs:      []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: durabilityKey, Value: &value}},
+		}}})
 	if err != nil {
 		return err
 	}

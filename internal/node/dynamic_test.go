@@ -72,7 +72,9 @@ func TestStoredConfigsThatBreakARule(t *testing.T) {
 	must(n.client().CreateTopic(limit(t), 1, 1, nil, "t"))(t)
 	image := n.publisher.Image()
 	editor := metadata.NewEditor(image)
-	for name, value := range map[string]string{"log.retention.ms": "0", "log.roll.ms": "0", "log.cleaner.threads": "0", "message.max.bytes": "5000"} {
+	for name, value := range map[string]string{
+		"log.retention.ms": "0", "log.roll.ms": "0", "log.cleaner.threads": "0", "message.max.bytes": "5000",
+	} {
 		if err := editor.Apply(&wire.ConfigRecord{ResourceType: metadata.BrokerResource, Name: name, Value: &value}); err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +91,8 @@ func TestStoredConfigsThatBreakARule(t *testing.T) {
 	if threads := cleanerConfig(n.cfg, n.effective.Load()).Threads; threads != 1 {
 		t.Errorf("%d cleaner threads", threads)
 	}
-	const told = "The dynamic config log.retention.ms=0 is stored and not followed: log.retention.ms must be unlimited (-1) or, greater than or equal to 1. " +
+	const told = "The dynamic config log.retention.ms=0 is stored and not followed: " +
+		"log.retention.ms must be unlimited (-1) or, greater than or equal to 1. " +
 		"It stays at 5000. To remove it: kafka-configs --alter --entity-type brokers --entity-default --delete-config log.retention.ms"
 	if !strings.Contains(n.text.String(), told) {
 		t.Errorf("the log does not say %q:\n%s", told, n.text)
@@ -104,18 +107,23 @@ func TestTopicRulesCountBrokerDefaults(t *testing.T) {
 	defer n.stop()
 	n.create("t")
 	five, ten := "5", "10"
-	for _, r := range must(n.client().AlterBrokerConfigs(limit(t), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "log.cleaner.max.compaction.lag.ms", Value: &five}}))(t) {
+	for _, r := range must(n.client().AlterBrokerConfigs(limit(t), []kadm.AlterConfig{
+		{Op: kadm.SetConfig, Name: "log.cleaner.max.compaction.lag.ms", Value: &five},
+	}))(t) {
 		if r.Err != nil {
 			t.Fatal(r.Err, r.ErrMessage)
 		}
 	}
 	const says = "conflict topic config setting min.compaction.lag.ms (10) > max.compaction.lag.ms (5)"
-	for _, r := range must(n.client().AlterTopicConfigs(limit(t), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "min.compaction.lag.ms", Value: &ten}}, "t"))(t) {
+	for _, r := range must(n.client().AlterTopicConfigs(limit(t), []kadm.AlterConfig{
+		{Op: kadm.SetConfig, Name: "min.compaction.lag.ms", Value: &ten},
+	}, "t"))(t) {
 		if r.Err == nil || r.ErrMessage != says {
 			t.Errorf("altered: %v %s", r.Err, r.ErrMessage)
 		}
 	}
-	if r := must(n.client().CreateTopics(limit(t), 1, 1, map[string]*string{"min.compaction.lag.ms": &ten}, "new"))(t)["new"]; r.Err == nil || r.ErrMessage != says {
+	if r := must(n.client().CreateTopics(limit(t), 1, 1, map[string]*string{"min.compaction.lag.ms": &ten}, "new"))(t)["new"]; r.Err == nil ||
+		r.ErrMessage != says {
 		t.Errorf("created: %v %s", r.Err, r.ErrMessage)
 	}
 }

@@ -68,7 +68,9 @@ func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
 	}
 	d := n.groupDefaults.Load()
 	if d == nil || d.of != effective {
-		d = &groupDefaults{of: effective, consumer: resolveGroupConfig(effective, "consumer", nil), share: resolveGroupConfig(effective, "share", nil)}
+		d = &groupDefaults{
+			of: effective, consumer: resolveGroupConfig(effective, "consumer", nil), share: resolveGroupConfig(effective, "share", nil),
+		}
 		n.groupDefaults.Store(d)
 	}
 	if kind == "share" {

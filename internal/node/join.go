@@ -26,15 +26,20 @@ const (
 func (n *Node) join(ctx context.Context) error {
 	n.publisher.ready = func(*metadata.Image) bool { return true }
 	n.trimmer = newTrimmer()
-	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step}
+	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
+		n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step,
+	}
 	if n.isBroker() {
 		if err := n.prepareRegistration(); err != nil {
 			return err
 		}
 		n.publisher.ready = n.registrar.Registered
-		n.assigner = directories.NewAssigner(directories.AssignerOptions{Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs})
+		n.assigner = directories.NewAssigner(directories.AssignerOptions{
+			Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs,
+		})
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-			n.reconfigure, directories.NewStrays(n.log, n.dirs, n.cfg.NodeID()).Step, n.replicas.Apply, n.coordinate, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
+			n.reconfigure, directories.NewStrays(n.log, n.dirs, n.cfg.NodeID()).Step, n.replicas.Apply, n.coordinate,
+			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
 			n.assigner.Step, n.logIneffectiveConfigs,
 		}
 	}

@@ -59,7 +59,8 @@ func ignoresCase(fsys vfs.FS, dir string) bool {
 func (n *Node) warnOfCase(fsys vfs.FS) {
 	for _, d := range n.dirs.Dirs() {
 		if !d.Offline && ignoresCase(fsys, d.Path) {
-			n.log.Warn("The file system of a data directory ignores case: topics whose names differ only in case cannot both be kept there", "dir", d.Path)
+			n.log.Warn("The file system of a data directory ignores case: topics whose names differ only in case cannot both be kept there",
+				"dir", d.Path)
 		}
 	}
 }

@@ -25,7 +25,9 @@ func (r *running) produceRaw(topic string, recs []byte) wire.ProduceResponsePart
 	req := &wire.ProduceRequest{}
 	req.SetDefaults()
 	req.Acks, req.TimeoutMs = -1, 5000
-	req.TopicData = []wire.ProduceRequestTopicProduceData{{Name: topic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: recs}}}}
+	req.TopicData = []wire.ProduceRequestTopicProduceData{
+		{Name: topic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: recs}}},
+	}
 	return ask(r, req, 9, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0]
 }
 
@@ -228,7 +230,9 @@ func TestCompressionTypeRecompresses(t *testing.T) {
 	n := start(t, t.TempDir())
 	defer n.stop()
 	now := time.Now().UnixMilli()
-	for topic, want := range map[string]batch.Codec{"zstd": batch.Zstd, "gzip": batch.Gzip, "snappy": batch.Snappy, "lz4": batch.LZ4, "uncompressed": batch.None} {
+	for topic, want := range map[string]batch.Codec{
+		"zstd": batch.Zstd, "gzip": batch.Gzip, "snappy": batch.Snappy, "lz4": batch.LZ4, "uncompressed": batch.None,
+	} {
 		n.create(topic, "compression.type", topic)
 		for _, sent := range []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd} {
 			got := n.produceRaw(topic, recordsAt(sent, 1000, now, now+1, now+2))
@@ -307,7 +311,9 @@ func TestOffsetsExpire(t *testing.T) {
 	req := &wire.OffsetCommitRequest{}
 	req.SetDefaults()
 	req.GroupId, req.RetentionTimeMs = "goes", 1
-	req.Topics = []wire.OffsetCommitRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 9, CommittedLeaderEpoch: -1}}}}
+	req.Topics = []wire.OffsetCommitRequestTopic{
+		{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 9, CommittedLeaderEpoch: -1}}},
+	}
 	if code := ask(n, req, 2, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; code != wire.None {
 		t.Fatal(code.Name())
 	}

@@ -97,16 +97,23 @@ func TestBrokerLoggersAreRefused(t *testing.T) {
 			{"1", []loggerOp{{Name: "no.such", Value: value("INFO")}}, wire.InvalidConfig, "Logger no.such does not exist!"},
 			{"1", []loggerOp{{Name: "no.such", ConfigOperation: 1}}, wire.InvalidConfig, "Logger no.such does not exist!"},
 			{"1", []loggerOp{{Name: "root", Value: value("LOUD")}}, wire.InvalidConfig,
-				"Cannot set the log level of root to LOUD as it is not a supported log level. Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN"},
+				"Cannot set the log level of root to LOUD as it is not a supported log level. " +
+					"Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN"},
 			{"1", []loggerOp{{Name: "root", Value: value("debug")}}, wire.InvalidConfig,
-				"Cannot set the log level of root to debug as it is not a supported log level. Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN"},
+				"Cannot set the log level of root to debug as it is not a supported log level. " +
+					"Valid log levels are DEBUG, ERROR, FATAL, INFO, TRACE, WARN"},
 			{"1", []loggerOp{{Name: "root", ConfigOperation: 1}}, wire.InvalidRequest, "Removing the log level of the root logger is not allowed"},
-			{"1", []loggerOp{{Name: "root", ConfigOperation: 2, Value: value("INFO")}}, wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource"},
-			{"1", []loggerOp{{Name: "root", ConfigOperation: 3, Value: value("INFO")}}, wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource"},
-			{"1", []loggerOp{{Name: "root", ConfigOperation: 9, Value: value("INFO")}}, wire.InvalidRequest, "Unknown operation type 9 is not allowed for the BROKER_LOGGER resource"},
+			{"1", []loggerOp{{Name: "root", ConfigOperation: 2, Value: value("INFO")}}, wire.InvalidRequest,
+				"APPEND operation is not allowed for the BROKER_LOGGER resource"},
+			{"1", []loggerOp{{Name: "root", ConfigOperation: 3, Value: value("INFO")}}, wire.InvalidRequest,
+				"SUBTRACT operation is not allowed for the BROKER_LOGGER resource"},
+			{"1", []loggerOp{{Name: "root", ConfigOperation: 9, Value: value("INFO")}}, wire.InvalidRequest,
+				"Unknown operation type 9 is not allowed for the BROKER_LOGGER resource"},
 			{"1", []loggerOp{{Name: "root"}}, wire.InvalidRequest, "Null value not supported for : root"},
-			{"1", []loggerOp{{Name: "root", Value: value("WARN")}, {Name: "root", Value: value("WARN")}}, wire.InvalidRequest, "Error due to duplicate config keys"},
-			{"1", []loggerOp{{Name: "root", Value: value("WARN")}, {Name: "no.such", Value: value("WARN")}}, wire.InvalidConfig, "Logger no.such does not exist!"},
+			{"1", []loggerOp{{Name: "root", Value: value("WARN")}, {Name: "root", Value: value("WARN")}}, wire.InvalidRequest,
+				"Error due to duplicate config keys"},
+			{"1", []loggerOp{{Name: "root", Value: value("WARN")}, {Name: "no.such", Value: value("WARN")}}, wire.InvalidConfig,
+				"Logger no.such does not exist!"},
 			{"2", []loggerOp{{Name: "root", Value: value("WARN")}}, wire.InvalidRequest, "Unexpected node id. Expected 1, but received 2"},
 			{"x", []loggerOp{{Name: "root", Value: value("WARN")}}, wire.InvalidRequest, "Node id must be an integer, but it is: x"},
 			{"", []loggerOp{{Name: "root", Value: value("WARN")}}, wire.InvalidRequest, "Node id must be an integer, but it is: "},
@@ -120,9 +127,12 @@ func TestBrokerLoggersAreRefused(t *testing.T) {
 		t.Errorf("the root logger is at %s", level)
 	}
 	for broker, want := range map[string]string{
-		"": "Broker id must not be empty", "x": "Broker id must be an integer, but it is: x", "7": "Unexpected broker id, expected 1 but received 7",
+		"": "Broker id must not be empty", "x": "Broker id must be an integer, but it is: x",
+		"7": "Unexpected broker id, expected 1 but received 7",
 	} {
-		req := &wire.DescribeConfigsRequest{Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: broker}}}
+		req := &wire.DescribeConfigsRequest{
+			Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: broker}},
+		}
 		row := ask(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0]
 		if row.ErrorCode != wire.InvalidRequest || row.ErrorMessage == nil || *row.ErrorMessage != want {
 			t.Errorf("%q: %+v", broker, row)

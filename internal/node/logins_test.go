@@ -106,7 +106,8 @@ func TestFailedAuthenticationIsDelayed(t *testing.T) {
 		t.Errorf("%+v after %v", resp, time.Since(begin))
 	}
 	c.mustBeClosed("a wrong password")
-	if log := n.text.String(); !strings.Contains(log, "Failed authentication: Authentication failed: Invalid username or password") || strings.Contains(log, "wrong") {
+	if log := n.text.String(); !strings.Contains(log, "Failed authentication: Authentication failed: Invalid username or password") ||
+		strings.Contains(log, "wrong") {
 		t.Error(log)
 	}
 }

@@ -15,7 +15,9 @@ type replicaLogs struct {
 
 // Create implements replica.Logs. A directory that belongs to another topic of the same name
 // is renamed, never deleted: the metadata decides which id is right.
-func (r replicaLogs) Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (r replicaLogs) Create(
+	tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config,
+) (*commitlog.Log, error) {
 	log, err := r.Dirs.Create(tp, topicID, home, cfg)
 	if errors.Is(err, logdir.ErrExists) {
 		if err := r.Dirs.SetAside(tp); err != nil {

@@ -68,7 +68,10 @@ func TestUnknownKeysAreTold(t *testing.T) {
 // warning.
 func TestEveryoneIsAllowed(t *testing.T) {
 	t.Parallel()
-	for _, class := range []string{"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer"} {
+	for _, class := range []string{
+		"org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer",
+		"kafka.security.auth.SimpleAclAuthorizer",
+	} {
 		n := start(t, t.TempDir(), "authorizer.class.name="+class, "allow.everyone.if.no.acl.found=TRUE", "super.users=User:a;User:b")
 		n.stop()
 		if log := n.text.String(); strings.Contains(log, " WARN ") || strings.Contains(log, "Ignoring") {

@@ -15,7 +15,9 @@ func TestISRsAreLoggedByBroker(t *testing.T) {
 	records := []wire.Record{&wire.TopicRecord{Name: "orders", TopicId: id}}
 	const partitions = 20
 	for i := range int32(partitions) {
-		records = append(records, &wire.PartitionRecord{PartitionId: i, TopicId: id, Replicas: []int32{1, 2, 3}, Isr: []int32{1, 2, 3}, Leader: 1})
+		records = append(records, &wire.PartitionRecord{
+			PartitionId: i, TopicId: id, Replicas: []int32{1, 2, 3}, Isr: []int32{1, 2, 3}, Leader: 1,
+		})
 	}
 	image, _, err := metadata.Empty().Apply(records, partitions, 1)
 	if err != nil {

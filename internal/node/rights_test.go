@@ -46,7 +46,8 @@ func TestADeniedTopic(t *testing.T) {
 		ResourceType: 2, ResourceName: "secret", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*", Operation: 2, PermissionType: 2,
 	}
 	mustEqual(t, talks(t, n, id), "0 0 0 0 2")
-	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3, &wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
+	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
+		&wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
 	mustEqual(t, talks(t, n, id), "29 29 29 29 1")
 	n.stop()
 	n = start(t, dir, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
@@ -113,7 +114,8 @@ func TestGroupsHideTopics(t *testing.T) {
 		all, some := wire.OffsetFetchRequestGroup{GroupId: "g", MemberEpoch: -1}, wire.OffsetFetchRequestGroup{GroupId: "g", MemberEpoch: -1}
 		some.Topics = []wire.OffsetFetchRequestTopics{one}
 		var names []string
-		for _, g := range ask(n, &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{all, some}}, 8, &wire.OffsetFetchResponse{}).Groups {
+		for _, g := range ask(n, &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{all, some}}, 8,
+			&wire.OffsetFetchResponse{}).Groups {
 			for _, topic := range g.Topics {
 				names = append(names, topic.Name)
 			}
@@ -126,7 +128,8 @@ func TestGroupsHideTopics(t *testing.T) {
 	denied := wire.CreateAclsRequestAclCreation{
 		ResourceType: 2, ResourceName: "secret", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*", Operation: 2, PermissionType: 2,
 	}
-	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3, &wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
+	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
+		&wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
 	mustEqual(t, fetched(), "open open")
 	hidden := describe()
 	mustEqual(t, hidden.ErrorCode, wire.TopicAuthorizationFailed)

@@ -117,7 +117,8 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 		if inForce, set := n.effective.Load().Lookup(i.Name); set {
 			stays = "It stays at " + inForce + "."
 		}
-		n.log.Error(fmt.Sprintf("The dynamic config %s=%s is stored and not followed: %s %s To remove it: kafka-configs --alter --entity-type brokers %s --delete-config %s",
+		n.log.Error(fmt.Sprintf("The dynamic config %s=%s is stored and not followed: %s %s To remove it: "+
+			"kafka-configs --alter --entity-type brokers %s --delete-config %s",
 			i.Name, i.Value, sentence(i.Why), stays, entity, i.Name))
 	}
 }

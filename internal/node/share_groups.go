@@ -71,7 +71,9 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		row := wire.ListOffsetsResponseListOffsetsPartitionResponse{}
 		row.SetDefaults()
 		row.PartitionIndex, row.ErrorCode = partition, wire.LeaderNotAvailable
-		resp.Topics = append(resp.Topics, wire.ListOffsetsResponseListOffsetsTopicResponse{Name: topic, Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{row}})
+		resp.Topics = append(resp.Topics, wire.ListOffsetsResponseListOffsetsTopicResponse{
+			Name: topic, Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{row},
+		})
 	}
 	for _, t := range req.Topics {
 		topic := image.TopicByName(t.Name)
@@ -111,7 +113,9 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 }
 
 // InitializeShareGroupState implements share.Sender.
-func (s *shareSender) InitializeShareGroupState(broker int32, q *wire.InitializeShareGroupStateRequest) (*wire.InitializeShareGroupStateResponse, error) {
+func (s *shareSender) InitializeShareGroupState(
+	broker int32, q *wire.InitializeShareGroupStateRequest,
+) (*wire.InitializeShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
 		return s.n.shareStates.Initialize(q), nil
 	}
@@ -138,7 +142,9 @@ func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroup
 }
 
 // DeleteShareGroupState implements share.Sender.
-func (s *shareSender) DeleteShareGroupState(broker int32, q *wire.DeleteShareGroupStateRequest) (*wire.DeleteShareGroupStateResponse, error) {
+func (s *shareSender) DeleteShareGroupState(
+	broker int32, q *wire.DeleteShareGroupStateRequest,
+) (*wire.DeleteShareGroupStateResponse, error) {
 	if broker == s.n.cfg.NodeID() {
 		return s.n.shareStates.Delete(q), nil
 	}
@@ -147,7 +153,9 @@ func (s *shareSender) DeleteShareGroupState(broker int32, q *wire.DeleteShareGro
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
-func (s *shareSender) ReadShareGroupStateSummary(broker int32, q *wire.ReadShareGroupStateSummaryRequest) (*wire.ReadShareGroupStateSummaryResponse, error) {
+func (s *shareSender) ReadShareGroupStateSummary(
+	broker int32, q *wire.ReadShareGroupStateSummaryRequest,
+) (*wire.ReadShareGroupStateSummaryResponse, error) {
 	if broker == s.n.cfg.NodeID() {
 		return s.n.shareStates.ReadSummary(q), nil
 	}

@@ -43,7 +43,8 @@ func connectTimeout(cfg *config.Static) time.Duration {
 func checkpointEvery(cfg *config.Static) time.Duration {
 	var least time.Duration
 	for _, key := range []string{
-		"replica.high.watermark.checkpoint.interval.ms", "log.flush.offset.checkpoint.interval.ms", "log.flush.start.offset.checkpoint.interval.ms",
+		"replica.high.watermark.checkpoint.interval.ms", "log.flush.offset.checkpoint.interval.ms",
+		"log.flush.start.offset.checkpoint.interval.ms",
 	} {
 		every := time.Duration(cfg.Long(key)) * time.Millisecond
 		if cfg.IsSet(key) && every > 0 && (least == 0 || every < least) {

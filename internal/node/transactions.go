@@ -43,7 +43,9 @@ func (n *Node) buildTransactions() {
 		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(logging.Txn),
 	})
 	pause, patience := verifyPauses(n.cfg)
-	n.verifier = txn.NewVerifier(txn.VerifierOptions{Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: patience})
+	n.verifier = txn.NewVerifier(txn.VerifierOptions{
+		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: patience,
+	})
 }
 
 // txnRequestTimeout limits a request about transactions between brokers.

@@ -38,8 +38,9 @@ func (s Settings) assertion(errs *[]error) assertion {
 		return time.Duration(s.number(assertionKeys+key, orElse, errs)) * time.Second
 	}
 	a := assertion{
-		File: get("file"), Algorithm: strings.ToUpper(orElse(get("algorithm"), "RS256")), Key: get("private.key.file"), Passphrase: get("private.key.passphrase"),
-		Template: get("template.file"), Claims: map[string]string{},
+		File: get("file"), Algorithm: strings.ToUpper(orElse(get("algorithm"), "RS256")), Key: get("private.key.file"),
+		Passphrase: get("private.key.passphrase"),
+		Template:   get("template.file"), Claims: map[string]string{},
 		Expires: seconds("claim.exp.seconds", 300), NotSince: seconds("claim.nbf.seconds", 60), ID: get("claim.jti.include") == "true",
 	}
 	for _, claim := range []string{"aud", "iss", "sub"} {

@@ -51,7 +51,9 @@ func raw(t testing.TB, header string, claims map[string]any, signature string) s
 var at = time.Unix(1_800_000_000, 0)
 
 func claims(changes ...any) map[string]any {
-	all := map[string]any{"sub": "alice", "iss": "https://provider", "aud": []string{"other", "kafka"}, "iat": at.Unix() - 10, "exp": at.Unix() + 300}
+	all := map[string]any{
+		"sub": "alice", "iss": "https://provider", "aud": []string{"other", "kafka"}, "iat": at.Unix() - 10, "exp": at.Unix() + 300,
+	}
 	for i := 0; i < len(changes); i += 2 {
 		all[changes[i].(string)] = changes[i+1]
 		if changes[i+1] == nil {
@@ -87,8 +89,11 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 	k := &Keys{hurry: make(chan struct{}, 1)}
 	k.current.Store(&keys)
 	return rsaKey, ecKey, &Checker{
-		Rules: Rules{ExpectedAudience: []string{"kafka"}, ExpectedIssuer: "https://provider", ScopeClaim: "scope", SubClaim: "sub", ClockSkew: 30 * time.Second},
-		Keys:  k.Find, Now: func() time.Time { return at },
+		Rules: Rules{
+			ExpectedAudience: []string{"kafka"}, ExpectedIssuer: "https://provider", ScopeClaim: "scope", SubClaim: "sub",
+			ClockSkew: 30 * time.Second,
+		},
+		Keys: k.Find, Now: func() time.Time { return at },
 	}
 }
 
@@ -129,30 +134,33 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 		"an encryption key":         signed(t, jose.RS256, r, kid("enc"), claims()),
 		"a stranger's key":          signed(t, jose.RS256, stranger, kid("r"), claims()),
 		"a stranger without kid":    signed(t, jose.RS256, stranger, nil, claims()),
-		"its own key in it":         signed(t, jose.RS256, stranger, map[string]any{"kid": "r", "jwk": jose.JSONWebKey{Key: stranger.Public()}}, claims()),
-		"an address for keys":       signed(t, jose.RS256, stranger, map[string]any{"kid": "r", "jku": "http://127.0.0.1:1/"}, claims()),
-		"an unknown crit":           signed(t, jose.RS256, r, map[string]any{"kid": "r", "crit": []string{"x"}, "x": 1}, claims()),
-		"other claims":              parts[0] + "." + strings.Split(signed(t, jose.RS256, r, nil, claims("sub", "admin")), ".")[1] + "." + parts[2],
-		"no signature":              parts[0] + "." + parts[1] + ".",
-		"half a signature":          good[:len(good)-100],
-		"four parts":                good + ".",
-		"expired":                   signed(t, jose.RS256, r, kid("r"), claims("exp", at.Unix()-31)),
-		"not valid yet":             signed(t, jose.RS256, r, kid("r"), claims("nbf", at.Unix()+31)),
-		"from the future":           signed(t, jose.RS256, r, kid("r"), claims("iat", at.Unix()+31)),
-		"valid for ever":            signed(t, jose.RS256, r, kid("r"), claims("exp", nil)),
-		"without iat":               signed(t, jose.RS256, r, kid("r"), claims("iat", nil)),
-		"exp as a text":             signed(t, jose.RS256, r, kid("r"), claims("exp", "tomorrow")),
-		"another audience":          signed(t, jose.RS256, r, kid("r"), claims("aud", "kafka2")),
-		"no audience":               signed(t, jose.RS256, r, kid("r"), claims("aud", nil)),
-		"another issuer":            signed(t, jose.RS256, r, kid("r"), claims("iss", "https://provider/")),
-		"no user":                   signed(t, jose.RS256, r, kid("r"), claims("sub", nil)),
-		"a blank user":              signed(t, jose.RS256, r, kid("r"), claims("sub", " ")),
-		"users":                     signed(t, jose.RS256, r, kid("r"), claims("sub", []string{"alice"})),
-		"a scope twice":             signed(t, jose.RS256, r, kid("r"), claims("scope", []string{"a", "a"})),
-		"a huge header":             signed(t, jose.RS256, r, map[string]any{"kid": "r", "x": strings.Repeat("x", 10_000)}, claims()),
-		"nested deeply":             raw(t, strings.Repeat(`{"alg":`, 1000), claims(), parts[2]),
-		"encrypted":                 good + "." + parts[1] + "." + parts[2],
-		"nothing":                   "", "dots": "..",
+		"its own key in it": signed(t, jose.RS256, stranger, map[string]any{
+			"kid": "r", "jwk": jose.JSONWebKey{Key: stranger.Public()},
+		}, claims()),
+		"an address for keys": signed(t, jose.RS256, stranger, map[string]any{"kid": "r", "jku": "http://127.0.0.1:1/"}, claims()),
+		"an unknown crit":     signed(t, jose.RS256, r, map[string]any{"kid": "r", "crit": []string{"x"}, "x": 1}, claims()),
+		"other claims": parts[0] + "." +
+			strings.Split(signed(t, jose.RS256, r, nil, claims("sub", "admin")), ".")[1] + "." + parts[2],
+		"no signature":     parts[0] + "." + parts[1] + ".",
+		"half a signature": good[:len(good)-100],
+		"four parts":       good + ".",
+		"expired":          signed(t, jose.RS256, r, kid("r"), claims("exp", at.Unix()-31)),
+		"not valid yet":    signed(t, jose.RS256, r, kid("r"), claims("nbf", at.Unix()+31)),
+		"from the future":  signed(t, jose.RS256, r, kid("r"), claims("iat", at.Unix()+31)),
+		"valid for ever":   signed(t, jose.RS256, r, kid("r"), claims("exp", nil)),
+		"without iat":      signed(t, jose.RS256, r, kid("r"), claims("iat", nil)),
+		"exp as a text":    signed(t, jose.RS256, r, kid("r"), claims("exp", "tomorrow")),
+		"another audience": signed(t, jose.RS256, r, kid("r"), claims("aud", "kafka2")),
+		"no audience":      signed(t, jose.RS256, r, kid("r"), claims("aud", nil)),
+		"another issuer":   signed(t, jose.RS256, r, kid("r"), claims("iss", "https://provider/")),
+		"no user":          signed(t, jose.RS256, r, kid("r"), claims("sub", nil)),
+		"a blank user":     signed(t, jose.RS256, r, kid("r"), claims("sub", " ")),
+		"users":            signed(t, jose.RS256, r, kid("r"), claims("sub", []string{"alice"})),
+		"a scope twice":    signed(t, jose.RS256, r, kid("r"), claims("scope", []string{"a", "a"})),
+		"a huge header":    signed(t, jose.RS256, r, map[string]any{"kid": "r", "x": strings.Repeat("x", 10_000)}, claims()),
+		"nested deeply":    raw(t, strings.Repeat(`{"alg":`, 1000), claims(), parts[2]),
+		"encrypted":        good + "." + parts[1] + "." + parts[2],
+		"nothing":          "", "dots": "..",
 	} {
 		if user, _, err := c.Check(token); user != "" || err == nil {
 			t.Errorf("%s: %q gets in", what, user)
@@ -247,7 +255,9 @@ func TestUnsecuredTokens(t *testing.T) {
 			t.Errorf("%+v: %q, %v", tc, user, err)
 		}
 	}
-	for key, value := range map[string]string{"unsecuredLoginStringClaim_sub": " ", "unsecuredLoginNumberClaim_n": "x", "unsecuredLoginLifetimeSeconds": "-1"} {
+	for key, value := range map[string]string{
+		"unsecuredLoginStringClaim_sub": " ", "unsecuredLoginNumberClaim_n": "x", "unsecuredLoginLifetimeSeconds": "-1",
+	} {
 		options := maps.Clone(options)
 		options[key] = value
 		if token, err := UnsecuredToken(options, at); err == nil {

@@ -99,7 +99,8 @@ func ParseURL(key, value string) (*url.URL, error) {
 	case at.Scheme == "":
 		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that is missing the protocol", key, value)
 	case at.Scheme != "http" && at.Scheme != "https" && at.Scheme != "file":
-		return nil, fmt.Errorf(`The OAuth configuration option %s contains a URL (%s) that contains an invalid protocol (%s); only "http", "https", and "file" protocol are supported`, key, value, at.Scheme)
+		return nil, fmt.Errorf(`The OAuth configuration option %s contains a URL (%s) that contains an invalid protocol (%s); `+
+			`only "http", "https", and "file" protocol are supported`, key, value, at.Scheme)
 	case at.Scheme != "file" && at.Host == "", at.Scheme == "file" && at.Path == "":
 		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that names no host or file", key, value)
 	}

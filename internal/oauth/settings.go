@@ -68,12 +68,14 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 	var errs []error
 	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
 	case at.Scheme == "file" && cfg.Bearer:
-		return cfg, errors.New("JwtBearerJwtRetriever asks an identity provider: sasl.oauthbearer.token.endpoint.url must begin with http or https")
+		return cfg, errors.New("JwtBearerJwtRetriever asks an identity provider: " +
+			"sasl.oauthbearer.token.endpoint.url must begin with http or https")
 	case at.Scheme == "file":
 	case cfg.Bearer, s.Get(assertionKeys+"file") != "", s.Get(assertionKeys+"claim.iss") != "":
 		cfg.Assertion = s.assertion(&errs)
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
-		return cfg, errors.New("the token endpoint wants sasl.oauthbearer.client.credentials.client.id and ….client.secret, or a signed assertion (sasl.oauthbearer.assertion.…)")
+		return cfg, errors.New("the token endpoint wants sasl.oauthbearer.client.credentials.client.id and " +
+			"….client.secret, or a signed assertion (sasl.oauthbearer.assertion.…)")
 	}
 	number := func(key string, orElse float64) float64 { return s.number(key, orElse, &errs) }
 	cfg.RetryBackoff = time.Duration(number("sasl.login.retry.backoff.ms", 100)) * time.Millisecond
@@ -114,7 +116,8 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 		return nil, nil, err
 	}
 	if at.Scheme == "http" && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, at.Hostname()) {
-		log.Warn("The identity provider's keys come without encryption: whoever can change them on their way can log in as anyone. Use https", "url", at.Redacted())
+		log.Warn("The identity provider's keys come without encryption: whoever can change them on their way can log in as anyone. Use https",
+			"url", at.Redacted())
 	}
 	cfg, err := s.keys(at, log)
 	if err != nil {

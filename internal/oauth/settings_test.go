@@ -209,7 +209,8 @@ func TestSettingsRefuse(t *testing.T) {
 		{map[string]string{"sasl.oauthbearer.expected.audience": " "}, nil, "sasl.oauthbearer.allow.unverified.audience=true"},
 		{map[string]string{"sasl.oauthbearer.expected.issuer": ""}, nil, "sasl.oauthbearer.allow.unverified.issuer=true"},
 		{map[string]string{"sasl.oauthbearer.expected.issuer": "", "sasl.oauthbearer.allow.unverified.issuer": "true"}, nil, ""},
-		{map[string]string{"sasl.oauthbearer.clock.skew.seconds": "-1"}, nil, "Invalid value -1 for configuration sasl.oauthbearer.clock.skew.seconds"},
+		{map[string]string{"sasl.oauthbearer.clock.skew.seconds": "-1"}, nil,
+			"Invalid value -1 for configuration sasl.oauthbearer.clock.skew.seconds"},
 		{nil, map[string]string{"ssl.truststore.location": "/no/such"}, "Failed to load ssl.truststore.location"},
 	} {
 		s := withDefaults(tc.values)

@@ -33,7 +33,9 @@ func settings(now func() time.Time, values ...string) oauth.Settings {
 	for i := 0; i < len(values); i += 2 {
 		all["sasl.oauthbearer."+values[i]] = values[i+1]
 	}
-	return oauth.Settings{Get: func(key string) string { return all[key] }, Options: map[string]string{"clientId": "app", "clientSecret": "app"}, Now: now}
+	return oauth.Settings{Get: func(key string) string {
+		return all[key]
+	}, Options: map[string]string{"clientId": "app", "clientSecret": "app"}, Now: now}
 }
 
 // TestTokensAreKept: one request for all connections, and a new token when 80 to 85 % of its life
@@ -147,11 +149,13 @@ func TestAssertions(t *testing.T) {
 	p.Trust(trusted.Public())
 	key, wrong := privateKey(t, trusted), privateKey(t, other)
 	template := filepath.Join(t.TempDir(), "template.json")
-	if err := os.WriteFile(template, []byte(`{"header":{"kid":"k"},"payload":{"sub":"from-template","iss":"from-template"}}`), 0o600); err != nil {
+	if err := os.WriteFile(template, []byte(`{"header":{"kid":"k"},"payload":{"sub":"from-template","iss":"from-template"}}`),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	sealed := filepath.Join(t.TempDir(), "sealed.pem")
-	if err := os.WriteFile(sealed, []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"), 0o600); err != nil {
+	if err := os.WriteFile(sealed, []byte("-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n"),
+		0o600); err != nil {
 		t.Fatal(err)
 	}
 	const bearer = "org.apache.kafka.common.security.oauthbearer.JwtBearerJwtRetriever"
@@ -160,8 +164,12 @@ func TestAssertions(t *testing.T) {
 		user, fail string
 	}{
 		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.algorithm=es256 assertion.private.key.file=" + key, "svc", ""},
-		{"jwt.retriever.class=" + bearer + " assertion.claim.iss=svc assertion.claim.sub=svc assertion.algorithm=ES256 assertion.claim.jti.include=true assertion.private.key.file=" + key, "svc", ""},
-		{"jwt.retriever.class=" + bearer + " assertion.template.file=" + template + " assertion.algorithm=ES256 assertion.private.key.file=" + key, "from-template", ""},
+		{
+			"jwt.retriever.class=" + bearer + " assertion.claim.iss=svc assertion.claim.sub=svc assertion.algorithm=ES256 " +
+				"assertion.claim.jti.include=true assertion.private.key.file=" + key, "svc", "",
+		},
+		{"jwt.retriever.class=" + bearer + " assertion.template.file=" + template + " assertion.algorithm=ES256 assertion.private.key.file=" +
+			key, "from-template", ""},
 		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.private.key.file=" + wrong, "", "401 Unauthorized (invalid_client)"},
 		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.private.key.file=" + key, "", "does not sign with RS256"},
 		{"jwt.retriever.class=" + bearer, "", "set sasl.oauthbearer.assertion.private.key.file"},

@@ -29,7 +29,9 @@ func serveVersions(t *testing.T, lowest, highest int16, asked *[]int16) Dial {
 				}
 				var resp wire.Message = &wire.FindCoordinatorResponse{}
 				if h.APIKey == wire.APIKeyApiVersions {
-					resp = &wire.ApiVersionsResponse{ApiKeys: []wire.ApiVersionsResponseApiVersion{{ApiKey: wire.APIKeyFindCoordinator, MinVersion: lowest, MaxVersion: highest}}}
+					resp = &wire.ApiVersionsResponse{
+						ApiKeys: []wire.ApiVersionsResponseApiVersion{{ApiKey: wire.APIKeyFindCoordinator, MinVersion: lowest, MaxVersion: highest}},
+					}
 				} else {
 					*asked = append(*asked, h.APIVersion)
 				}

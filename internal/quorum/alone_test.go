@@ -171,7 +171,8 @@ func TestStatusAlone(t *testing.T) {
 		if st.LeaderID != 1 || st.LeaderEpoch != 1 || st.HighWatermark != end || len(st.Voters) != 1 || len(st.Learners) != 0 {
 			t.Fatalf("%+v", st)
 		}
-		if v := st.Voters[0]; v.NodeID != 1 || v.DirectoryID != testDir(1) || v.LogEndOffset != end || v.LastCaughtUpMs != time.Now().UnixMilli() {
+		if v := st.Voters[0]; v.NodeID != 1 || v.DirectoryID != testDir(1) || v.LogEndOffset != end ||
+			v.LastCaughtUpMs != time.Now().UnixMilli() {
 			t.Fatalf("%+v", v)
 		}
 		n.close()

@@ -178,7 +178,8 @@ func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 		q.rearmLocked()
 	}
 	// The entry may only add the directories of the same controllers, see shareDirectoriesLocked.
-	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) || !slices.Equal(learners, before.nodes(true)) {
+	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
+		!slices.Equal(learners, before.nodes(true)) {
 		q.log.Info("The quorum's controllers changed", "voters", voters, "learners", learners)
 	}
 }

@@ -86,7 +86,8 @@ func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 					t.Fatal("no vote in a new term")
 				}
 				for _, end := range []int64{3, 4} {
-					if err := vfs.WriteFileAtomic(disk, filepath.Join(metadataDir, SnapshotID{EndOffset: end, Epoch: 1}.String()), []byte("old")); err != nil {
+					if err := vfs.WriteFileAtomic(disk, filepath.Join(metadataDir, SnapshotID{EndOffset: end, Epoch: 1}.String()),
+						[]byte("old")); err != nil {
 						t.Fatal(err)
 					}
 				}

@@ -100,7 +100,9 @@ func (q *Quorum) Standing() *wire.RaftStanding {
 func (q *Quorum) standingLocked() *wire.RaftStanding {
 	term, _ := q.table.term(q.table.lastIndex())
 	fork, forkTerm := q.forkLocked()
-	s := &wire.RaftStanding{LeaderId: -1, LastEpoch: int32(term), LastIndex: int64(q.table.lastIndex()), ForkIndex: fork, ForkEpoch: int32(forkTerm)}
+	s := &wire.RaftStanding{
+		LeaderId: -1, LastEpoch: int32(term), LastIndex: int64(q.table.lastIndex()), ForkIndex: fork, ForkEpoch: int32(forkTerm),
+	}
 	if m := q.members.find(q.lead); m != nil {
 		s.LeaderId = m.NodeID
 	}

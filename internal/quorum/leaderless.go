@@ -32,6 +32,7 @@ func (q *Quorum) logLeaderlessLocked() {
 		}
 	}
 	slices.Sort(missing)
-	q.log.Warn("The metadata quorum has no leader, so no topic is created and no partition gets a leader: most of its controllers have to be there",
+	q.log.Warn("The metadata quorum has no leader, so no topic is created and no partition gets a leader: "+
+		"most of its controllers have to be there",
 		"controllers", q.members.nodes(false), "notReached", missing, "for", now.Sub(m.electionBegan).Round(time.Second).String())
 }

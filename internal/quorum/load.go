@@ -91,8 +91,9 @@ func (l *loader) loadHard() error {
 	case h.Lost && l.o.Source == nil: // an observer has promised nothing
 		return ErrLostEntries
 	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
-		return fmt.Errorf("%s belongs to controller %s with the metadata directory %v, and this node is controller %d with the metadata directory %v: "+
-			"the metadata directory was copied or its meta.properties changed",
+		return fmt.Errorf(
+			"%s belongs to controller %s with the metadata directory %v, and this node is controller %d with the metadata directory %v: "+
+				"the metadata directory was copied or its meta.properties changed",
 			filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
 	}
 	l.found = found

@@ -207,7 +207,8 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []ref, end int64, err error) {
 	term, _ := q.table.term(q.table.lastIndex())
 	q.mu.Unlock()
 	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
-		if h.BaseOffset != end || h.PartitionLeaderEpoch < 1 || uint64(h.PartitionLeaderEpoch) < term || h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(b) {
+		if h.BaseOffset != end || h.PartitionLeaderEpoch < 1 || uint64(h.PartitionLeaderEpoch) < term ||
+			h.LastOffsetDelta != h.Count-1 || !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: a batch at offset %d of epoch %d after offset %d of epoch %d",
 				errEntry, h.BaseOffset, h.PartitionLeaderEpoch, end, term)
 		}

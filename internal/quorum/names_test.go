@@ -19,7 +19,8 @@ func TestControllersGoByTheirNodeIDs(t *testing.T) {
 		{"%x met %x and %x", []any{uint64(2), uint64(4), uint64(0)}, "1 met 3 and none"},
 		{"%x met %x", []any{uint64(2), JoinedRaftID(wire.UUID{8})}, "1 met unknown"},
 		{"%x switched to configuration %s", []any{uint64(2), tracker.Config{}}, "1 switched to configuration voters=[1] learners=[9]"},
-		{"newRaft %x [peers: [%s], term: %d]", []any{uint64(2), "2,4000000000000007", uint64(5)}, "newRaft 1 [peers: [voters=[1] learners=[9]], term: 5]"},
+		{"newRaft %x [peers: [%s], term: %d]",
+			[]any{uint64(2), "2,4000000000000007", uint64(5)}, "newRaft 1 [peers: [voters=[1] learners=[9]], term: 5]"},
 	} {
 		if got := ms.renamed(c.format, c.args); got != c.want {
 			t.Errorf("%q: %q, want %q", c.format, got, c.want)

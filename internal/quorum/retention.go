@@ -25,7 +25,8 @@ func (q *Quorum) keptLocked() int {
 	if r.Ms >= 0 && shard.WallMs(q.opts.Clock)-older.LastTimestampMs > r.Ms {
 		return 1
 	}
-	if r.Bytes >= 0 && q.snapshotBytes(older)+q.snapshotBytes(newest)+q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > r.Bytes {
+	if r.Bytes >= 0 &&
+		q.snapshotBytes(older)+q.snapshotBytes(newest)+q.table.bytes(max(older.Index+1, q.table.firstIndex()), q.table.lastIndex()) > r.Bytes {
 		return 1
 	}
 	return keptSnapshots

@@ -80,7 +80,8 @@ func TestTopicsOwnCompression(t *testing.T) {
 					t.Fatal("compressed again with the same codec")
 				}
 				for i, r := range recs {
-					if r.Offset != int64(i) || !bytes.Equal(r.Value, value) || string(r.Key) != fmt.Sprint("k", i) || r.Timestamp != testNowMs-5+int64(i)*5 {
+					if r.Offset != int64(i) || !bytes.Equal(r.Value, value) || string(r.Key) != fmt.Sprint("k", i) ||
+						r.Timestamp != testNowMs-5+int64(i)*5 {
 						t.Fatalf("record %d: %d %d %s", i, r.Offset, r.Timestamp, r.Key)
 					}
 				}

@@ -46,7 +46,8 @@ func (f *fetcher) startOver(fp *followedPartition, why error) bool {
 		return false
 	}
 	mp := topic.Partition(p.number)
-	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me) || slices.Contains(mp.LastKnownELR, me) {
+	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me) ||
+		slices.Contains(mp.LastKnownELR, me) {
 		return false
 	}
 	end, epoch, err := p.log.RestartForLeader(fp.role.epoch, 0)

@@ -35,7 +35,8 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	if err := p.log.AdvanceStartOffset(before); err != nil {
 		return unknownOffset, err
 	}
-	p.topic.set.log.Info("Incremented log start offset due to client delete records request", "topic", p.topic.Name, "partition", p.number, "logStartOffset", before)
+	p.topic.set.log.Info("Incremented log start offset due to client delete records request", "topic", p.topic.Name,
+		"partition", p.number, "logStartOffset", before)
 	p.notifyFollowers()
 	return p.log.StartOffset(), nil
 }

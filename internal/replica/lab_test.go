@@ -164,7 +164,8 @@ func (l *lab) close() {
 
 // start starts a broker process and registers it.
 func (b *labBroker) start(mem *vfs.Mem, watermarks map[commitlog.TopicPartition]int64) {
-	b.logs = &labLogs{mem: mem, flushed: b.flushed, watermarks: watermarks, starts: b.starts, open: map[commitlog.TopicPartition]*commitlog.Log{},
+	b.logs = &labLogs{mem: mem, flushed: b.flushed, watermarks: watermarks, starts: b.starts,
+		open:  map[commitlog.TopicPartition]*commitlog.Log{},
 		saved: maps.Clone(b.starts),
 		env:   &commitlog.Env{FS: mem, Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)}}
 	if b.logs.saved == nil {

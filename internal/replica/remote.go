@@ -31,7 +31,8 @@ type remoteReplica struct {
 const never = math.MinInt64
 
 func newRemote(id int32) remoteReplica {
-	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: noHighWatermark, logStart: unknownOffset, brokerEpoch: -1,
+	return remoteReplica{id: id, endOffset: unknownOffset, ackedOffset: unknownOffset, durable: noHighWatermark,
+		logStart: unknownOffset, brokerEpoch: -1,
 		caughtUpMs: never, fetchMs: never, fetchEnd: unknownOffset}
 }
 

@@ -128,7 +128,9 @@ func TestLeaderBeforeIsAwaitedForASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, false)
 		for _, id := range []int32{1, 2} {
-			b := &labBroker{lab: l, id: id, applied: metadata.Empty(), cfg: ReplicationConfig{LagTimeMax: time.Second, SessionTimeout: 9 * time.Second}}
+			b := &labBroker{
+				lab: l, id: id, applied: metadata.Empty(), cfg: ReplicationConfig{LagTimeMax: time.Second, SessionTimeout: 9 * time.Second},
+			}
 			l.brokers[id] = b
 			b.start(vfs.NewMem(), nil)
 		}

@@ -81,7 +81,9 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 func (s *shardLog) build(recs []shard.Record) []byte {
 	t, nowMs := &recs[0].Txn, s.NowMs()
 	if t.Ends() {
-		return batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{Commit: t.Kind == shard.Commits, CoordinatorEpoch: t.CoordinatorEpoch}, nowMs)
+		return batch.BuildMarker(t.ProducerID, t.ProducerEpoch, batch.EndTxnMarker{
+			Commit: t.Kind == shard.Commits, CoordinatorEpoch: t.CoordinatorEpoch,
+		}, nowMs)
 	}
 	o := batch.NoProducer()
 	o.Codec, o.Level = s.Codec, batch.DefaultLevel

@@ -39,7 +39,9 @@ func settings(t *testing.T, dir string) *auth.TLS {
 // Another run renews the certificate so that a running node accepts it, and keeps all else.
 func TestAnotherRunRenews(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
-	o := Options{Dir: dir, Hosts: []string{"broker.example", "::2"}, Ports: []int{9092}, DataDir: "/data", Now: time.Now().Add(-100 * 24 * time.Hour)}
+	o := Options{
+		Dir: dir, Hosts: []string{"broker.example", "::2"}, Ports: []int{9092}, DataDir: "/data", Now: time.Now().Add(-100 * 24 * time.Hour),
+	}
 	first, err := Make(o)
 	if err != nil {
 		t.Fatal(err)
@@ -99,7 +101,8 @@ func TestSecretsAreClosed(t *testing.T) {
 			return err
 		}
 		text := []byte(read(t, path))
-		secret := bytes.Contains(text, []byte("PRIVATE KEY")) || bytes.Contains(text, []byte(d.logins[AdminUser])) || bytes.Contains(text, []byte(d.logins[NodeUser]))
+		secret := bytes.Contains(text, []byte("PRIVATE KEY")) || bytes.Contains(text, []byte(d.logins[AdminUser])) ||
+			bytes.Contains(text, []byte(d.logins[NodeUser]))
 		if secret && info.Mode().Perm() != 0o600 {
 			t.Errorf("%s is %v", path, info.Mode())
 		}

@@ -127,6 +127,7 @@ func (d *Directory) Certificate() string { return d.file("node/node.pem") }
 func (d *Directory) ClientProperties() map[string]string {
 	login := auth.JAAS{Module: auth.PlainModule, Options: map[string]string{"username": AdminUser, "password": d.logins[AdminUser]}}
 	return map[string]string{
-		"security.protocol": "SASL_SSL", "sasl.mechanism": auth.Plain, "sasl.jaas.config": login.String(), "ssl.truststore.certificates": d.authority,
+		"security.protocol": "SASL_SSL", "sasl.mechanism": auth.Plain, "sasl.jaas.config": login.String(),
+		"ssl.truststore.certificates": d.authority,
 	}
 }

@@ -19,7 +19,9 @@ func (s *Listeners) tokenSettings(prefix string, get func(string) string) oauth.
 	effective := s.effective()
 	values := map[string]string{}
 	for _, d := range config.BrokerDefs() {
-		if !slices.ContainsFunc([]string{"sasl.oauthbearer.", "sasl.login.", "sasl.server.callback."}, func(p string) bool { return strings.HasPrefix(d.Name, p) }) {
+		if !slices.ContainsFunc([]string{"sasl.oauthbearer.", "sasl.login.", "sasl.server.callback."}, func(p string) bool {
+			return strings.HasPrefix(d.Name, p)
+		}) {
 			continue
 		}
 		if effective.IsSet(prefix + mechanism + d.Name) {

@@ -19,7 +19,8 @@ import (
 // that ends. A token for somebody without the scope is refused.
 func TestNodesLogInWithTokens(t *testing.T) {
 	t.Parallel()
-	const jaas = "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=" + auth.OAuthModule + ` required unsecuredLoginStringClaim_sub="node"`
+	const jaas = "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=" + auth.OAuthModule +
+		` required unsecuredLoginStringClaim_sub="node"`
 	for more, right := range map[string]bool{"": true, ` unsecuredValidatorRequiredScope="x"`: false} {
 		n := start(t, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "security.inter.broker.protocol=SASL_PLAINTEXT",
 			"sasl.enabled.mechanisms=OAUTHBEARER",

@@ -63,7 +63,8 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
 			return fmt.Errorf("Kerberos (GSSAPI) is not available: set sasl.enabled.mechanisms to some of %s", strings.Join(auth.Mechanisms, ", "))
 		}
 		if !slices.Contains(auth.Mechanisms, m) {
-			return fmt.Errorf("the SASL mechanism %s is not available: set sasl.enabled.mechanisms to some of %s", m, strings.Join(auth.Mechanisms, ", "))
+			return fmt.Errorf("the SASL mechanism %s is not available: set sasl.enabled.mechanisms to some of %s",
+				m, strings.Join(auth.Mechanisms, ", "))
 		}
 		at := strings.ToLower(m) + "."
 		if effective.IsSet(prefix + at + "sasl.jaas.config") {
@@ -103,7 +104,8 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
 	case slices.Contains(enabled, auth.Plain) && next.Plain == nil:
 		return fmt.Errorf("PLAIN needs its users: set %splain.sasl.jaas.config", prefix)
 	case own != "" && l.own.Load() == nil:
-		return fmt.Errorf("nodes reach each other by it and have to log in: set %s%s.sasl.jaas.config with username and password", prefix, strings.ToLower(own))
+		return fmt.Errorf("nodes reach each other by it and have to log in: set %s%s.sasl.jaas.config with username and password",
+			prefix, strings.ToLower(own))
 	}
 	l.current.Store(next)
 	return nil

@@ -118,7 +118,8 @@ func TestWaitingRequestDelaysOnlyLaterResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, l, c := startPipe(t, Config{}, h)
-		in := slices.Concat(frame(keyEcho, 1), frame(keyStaged, 2, stageWait), frame(keyBlock, 3), frame(keyStaged, 4, stageOK), frame(keyEcho, 5))
+		in := slices.Concat(frame(keyEcho, 1), frame(keyStaged, 2, stageWait), frame(keyBlock, 3), frame(keyStaged, 4, stageOK),
+			frame(keyEcho, 5))
 		mustWrite(t, c, in)
 		if id, _ := readAnswer(t, c); id != 1 {
 			t.Errorf("answer %d, want 1", id)

@@ -81,7 +81,8 @@ func (s *Server) entranceOpenLocked(listener string) bool {
 		if left <= 0 {
 			if now.After(e.sayAfter) {
 				e.sayAfter = now.Add(enteringLogPause)
-				s.log.Warn("Too many clients connect without logging in: the oldest are closed for new ones", "listener", listener, "open", e.conns.Len())
+				s.log.Warn("Too many clients connect without logging in: the oldest are closed for new ones", "listener", listener,
+					"open", e.conns.Len())
 			}
 			c.abort()
 			return false

@@ -27,7 +27,9 @@ func startLogins(t *testing.T, secured bool) (*Server, string) {
 	t.Helper()
 	security := Security{Login: true}
 	if secured {
-		stores := map[string]string{"ssl.keystore.location": "../auth/testdata/node.jks", "ssl.keystore.password": "secret", "ssl.key.password": "other1"}
+		stores := map[string]string{
+			"ssl.keystore.location": "../auth/testdata/node.jks", "ssl.keystore.password": "secret", "ssl.key.password": "other1",
+		}
 		both, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := stores[key]; return v, ok }, os.ReadFile)
 		if err != nil {
 			t.Fatal(err)

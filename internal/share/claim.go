@@ -105,7 +105,10 @@ type span struct {
 // nothing.
 func (f *fetching) take(c *claim) bool {
 	p := c.p
-	headers := reader{committedOnly: f.c.CommittedOnly, log: p.source.Log(), batches: c.records.Batches(), first: c.records.FirstOffset, next: c.records.NextOffset}
+	headers := reader{
+		committedOnly: f.c.CommittedOnly, log: p.source.Log(), batches: c.records.Batches(), first: c.records.FirstOffset,
+		next: c.records.NextOffset,
+	}
 	defer headers.batches.Close()
 	var (
 		a        acquirer
@@ -123,7 +126,8 @@ func (f *fetching) take(c *claim) bool {
 			break
 		}
 		if a.r == nil {
-			a = p.r.acquire(f.s.m, c.from, portion{records: f.records, strict: f.strict, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs}, f.c.policy())
+			a = p.r.acquire(f.s.m, c.from, portion{records: f.records, strict: f.strict, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs},
+				f.c.policy())
 		}
 		for i := 0; i < len(spans) && !done; i++ {
 			b := &spans[i]

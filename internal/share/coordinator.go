@@ -60,7 +60,8 @@ func New(o Options) *Coordinator {
 		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.WriteTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("cannot load the states of share partitions, they stay unavailable", "topic", metadata.ShareStateTopic, "partition", number, "epoch", epoch, "err", err)
+			o.Log.Error("cannot load the states of share partitions, they stay unavailable", "topic", metadata.ShareStateTopic,
+				"partition", number, "epoch", epoch, "err", err)
 		},
 	})
 	return c

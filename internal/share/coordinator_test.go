@@ -27,7 +27,8 @@ func newWorld(t *testing.T, updatesPerSnapshot int) *world {
 	w := &world{t: t, log: shardtest.NewLog(), gone: wire.UUID{9}}
 	rt := shard.NewRuntime(nil)
 	w.Coordinator = New(Options{
-		Runtime: rt, Config: Config{UpdatesPerSnapshot: updatesPerSnapshot, WriteTimeoutMs: 5_000, SnapshotAfterMs: 300_000, PruneIntervalMs: 300_000}, Partitions: func() int32 { return 1 },
+		Runtime: rt, Config: Config{UpdatesPerSnapshot: updatesPerSnapshot, WriteTimeoutMs: 5_000, SnapshotAfterMs: 300_000,
+			PruneIntervalMs: 300_000}, Partitions: func() int32 { return 1 },
 		Exists: func(topic wire.UUID, _ int32) bool { return topic != w.gone },
 	})
 	t.Cleanup(func() {
@@ -115,7 +116,8 @@ func TestStateOfSharePartition(t *testing.T) {
 	// More writes than there are updates before a snapshot.
 	for i := range int64(7) {
 		r := run{100 + 10*i, 104 + 10*i, 2, 1}
-		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: runs{r}}), wire.None)
+		expect("a write", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 100, complete: 5 * int32(i+1), runs: runs{r}}),
+			wire.None)
 	}
 	expect("a later start", w.write(item{topic: topic, stateEpoch: 3, leaderEpoch: 5, start: 142, complete: 13}), wire.None)
 	expect("the beginning once more", w.initialize(topic, 3, noOffset).code, wire.None)

@@ -12,7 +12,8 @@ import (
 // DeadLetterWriter writes to the topic for records that a group has given up (KIP-1191).
 type DeadLetterWriter interface {
 	// WriteDeadLetters appends a batch to the partition of the topic that gets the letters of the source's
-	// partition. It returns nil when the batch is committed, and blocks until then. A retriable wire.ErrorCode asks for another try; any other error
+	// partition. It returns nil when the batch is committed, and blocks until then. A retriable wire.ErrorCode asks for
+	// another try; any other error
 	// means that this topic will never take the batch.
 	WriteDeadLetters(topic string, source int32, batch []byte) error
 }

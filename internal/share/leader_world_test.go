@@ -41,11 +41,16 @@ func inWorld(t *testing.T, f func(w *leaderWorld)) {
 			t.Fatal(err)
 		}
 		env := &commitlog.Env{FS: fs, Now: wallMs, FDs: commitlog.NewFDCache(10)}
-		log, err := commitlog.Open("/t-0", commitlog.Options{Env: env, Config: &conf, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown})
+		log, err := commitlog.Open("/t-0", commitlog.Options{
+			Env: env, Config: &conf, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown,
+		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &leaderWorld{t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1}, dead: &fakeDeadLetters{}, stop: make(chan struct{})}
+		w := &leaderWorld{
+			t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1}, dead: &fakeDeadLetters{},
+			stop: make(chan struct{}),
+		}
 		w.c = GroupConfig{LockMs: 30_000, Deliveries: 5, Locks: 2000, Renew: true, Begin: func(int64) int64 { return -2 }}
 		w.start()
 		f(w)
@@ -190,7 +195,8 @@ func (c *consumer) checkRecords(p *FetchedPart) {
 
 func (c *consumer) fetch(results ...result) (*Fetch, error) {
 	group := "g"
-	req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: c.epoch, MaxWaitMs: int32(c.wait.Milliseconds()), MinBytes: 1,
+	req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: c.epoch,
+		MaxWaitMs: int32(c.wait.Milliseconds()), MinBytes: 1,
 		MaxBytes: 1 << 20, MaxRecords: c.max, BatchSize: c.max, ShareAcquireMode: c.mode}
 	if c.noBytes {
 		req.MaxBytes = 0
@@ -200,7 +206,8 @@ func (c *consumer) fetch(results ...result) (*Fetch, error) {
 		if r.kind == renew {
 			req.IsRenewAck, req.MaxWaitMs, req.MinBytes, req.MaxBytes, req.MaxRecords = true, 0, 0, 0, 0
 		}
-		part.AcknowledgementBatches = append(part.AcknowledgementBatches, wire.ShareFetchRequestAcknowledgementBatch{FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)}})
+		part.AcknowledgementBatches = append(part.AcknowledgementBatches,
+			wire.ShareFetchRequestAcknowledgementBatch{FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)}})
 	}
 	if c.epoch == 0 || len(results) > 0 {
 		req.Topics = []wire.ShareFetchRequestFetchTopic{{TopicId: testTopic, Partitions: []wire.ShareFetchRequestFetchPartition{part}}}
@@ -214,7 +221,9 @@ func (c *consumer) fetch(results ...result) (*Fetch, error) {
 
 // say sends a result without asking for records.
 func (c *consumer) say(r result) string {
-	got, err := c.acknowledge(c.epoch, wire.ShareAcknowledgeRequestAcknowledgementBatch{FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)}})
+	got, err := c.acknowledge(c.epoch, wire.ShareAcknowledgeRequestAcknowledgementBatch{
+		FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)},
+	})
 	if err == nil {
 		err = got[0].Err
 		c.epoch++
@@ -235,7 +244,9 @@ func (c *consumer) acknowledge(epoch int32, batches ...wire.ShareAcknowledgeRequ
 	group := "g"
 	req := &wire.ShareAcknowledgeRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: epoch}
 	if len(batches) > 0 {
-		req.Topics = []wire.ShareAcknowledgeRequestAcknowledgeTopic{{TopicId: testTopic, Partitions: []wire.ShareAcknowledgeRequestAcknowledgePartition{{AcknowledgementBatches: batches}}}}
+		req.Topics = []wire.ShareAcknowledgeRequestAcknowledgeTopic{
+			{TopicId: testTopic, Partitions: []wire.ShareAcknowledgeRequestAcknowledgePartition{{AcknowledgementBatches: batches}}},
+		}
 	}
 	results, _, err := c.w.l.Acknowledge(req, func(string) bool { return true })
 	return results, err
@@ -355,7 +366,11 @@ func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGro
 	for _, b := range s.records {
 		r.StateBatches = append(r.StateBatches, b)
 	}
-	return &wire.ReadShareGroupStateResponse{Results: []wire.ReadShareGroupStateResponseReadStateResult{{TopicId: q.Topics[0].TopicId, Partitions: []wire.ReadShareGroupStateResponsePartitionResult{r}}}}
+	return &wire.ReadShareGroupStateResponse{
+		Results: []wire.ReadShareGroupStateResponseReadStateResult{
+			{TopicId: q.Topics[0].TopicId, Partitions: []wire.ReadShareGroupStateResponsePartitionResult{r}},
+		},
+	}
 }
 
 // slow makes writes take that long.
@@ -389,7 +404,9 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 		s.start, s.complete = max(s.start, d.StartOffset), d.DeliveryCompleteCount
 		for _, b := range d.StateBatches {
 			for o := b.FirstOffset; o <= b.LastOffset; o++ {
-				s.records[o] = wire.ReadShareGroupStateResponseStateBatch{FirstOffset: o, LastOffset: o, DeliveryState: b.DeliveryState, DeliveryCount: b.DeliveryCount}
+				s.records[o] = wire.ReadShareGroupStateResponseStateBatch{
+					FirstOffset: o, LastOffset: o, DeliveryState: b.DeliveryState, DeliveryCount: b.DeliveryCount,
+				}
 			}
 		}
 		for o := range s.records {
@@ -398,7 +415,11 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 			}
 		}
 	}
-	return &wire.WriteShareGroupStateResponse{Results: []wire.WriteShareGroupStateResponseWriteStateResult{{TopicId: q.Topics[0].TopicId, Partitions: []wire.WriteShareGroupStateResponsePartitionResult{r}}}}
+	return &wire.WriteShareGroupStateResponse{
+		Results: []wire.WriteShareGroupStateResponseWriteStateResult{
+			{TopicId: q.Topics[0].TopicId, Partitions: []wire.WriteShareGroupStateResponsePartitionResult{r}},
+		},
+	}
 }
 
 // fakeDeadLetters is a dead-letter topic.

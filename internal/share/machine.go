@@ -41,7 +41,10 @@ type endedState struct {
 }
 
 func newMachine(number int32, o *Options) *machine {
-	return &machine{o: o, log: o.Log.With("topic", metadata.ShareStateTopic, "partition", number), states: map[stateKey]*partitionState{}, ended: map[stateKey]endedState{}}
+	return &machine{
+		o: o, log: o.Log.With("topic", metadata.ShareStateTopic, "partition", number), states: map[stateKey]*partitionState{},
+		ended: map[stateKey]endedState{},
+	}
 }
 
 // Replay implements shard.Machine.

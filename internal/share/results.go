@@ -17,7 +17,9 @@ type Result struct {
 // Acknowledge takes a member's results. It returns when they are written, so that no later leader
 // delivers what was accepted. mayRead tells whether the member may read a topic;
 // lockMs is how long renewed locks last.
-func (l *Leader) Acknowledge(req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool) (results []Result, lockMs int32, err error) {
+func (l *Leader) Acknowledge(
+	req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool,
+) (results []Result, lockMs int32, err error) {
 	key, err := keyOf(req.GroupId, req.MemberId)
 	if err != nil {
 		return nil, 0, err

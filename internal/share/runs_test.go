@@ -22,7 +22,10 @@ func TestRunsMerge(t *testing.T) {
 				continue
 			}
 			first := rapid.Int64Range(0, 50).Draw(t, "first")
-			r := run{first, first + rapid.Int64Range(0, 12).Draw(t, "more"), rapid.SampledFrom([]int8{0, 2, 4}).Draw(t, "state"), rapid.Int16Range(1, 3).Draw(t, "count")}
+			r := run{
+				first, first + rapid.Int64Range(0, 12).Draw(t, "more"), rapid.SampledFrom([]int8{0, 2, 4}).Draw(t, "state"),
+				rapid.Int16Range(1, 3).Draw(t, "count"),
+			}
 			rs = rs.merge(r)
 			for offset := r.first; offset <= r.last; offset++ {
 				if old, ok := records[offset]; !ok || !old.outranks(&r) {

@@ -113,7 +113,10 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	case len(l.sessions) >= l.o.MaxSessions:
 		return nil, wire.ShareSessionLimitReached
 	}
-	s := &session{mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[place]*part{}, deserted: make(chan struct{})}
+	s := &session{
+		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[place]*part{},
+		deserted: make(chan struct{}),
+	}
 	s.mu.Lock()
 	l.sessions[key] = s
 	l.byConn[conn] = append(l.byConn[conn], s)

@@ -61,7 +61,9 @@ func TestManyPartitionsInSession(t *testing.T) {
 		for i := range topic.Partitions {
 			topic.Partitions[i].PartitionIndex = int32(i)
 		}
-		req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &member, MaxRecords: 1, MaxBytes: 1, Topics: []wire.ShareFetchRequestFetchTopic{topic}}
+		req := &wire.ShareFetchRequest{
+			GroupId: &group, MemberId: &member, MaxRecords: 1, MaxBytes: 1, Topics: []wire.ShareFetchRequestFetchTopic{topic},
+		}
 		started := cpu()
 		for range sessions {
 			if got, err := l.Fetch(nil, req, nil); err != nil || len(got.Parts) != partitions {

@@ -48,7 +48,9 @@ func (s *partitionState) snapshot(k stateKey) shard.Record {
 		DeliveryCompleteCount: s.complete, CreateTimestamp: s.createdMs, WriteTimestamp: s.writtenMs,
 	}
 	for _, r := range s.runs {
-		v.StateBatches = append(v.StateBatches, wire.ShareSnapshotValueStateBatch{FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count})
+		v.StateBatches = append(v.StateBatches, wire.ShareSnapshotValueStateBatch{
+			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
+		})
 	}
 	return shard.Record{Key: snapshotKey(k), Value: wire.AppendCoordinatorValue(nil, &v, 0)}
 }
@@ -60,9 +62,13 @@ func snapshotKey(k stateKey) []byte {
 // update returns the record of a change (ShareUpdate, version 0), of which s has the new epochs,
 // offsets and runs.
 func (s *partitionState) update(k stateKey) shard.Record {
-	v := wire.ShareUpdateValue{SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete}
+	v := wire.ShareUpdateValue{
+		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
+	}
 	for _, r := range s.runs {
-		v.StateBatches = append(v.StateBatches, wire.ShareUpdateValueStateBatch{FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count})
+		v.StateBatches = append(v.StateBatches, wire.ShareUpdateValueStateBatch{
+			FirstOffset: r.first, LastOffset: r.last, DeliveryState: r.state, DeliveryCount: r.count,
+		})
 	}
 	return shard.Record{
 		Key:   wire.AppendCoordinatorKey(nil, &wire.ShareUpdateKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition}),
@@ -112,7 +118,8 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 		return
 	}
 	s := &partitionState{
-		snapshotEpoch: v.SnapshotEpoch, stateEpoch: v.StateEpoch, leaderEpoch: v.LeaderEpoch, start: v.StartOffset, complete: v.DeliveryCompleteCount,
+		snapshotEpoch: v.SnapshotEpoch, stateEpoch: v.StateEpoch, leaderEpoch: v.LeaderEpoch, start: v.StartOffset,
+		complete:  v.DeliveryCompleteCount,
 		createdMs: v.CreateTimestamp, writtenMs: v.WriteTimestamp, snapshotOffset: offset,
 	}
 	if old := m.states[k]; old != nil {

@@ -14,7 +14,10 @@ import (
 // snapshot and read again.
 func FuzzReplay(f *testing.F) {
 	k := stateKey{"g", wire.UUID{1}, 2}
-	known := partitionState{snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: runs{{12, 15, 0, 2}, {17, 17, 2, 1}}, createdMs: 5, writtenMs: 6}
+	known := partitionState{
+		snapshotEpoch: 1, stateEpoch: 2, leaderEpoch: 3, start: 10, complete: 4, runs: runs{{12, 15, 0, 2}, {17, 17, 2, 1}},
+		createdMs: 5, writtenMs: 6,
+	}
 	for _, r := range []shard.Record{known.snapshot(k), known.update(k), tombstone(k)} {
 		f.Add(r.Key, r.Value, r.Value == nil)
 	}
@@ -34,7 +37,8 @@ func FuzzReplay(f *testing.F) {
 			}
 			return m.states
 		}
-		got, again := replay(known.snapshot(k), shard.Record{Key: key, Value: value}), replay(known.snapshot(k), shard.Record{Key: key, Value: value})
+		got, again := replay(known.snapshot(k), shard.Record{Key: key, Value: value}),
+			replay(known.snapshot(k), shard.Record{Key: key, Value: value})
 		if !reflect.DeepEqual(got, again) || !bytes.Equal(key, keyBefore) || !bytes.Equal(value, valueBefore) {
 			t.Fatal("not the same twice")
 		}

@@ -80,7 +80,9 @@ func (p *partition) request(stateEpoch int32, start int64, changed []stretch) *w
 		StateBatches: make([]wire.WriteShareGroupStateRequestStateBatch, len(changed)),
 	}
 	for i, s := range changed {
-		data.StateBatches[i] = wire.WriteShareGroupStateRequestStateBatch{FirstOffset: s.first, LastOffset: s.last, DeliveryState: int8(s.state), DeliveryCount: s.count}
+		data.StateBatches[i] = wire.WriteShareGroupStateRequestStateBatch{
+			FirstOffset: s.first, LastOffset: s.last, DeliveryState: int8(s.state), DeliveryCount: s.count,
+		}
 	}
 	return &wire.WriteShareGroupStateRequest{GroupId: p.key.group, Topics: []wire.WriteShareGroupStateRequestWriteStateData{{
 		TopicId: p.key.topic, Partitions: []wire.WriteShareGroupStateRequestPartitionData{data},

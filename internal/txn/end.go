@@ -18,7 +18,9 @@ type endRequest struct {
 // the markers are written afterwards. With bumps it returns the producer for the next
 // transaction. A client that missed the response may retry.
 func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bumps bool) (Producer, wire.ErrorCode) {
-	q := &endRequest{txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps}
+	q := &endRequest{
+		txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps,
+	}
 	if bumps {
 		q.conn = 0
 	}

@@ -20,7 +20,9 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 	if timeoutMs <= 0 || int64(timeoutMs) > c.o.Config.MaxTimeoutMs {
 		return noProducer, wire.InvalidTransactionTimeout
 	}
-	q := &initRequest{txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, given: given, timeoutMs: timeoutMs}
+	q := &initRequest{
+		txnRequest: txnRequest{id: id, producer: given, conn: conn, mayWait: true, spareID: noProducerID}, given: given, timeoutMs: timeoutMs,
+	}
 	return withID(c, &q.txnRequest, func() (Producer, wire.ErrorCode) {
 		return shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[Producer]) {
 			q.reply = r

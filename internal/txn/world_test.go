@@ -75,7 +75,9 @@ func (w *world) setTopics(names ...string) {
 		id := wire.UUID{byte(i + 1), byte(len(names))}
 		records = append(records, &wire.TopicRecord{Name: name, TopicId: id})
 		for p := range int32(3) {
-			records = append(records, &wire.PartitionRecord{TopicId: id, PartitionId: p, Replicas: []int32{p + 1}, Isr: []int32{p + 1}, Leader: p + 1})
+			records = append(records, &wire.PartitionRecord{
+				TopicId: id, PartitionId: p, Replicas: []int32{p + 1}, Isr: []int32{p + 1}, Leader: p + 1,
+			})
 		}
 	}
 	image, _, err := metadata.Empty().Apply(records, 1, 1)
@@ -128,9 +130,12 @@ func (w *world) WriteTxnMarkers(broker int32, req *wire.WriteTxnMarkersRequest) 
 					code = w.answer(Partition{t.Name, p})
 				}
 				if code == wire.None {
-					w.markers = append(w.markers, fmt.Sprintf("%s-%d@%d %v %d/%d", t.Name, p, broker, m.TransactionResult, m.ProducerEpoch, m.TransactionVersion))
+					w.markers = append(w.markers, fmt.Sprintf("%s-%d@%d %v %d/%d",
+						t.Name, p, broker, m.TransactionResult, m.ProducerEpoch, m.TransactionVersion))
 				}
-				row.Partitions = append(row.Partitions, wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult{PartitionIndex: p, ErrorCode: code})
+				row.Partitions = append(row.Partitions, wire.WriteTxnMarkersResponseWritableTxnMarkerPartitionResult{
+					PartitionIndex: p, ErrorCode: code,
+				})
 			}
 			out.Topics = append(out.Topics, row)
 		}

@@ -30,7 +30,8 @@ func TestRaftMessagesAreReadAsWritten(t *testing.T) {
 		{&RaftMessagesRequest{Messages: [][]byte{}}, &RaftMessagesRequest{Messages: [][]byte{}}},
 		{&RaftMessagesResponse{ErrorCode: InconsistentClusterId, ErrorMessage: &text}, &RaftMessagesResponse{}},
 		{&RaftMessagesResponse{}, &RaftMessagesResponse{ErrorCode: 5}},
-		{&RaftMessagesResponse{Standing: &RaftStanding{LeaderId: -1, LastEpoch: 2, LastIndex: 3, ForkIndex: 4, ForkEpoch: 5, Sole: true}}, &RaftMessagesResponse{}},
+		{&RaftMessagesResponse{Standing: &RaftStanding{LeaderId: -1, LastEpoch: 2, LastIndex: 3, ForkIndex: 4, ForkEpoch: 5, Sole: true}},
+			&RaftMessagesResponse{}},
 	} {
 		mustDecode(t, m.out, m.in.Append(nil, 0), 0)
 		if !reflect.DeepEqual(m.in, m.out) {

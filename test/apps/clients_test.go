@@ -21,7 +21,9 @@ func TestClients(t *testing.T) {
 		name := "by-" + c.Name()
 		createTopics(t, f, 3, name)
 		copies = append(copies, name)
-		stops = append(stops, harness.Relay(t, c, f.Bootstrap(), harness.Transformation{Group: name, From: "orders", To: name, TransactionalID: name}))
+		stops = append(stops, harness.Relay(t, c, f.Bootstrap(), harness.Transformation{
+			Group: name, From: "orders", To: name, TransactionalID: name,
+		}))
 	}
 	halt := feed(t, f, numbers("orders"))
 	killEachWhile(t, f, func(when string) {

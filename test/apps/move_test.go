@@ -43,7 +43,8 @@ func TestMoveFromKafka(t *testing.T) {
 		records = append(records, harness.Record{Key: fmt.Append(nil, i), Value: fmt.Append(nil, "order ", i)})
 	}
 	harness.Franz{}.Produce(t, from.Address, harness.To("orders"), records)
-	if err := harness.Admin(t, from.Address).CommitAllOffsets(t.Context(), "shop", kadm.OffsetsFromRecords(kgo.Record{Topic: "orders", Offset: all - 1})); err != nil {
+	if err := harness.Admin(t, from.Address).CommitAllOffsets(t.Context(),
+		"shop", kadm.OffsetsFromRecords(kgo.Record{Topic: "orders", Offset: all - 1})); err != nil {
 		t.Fatal(err)
 	}
 	logOnFailure(t, harness.MirrorMaker(t, file))

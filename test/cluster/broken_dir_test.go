@@ -34,7 +34,8 @@ func TestBrokenDirectory(t *testing.T) {
 	f.AwaitBrokers(t, 3)
 	admin := f.Admin(t, kgo.SeedBrokers(f.Nodes[0].Address))
 	const topic, partitions = "spread", 6
-	if _, err := admin.CreateTopic(limit(t), partitions, 3, map[string]*string{"min.insync.replicas": kadm.StringPtr("2")}, topic); err != nil {
+	if _, err := admin.CreateTopic(limit(t), partitions, 3, map[string]*string{"min.insync.replicas": kadm.StringPtr("2")},
+		topic); err != nil {
 		t.Fatal(err)
 	}
 	produced := 0

@@ -87,7 +87,8 @@ func TestDurabilityForTheWholeCluster(t *testing.T) {
 	p.await(t, 20)
 	configs := func(args ...string) string {
 		t.Helper()
-		r := harness.BrolgaTools().Run(t, "", "kafka-configs", append([]string{"--bootstrap-server", f.Nodes[0].Address, "--entity-type", "brokers"}, args...)...)
+		r := harness.BrolgaTools().Run(t, "",
+			"kafka-configs", append([]string{"--bootstrap-server", f.Nodes[0].Address, "--entity-type", "brokers"}, args...)...)
 		if r.Code != 0 {
 			t.Fatalf("kafka-configs: %s%s", r.Stdout, r.Stderr)
 		}
@@ -109,7 +110,10 @@ func TestDurabilityForTheWholeCluster(t *testing.T) {
 	mustHold(t, f, "t", p.acked)
 	for _, want := range []struct{ args, shown string }{
 		{"--describe --entity-default", "log.durability=fsync "},
-		{"--describe --entity-name 3 --all", "log.durability=fsync sensitive=false synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:log.durability=fsync, STATIC_BROKER_CONFIG:log.durability=os"},
+		{
+			"--describe --entity-name 3 --all", "log.durability=fsync sensitive=false " +
+				"synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:log.durability=fsync, STATIC_BROKER_CONFIG:log.durability=os",
+		},
 	} {
 		if shown := configs(strings.Fields(want.args)...); !strings.Contains(shown, want.shown) {
 			t.Errorf("%s does not show %q:\n%s", want.args, want.shown, shown)

@@ -106,7 +106,8 @@ func TestFirstStartOfOtherVoters(t *testing.T) {
 	for _, n := range f.Nodes {
 		n.Start(t)
 	}
-	mustLog(t, odd, "controller.quorum.voters names the controllers [1 3] here and [1 2 3] on controller 1: it has to be the same on all of them")
+	mustLog(t, odd,
+		"controller.quorum.voters names the controllers [1 3] here and [1 2 3] on controller 1: it has to be the same on all of them")
 	for _, n := range f.Nodes {
 		if id := clusterIDOf(n); id != "" {
 			t.Errorf("node %d has the id %s", n.ID, id)

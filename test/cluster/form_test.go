@@ -34,7 +34,8 @@ func TestThreeNodesForm(t *testing.T) {
 			t.Fatalf("through node %d: %v", n.ID, err)
 		}
 	}
-	described := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", f.Nodes[0].Address, "--describe", "--topic", "through-3")
+	described := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", f.Nodes[0].Address,
+		"--describe", "--topic", "through-3")
 	if described.Code != 0 {
 		t.Fatalf("kafka-topics: %s%s", described.Stdout, described.Stderr)
 	}

@@ -46,7 +46,9 @@ func TestUnformattedNodes(t *testing.T) {
 	if code := broker.Wait(t, 20*time.Second); code != 1 {
 		t.Errorf("code %d", code)
 	}
-	for _, part := range []string{"belongs to cluster " + f.ClusterID, "CLUSTER_ID says other-cluster-id-0000A", "set CLUSTER_ID=" + f.ClusterID} {
+	for _, part := range []string{
+		"belongs to cluster " + f.ClusterID, "CLUSTER_ID says other-cluster-id-0000A", "set CLUSTER_ID=" + f.ClusterID,
+	} {
 		if !strings.Contains(broker.Log(), part) {
 			t.Errorf("the refusal does not say %q:\n%s", part, broker.Log())
 		}

@@ -20,7 +20,8 @@ func TestConsumersReadInTheirRack(t *testing.T) {
 	if harness.Kafka() {
 		t.Skip("the assignors of Kafka 4.4 ignore racks")
 	}
-	f := fleet.New(t, 2, "offsets.topic.replication.factor=1", "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")
+	f := fleet.New(t, 2, "offsets.topic.replication.factor=1", "group.consumer.min.heartbeat.interval.ms=100",
+		"group.consumer.heartbeat.interval.ms=300")
 	for _, n := range f.Nodes {
 		n.Set(fmt.Sprintf("broker.rack=rack%d", n.ID))
 		f.Format(t, n)

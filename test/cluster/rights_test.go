@@ -23,9 +23,12 @@ import (
 // told about rights counts on all of them, whoever passes a request on, and after a restart.
 func TestRightsInACluster(t *testing.T) {
 	t.Parallel()
-	const entry = `.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="s";`
-	f := fleet.New(t, 3, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT", "inter.broker.listener.name=USERS",
-		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256", "sasl.mechanism.controller.protocol=SCRAM-SHA-256",
+	const entry = `.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ` +
+		`username="node" password="s";`
+	f := fleet.New(t, 3, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,USERS:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
+		"inter.broker.listener.name=USERS",
+		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
+		"sasl.mechanism.controller.protocol=SCRAM-SHA-256",
 		"listener.name.users"+entry, "listener.name.controller"+entry,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:node;User:admin")
 	users := make([]string, len(f.Nodes))

@@ -42,7 +42,8 @@ func startLoad(t *testing.T, f *fleet.Fleet, name string, opts ...kgo.Opt) *load
 	l.done.Go(func() {
 		for ctx.Err() == nil {
 			// The client repeats what can be repeated. An error here is one that an application sees.
-			if l.err = client.ProduceSync(context.WithoutCancel(ctx), kgo.StringRecord(fmt.Sprintf("%s-%d", name, l.written))).FirstErr(); l.err != nil {
+			if l.err = client.ProduceSync(context.WithoutCancel(ctx),
+				kgo.StringRecord(fmt.Sprintf("%s-%d", name, l.written))).FirstErr(); l.err != nil {
 				return
 			}
 			l.written++
@@ -100,12 +101,14 @@ func TestFromPlainToSecured(t *testing.T) {
 	roll(t, f, f.Admin(t), func(n *fleet.Node) {
 		n.Set(transport...)
 		n.Set("listeners=PLAINTEXT://"+n.Address+",CONTROLLER://"+n.Controller+",SECURED://"+clients[n.ID-1]+",CONTROL://"+ports[n.ID-1],
-			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURED:SASL_SSL,CONTROL:SASL_SSL", "controller.listener.names=CONTROLLER,CONTROL")
+			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURED:SASL_SSL,CONTROL:SASL_SSL",
+			"controller.listener.names=CONTROLLER,CONTROL")
 	})
 	securedLoad := startLoad(t, f, "secured", login...)
 	// Step 2: the nodes reach each other by the secured listeners.
 	roll(t, f, admin, func(n *fleet.Node) {
-		n.Set("inter.broker.listener.name=SECURED", "controller.listener.names=CONTROL,CONTROLLER", "controller.quorum.voters="+strings.Join(voters, ","))
+		n.Set("inter.broker.listener.name=SECURED", "controller.listener.names=CONTROL,CONTROLLER",
+			"controller.quorum.voters="+strings.Join(voters, ","))
 	})
 	plainLoad.end(t, "the client of the plain listener") // all clients have moved
 	// The last option is the administrator's login.
@@ -113,7 +116,8 @@ func TestFromPlainToSecured(t *testing.T) {
 		return append(slices.Clone(login[:len(login)-1]), kgo.SASL(scram.Auth{User: user, Pass: "pw"}.AsSha512Mechanism()))
 	}
 	for _, user := range []string{"app", "other"} {
-		if _, err := admin.AlterUserSCRAMs(ctx, nil, []kadm.UpsertSCRAM{{User: user, Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "pw"}}); err != nil {
+		if _, err := admin.AlterUserSCRAMs(ctx, nil,
+			[]kadm.UpsertSCRAM{{User: user, Mechanism: kadm.ScramSha512, Iterations: 4096, Password: "pw"}}); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -33,8 +33,10 @@ func TestNodesAmongThemselves(t *testing.T) {
 	t.Run("SSL", func(t *testing.T) { amongThemselves(t, "SSL", "ssl.client.auth=required") })
 	t.Run("SASL_SSL", func(t *testing.T) {
 		const entry = `.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="node" password="s";`
-		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
-			"sasl.mechanism.controller.protocol=SCRAM-SHA-512", "listener.name.among.scram-sha-256"+entry, "listener.name.controller.scram-sha-512"+entry)
+		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512",
+			"sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
+			"sasl.mechanism.controller.protocol=SCRAM-SHA-512", "listener.name.among.scram-sha-256"+entry,
+			"listener.name.controller.scram-sha-512"+entry)
 	})
 	t.Run("OAUTHBEARER", func(t *testing.T) {
 		// The tokens end while the cluster works, and the nodes get them for a signed assertion.
@@ -53,9 +55,11 @@ func TestNodesAmongThemselves(t *testing.T) {
 		}
 		p.Trust(key.Public())
 		const at = "sasl.oauthbearer."
-		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.mechanism.controller.protocol=OAUTHBEARER",
+		amongThemselves(t, "SASL_SSL", "sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
+			"sasl.mechanism.controller.protocol=OAUTHBEARER",
 			at+"jwks.endpoint.url="+p.KeysURL(), at+"expected.issuer="+p.URL, at+"expected.audience="+oauthtest.Audience, at+"clock.skew.seconds=4",
-			at+"token.endpoint.url="+p.TokenURL(), at+"assertion.claim.iss=node", at+"assertion.claim.sub=node", at+"assertion.claim.aud="+p.TokenURL(),
+			at+"token.endpoint.url="+p.TokenURL(), at+"assertion.claim.iss=node", at+"assertion.claim.sub=node",
+			at+"assertion.claim.aud="+p.TokenURL(),
 			at+"assertion.algorithm=ES256", at+"assertion.private.key.file="+file)
 	})
 }
@@ -65,7 +69,8 @@ func amongThemselves(t *testing.T, protocol string, overrides ...string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := fleet.New(t, 3, fmt.Sprintf("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AMONG:%s,CONTROLLER:%[1]s", protocol), "inter.broker.listener.name=AMONG",
+	f := fleet.New(t, 3, fmt.Sprintf("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AMONG:%s,CONTROLLER:%[1]s", protocol),
+		"inter.broker.listener.name=AMONG",
 		"ssl.keystore.location="+stores+"/node.jks", "ssl.keystore.password=secret", "ssl.key.password=other1",
 		"ssl.truststore.location="+stores+"/trust.jks", "ssl.truststore.password=secret")
 	var among string
@@ -79,7 +84,8 @@ func amongThemselves(t *testing.T, protocol string, overrides ...string) {
 	f.AwaitBrokers(t, 3)
 	ctx := limit(t)
 	if slices.ContainsFunc(overrides, func(o string) bool { return strings.Contains(o, "SCRAM-SHA-256,") }) {
-		alice := f.Admin(t, kgo.SeedBrokers(among), kgo.DialTLSConfig(&tls.Config{InsecureSkipVerify: true}), kgo.SASL(scram.Auth{User: "alice", Pass: "a"}.AsSha256Mechanism()))
+		alice := f.Admin(t, kgo.SeedBrokers(among), kgo.DialTLSConfig(&tls.Config{InsecureSkipVerify: true}),
+			kgo.SASL(scram.Auth{User: "alice", Pass: "a"}.AsSha256Mechanism()))
 		if brokers, err := alice.ListBrokers(ctx); err != nil || len(brokers) != 3 {
 			t.Errorf("a user made by kafka-storage sees %d brokers, %v", len(brokers), err)
 		}

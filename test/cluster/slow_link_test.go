@@ -76,7 +76,8 @@ func TestBrokerBehindASlowLink(t *testing.T) {
 	value := strings.Join(throttled, ",")
 	for i := range 40 { // 1 MB
 		topic := fmt.Sprint("t", i)
-		if resp, err := f.Admin(t).CreateTopic(ctx, 1, 1, map[string]*string{"leader.replication.throttled.replicas": &value}, topic); unlessExists(errors.Join(err, resp.Err)) != nil {
+		if resp, err := f.Admin(t).CreateTopic(ctx, 1, 1, map[string]*string{"leader.replication.throttled.replicas": &value},
+			topic); unlessExists(errors.Join(err, resp.Err)) != nil {
 			t.Fatal(err, resp.Err)
 		}
 	}

@@ -32,10 +32,13 @@ func onVolumes(t *testing.T) *nodes {
 func (n *nodes) alone(id string, do func()) {
 	n.Helper()
 	first := n.Nodes[0]
-	voters := "controller.quorum.voters=" + strings.Join([]string{"1@" + first.Controller, "2@" + n.Nodes[1].Controller, "3@" + n.Nodes[2].Controller}, ",")
-	first.Set("controller.quorum.voters=", "controller.listener.names=", "listeners=PLAINTEXT://"+first.Address, "offsets.topic.replication.factor=1")
+	voters := "controller.quorum.voters=" +
+		strings.Join([]string{"1@" + first.Controller, "2@" + n.Nodes[1].Controller, "3@" + n.Nodes[2].Controller}, ",")
+	first.Set("controller.quorum.voters=", "controller.listener.names=", "listeners=PLAINTEXT://"+first.Address,
+		"offsets.topic.replication.factor=1")
 	n.run(id, []int{0}, do)
-	first.Set(voters, "controller.listener.names=CONTROLLER", "listeners=PLAINTEXT://"+first.Address+",CONTROLLER://"+first.Controller, "offsets.topic.replication.factor=")
+	first.Set(voters, "controller.listener.names=CONTROLLER", "listeners=PLAINTEXT://"+first.Address+",CONTROLLER://"+first.Controller,
+		"offsets.topic.replication.factor=")
 }
 
 // run starts nodes in an order, and later stops them together.
@@ -72,7 +75,8 @@ func (n *nodes) holds(topic string, want ...string) {
 	n.Helper()
 	ctx := limit(n.T)
 	n.groups++
-	client := n.Client(n.T, kgo.ConsumeTopics(topic), kgo.ConsumerGroup(fmt.Sprint("readers-", n.groups)), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
+	client := n.Client(n.T, kgo.ConsumeTopics(topic), kgo.ConsumerGroup(fmt.Sprint("readers-", n.groups)),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()))
 	defer client.Close()
 	var got []string
 	for len(got) < len(want) {

@@ -28,7 +28,8 @@ func TestClientsNeedRights(t *testing.T) {
 	refused := map[string]func(topic string) harness.Result{
 		"java": func(topic string) harness.Result {
 			config := commandConfig(t, loginOf("java", "SASL_PLAINTEXT", mechanism, "alice", "a")...)
-			return harness.JavaTools().Run(t, "x\n", "kafka-console-producer", "--bootstrap-server", at["SASL_PLAINTEXT"], "--command-config", config, "--topic", topic)
+			return harness.JavaTools().Run(t, "x\n", "kafka-console-producer", "--bootstrap-server", at["SASL_PLAINTEXT"],
+				"--command-config", config, "--topic", topic)
 		},
 		"librdkafka": func(topic string) harness.Result {
 			// PLAIN, for the librdkafka of most distributions has a fault in SCRAM that Kafka refuses too.
@@ -46,7 +47,8 @@ func TestClientsNeedRights(t *testing.T) {
 		if text := strings.ToLower(r.Stdout + r.Stderr); !strings.Contains(text, "authoriz") {
 			t.Errorf("%s writes without a right: %+v", c.Name(), r)
 		}
-		must("kafka-acls", "--add", "--producer", "--consumer", "--topic", topic, "--group", "readers-", "--resource-pattern-type", "prefixed", "--allow-principal", "User:alice")
+		must("kafka-acls", "--add", "--producer", "--consumer", "--topic", topic, "--group", "readers-",
+			"--resource-pattern-type", "prefixed", "--allow-principal", "User:alice")
 		mustTalk(t, c, at["SASL_PLAINTEXT"], topic, loginOf(c.Name(), "SASL_PLAINTEXT", mechanism, "alice", "a"))
 	}
 	r := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", at["SASL_PLAINTEXT"], "--list",

@@ -90,7 +90,9 @@ func TestACLOracle(t *testing.T) {
 // randomDecisions returns 100,000 questions about 2,500 sets of ACLs.
 func randomDecisions(r *rand.Rand) []comparison {
 	const sets, perSet = 2500, 40
-	operations := []auth.Operation{auth.Read, auth.Write, auth.Describe, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs, auth.Create}
+	operations := []auth.Operation{
+		auth.Read, auth.Write, auth.Describe, auth.Delete, auth.Alter, auth.DescribeConfigs, auth.AlterConfigs, auth.Create,
+	}
 	name := func() string {
 		if r.IntN(12) == 0 {
 			return "*"
@@ -114,9 +116,12 @@ func randomDecisions(r *rand.Rand) []comparison {
 		acls := map[auth.ACL]bool{}
 		for range r.IntN(12) {
 			acls[auth.ACL{
-				ResourceType: anyOf(r, auth.Topic, auth.Topic, auth.Topic, auth.Group), ResourceName: name(), PatternType: anyOf(r, auth.Literal, auth.Prefixed),
-				Principal: anyOf(r, "User:*", "User:a", "User:b", "Group:a"), Host: anyOf(r, "*", "*", "*", "10.0.0.1", "10.0.0.0/30", "10.0.0.1/32", "::/64", "10.0.0.0/31"),
-				Operation: anyOf(r, append(operations, auth.All, auth.All, auth.All)...), Permission: anyOf(r, auth.Allow, auth.Allow, auth.Allow, auth.Deny),
+				ResourceType: anyOf(r, auth.Topic, auth.Topic, auth.Topic, auth.Group), ResourceName: name(),
+				PatternType: anyOf(r, auth.Literal, auth.Prefixed),
+				Principal:   anyOf(r, "User:*", "User:a", "User:b", "Group:a"),
+				Host:        anyOf(r, "*", "*", "*", "10.0.0.1", "10.0.0.0/30", "10.0.0.1/32", "::/64", "10.0.0.0/31"),
+				Operation:   anyOf(r, append(operations, auth.All, auth.All, auth.All)...),
+				Permission:  anyOf(r, auth.Allow, auth.Allow, auth.Allow, auth.Deny),
 			}] = true
 		}
 		index := new(auth.Index).Change(nil, slices.Collect(maps.Keys(acls)))
@@ -148,12 +153,15 @@ func randomDecisions(r *rand.Rand) []comparison {
 func TestNameOracle(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
-	types := []asn1.ObjectIdentifier{{2, 5, 4, 3}, {2, 5, 4, 3}, {2, 5, 4, 6}, {2, 5, 4, 7}, {2, 5, 4, 8}, {2, 5, 4, 9}, {2, 5, 4, 10}, {2, 5, 4, 11}, {2, 5, 4, 5},
+	types := []asn1.ObjectIdentifier{{2, 5, 4, 3}, {2, 5, 4, 3}, {2, 5, 4, 6}, {2, 5, 4, 7}, {2, 5, 4, 8}, {2, 5, 4, 9},
+		{2, 5, 4, 10}, {2, 5, 4, 11}, {2, 5, 4, 5},
 		{0, 9, 2342, 19200300, 100, 1, 25}, {0, 9, 2342, 19200300, 100, 1, 1}, {1, 2, 840, 113549, 1, 9, 1}}
 	rules := []string{
-		"DEFAULT", "", "RULE:^CN=(.*?),.*$/$1/", "RULE:^CN=(.*?),.*$/$1/L,DEFAULT", "RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U , RULE:^C=(..)$/land-$1/",
+		"DEFAULT", "", "RULE:^CN=(.*?),.*$/$1/", "RULE:^CN=(.*?),.*$/$1/L,DEFAULT",
+		"RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U , RULE:^C=(..)$/land-$1/",
 		`RULE:(.*)\/(.*)/$2\$x$1/,DEFAULT`, "RULE:^CN=([^,]*)(,.*)?$/$1$11/", "RULE:nothing/x/,RULE:^O=(.*)$/$1$2/",
-		"RULE:CN=(.*?)(,.*)?/$1/", "RULE:.*/x/", "RULE:(.*)/$1@/", `RULE:(\w*=[^,]*),?.*/<$1>/`, "RULE:.*/$1/", "RULE:.*/a$/", "RULE:.*?(?<n>[a-z]+).*/${n}/", "RULE:(.*)/${n}/", `RULE:(.*)/x\$$1/L`,
+		"RULE:CN=(.*?)(,.*)?/$1/", "RULE:.*/x/", "RULE:(.*)/$1@/", `RULE:(\w*=[^,]*),?.*/<$1>/`, "RULE:.*/$1/",
+		"RULE:.*/a$/", "RULE:.*?(?<n>[a-z]+).*/${n}/", "RULE:(.*)/${n}/", `RULE:(.*)/x\$$1/L`,
 	}
 	var questions []comparison
 	for range 4000 {
@@ -198,10 +206,14 @@ func TestJAASOracle(t *testing.T) {
 	const plain, scram = auth.PlainModule, auth.ScramModule
 	var questions []comparison
 	for _, text := range []string{
-		plain + ` required username="a" password="b";`, scram + " REQUIRED username='a b' password=\"c\\\"d\\\\e\\tf\\101\\0601\" ;", plain + ` required;`,
-		plain + ` required username="a"`, plain + ` username="a";`, plain + ` required username=a password=b-c_d$e.f;`, plain + ` required user_a=;`, plain, "", ";", "required",
-		plain + ` required /* x */ user_alice = "x=y;z" // end`, plain + ` optional a="1" a="2";`, plain + ` required a="1"; ` + scram + ` required b="2";`,
-		plain + ` required user_é="ü";`, plain + ` required a="b" "c"="d";`, plain + ` required a="" b='';`, plain + ` required a=="b";`, plain + ` required a "b";`,
+		plain + ` required username="a" password="b";`, scram + " REQUIRED username='a b' password=\"c\\\"d\\\\e\\tf\\101\\0601\" ;",
+		plain + ` required;`,
+		plain + ` required username="a"`, plain + ` username="a";`, plain + ` required username=a password=b-c_d$e.f;`,
+		plain + ` required user_a=;`, plain, "", ";", "required",
+		plain + ` required /* x */ user_alice = "x=y;z" // end`, plain + ` optional a="1" a="2";`,
+		plain + ` required a="1"; ` + scram + ` required b="2";`,
+		plain + ` required user_é="ü";`, plain + ` required a="b" "c"="d";`, plain + ` required a="" b='';`,
+		plain + ` required a=="b";`, plain + ` required a "b";`,
 	} {
 		ours := "-"
 		if e, err := auth.ParseJAAS(text); err == nil {

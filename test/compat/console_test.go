@@ -29,7 +29,8 @@ type api struct {
 func openConsole(t *testing.T, b *harness.Broker) *api {
 	t.Helper()
 	address := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
-	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap", b.Address, "--name", "it", "--listener", "http://"+address,
+	p := harness.BrolgaTools().Start(t, filepath.Base(harness.Binary(t)), "console", "--bootstrap", b.Address,
+		"--name", "it", "--listener", "http://"+address,
 		"--state-file", filepath.Join(t.TempDir(), "console.json"))
 	p.Stdout.Until(t, 10*time.Second, "the console is there", func(text string) bool { return strings.Contains(text, address) })
 	return &api{t, "http://" + address + "/api/v1/clusters/it/"}
@@ -72,7 +73,9 @@ func TestConsole(t *testing.T) {
 	ask[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
 	keyless := ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
-	keyed := ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Key: &key, Value: &text}}, Copies: 10, Compression: "zstd"})
+	keyed := ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
+		Messages: []view.NewMessage{{Key: &key, Value: &text}}, Copies: 10, Compression: "zstd",
+	})
 	if len(keyless.Partitions) != 5 || len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 {
 		t.Errorf("written %+v and %+v", keyless.Partitions, keyed.Partitions)
 	}

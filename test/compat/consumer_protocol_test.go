@@ -102,7 +102,8 @@ func TestGroupChangesItsProtocol(t *testing.T) {
 			name := "online-" + c.older.Name()
 			shortGroup(t, b, name)
 			harness.CreateTopic(t, b.Address, name, 6)
-			older := harness.Join(t, c.older, b.Address, name, []string{name}, append(slices.Clone(shortTimeouts), "partition.assignment.strategy="+c.assignor)...)
+			older := harness.Join(t, c.older, b.Address, name, []string{name},
+				append(slices.Clone(shortTimeouts), "partition.assignment.strategy="+c.assignor)...)
 			awaitShares(t, []*harness.Member{older}, 6)
 			newer := harness.Join(t, c.newer, b.Address, name, []string{name}, newProtocol)
 			awaitShares(t, []*harness.Member{older, newer}, 3, 3)
@@ -125,7 +126,8 @@ func TestAssignmentInterval(t *testing.T) {
 	b := harness.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortest...)...)
 	shortGroup(t, b, "patient")
 	interval := func(ms string) {
-		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "patient", "--add-config", "consumer.assignment.interval.ms="+ms)
+		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "patient",
+			"--add-config", "consumer.assignment.interval.ms="+ms)
 	}
 	interval("3600000")
 	harness.CreateTopic(t, b.Address, "patient", 4)
@@ -162,7 +164,9 @@ func TestStaticConsumers(t *testing.T) {
 	before, _ := two.Assigned()
 	events := one.Events()
 	javas, librdkafkas := join(harness.Java(), "two"), join(harness.Librdkafka(), "two")
-	for usurper, want := range map[*harness.Member]string{javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member"} {
+	for usurper, want := range map[*harness.Member]string{
+		javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member",
+	} {
 		if said := usurper.Ended(t, time.Minute); !strings.Contains(said, want) {
 			t.Errorf("%s took the name of a living member and said %s", usurper.Name, said)
 		}

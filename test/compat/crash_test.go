@@ -81,8 +81,11 @@ func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "acks-all", 3)
 	harness.CreateTopic(t, b.Address, "acks-1", 3)
-	all := harness.NewFranz(t, b.Address, kgo.RecordRetries(1000), kgo.RequestRetries(1000), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
-	one := harness.NewFranz(t, b.Address, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(), kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
+	all := harness.NewFranz(t, b.Address, kgo.RecordRetries(1000), kgo.RequestRetries(1000), kgo.RetryBackoffFn(func(int) time.Duration {
+		return 50 * time.Millisecond
+	}))
+	one := harness.NewFranz(t, b.Address, kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite(),
+		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }))
 	promised := ledger{acked: map[string]string{}}
 	ctx, stop := context.WithCancel(t.Context())
 	var writers sync.WaitGroup

@@ -116,7 +116,8 @@ func describe(t *testing.T, b *harness.Broker, kind kmsg.ConfigResourceType, nam
 			continue
 		}
 		switch c.Name {
-		case "listeners", "advertised.listeners", "log.dirs", "controller.listener.names", "controller.quorum.voters", "listener.security.protocol.map":
+		case "listeners", "advertised.listeners", "log.dirs", "controller.listener.names", "controller.quorum.voters",
+			"listener.security.protocol.map":
 			continue
 		}
 		var chain []string

@@ -164,7 +164,8 @@ func dumpedGroup(t *testing.T, records map[string]groupRecord, want kadm.Describ
 		t.Fatalf("the group is %+v, was described as %+v", g, want)
 	}
 	m, d := g.Members[0], want.Members[0]
-	if m.MemberID != d.MemberID || g.Leader != d.MemberID || m.ClientID != "reader" || m.ClientHost != d.ClientHost || m.SessionTimeout != 3000 {
+	if m.MemberID != d.MemberID || g.Leader != d.MemberID || m.ClientID != "reader" || m.ClientHost != d.ClientHost ||
+		m.SessionTimeout != 3000 {
 		t.Errorf("the member is %+v, was described as %+v", m, d)
 	}
 	if !slices.Equal(m.Subscription.Topics, []string{"read"}) {

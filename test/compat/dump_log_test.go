@@ -70,7 +70,8 @@ func TestKafkaDumpsOurFiles(t *testing.T) {
 }
 
 // recordLine is a record as printed by kafka-dump-log.
-var recordLine = regexp.MustCompile(`(?m)^\| offset: (\d+) CreateTime: (\d+) keySize: (-?\d+) valueSize: (-?\d+) sequence: (-?\d+) headerKeys: \[(.*)\](?: key: (.*?))?(?: payload: (.*))?$`)
+var recordLine = regexp.MustCompile(`(?m)^\| offset: (\d+) CreateTime: (\d+) keySize: (-?\d+) valueSize: ` +
+	`(-?\d+) sequence: (-?\d+) headerKeys: \[(.*)\](?: key: (.*?))?(?: payload: (.*))?$`)
 
 func dumpedRecords(t *testing.T, b *harness.Broker, topic string, held []harness.Record) {
 	t.Helper()
@@ -142,7 +143,8 @@ func producerStates(t *testing.T, b *harness.Broker, topic string) string {
 	}
 	var lines []string
 	for _, p := range described[topic].Partitions.SortedProducers() {
-		lines = append(lines, fmt.Sprintf("producer %d epoch %d sequence %d timestamp %d", p.ProducerID, p.ProducerEpoch, p.LastSequence, p.LastTimestamp))
+		lines = append(lines, fmt.Sprintf("producer %d epoch %d sequence %d timestamp %d",
+			p.ProducerID, p.ProducerEpoch, p.LastSequence, p.LastTimestamp))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -175,7 +177,8 @@ func dumpedEpochs(t *testing.T, b *harness.Broker, held []harness.Record, d writ
 	text := dumpLog(t, partitionFiles(t, b, "mixed-0", ".log"))
 	var lines []string
 	last := ""
-	for _, m := range regexp.MustCompile(`baseOffset: (\d+) lastOffset: (\d+) .*partitionLeaderEpoch: (\d+) `).FindAllStringSubmatch(text, -1) {
+	for _, m := range regexp.MustCompile(`baseOffset: (\d+) lastOffset: (\d+) .*partitionLeaderEpoch: (\d+) `).FindAllStringSubmatch(text,
+		-1) {
 		offset, _ := strconv.ParseInt(m[1], 10, 64)
 		end, _ := strconv.ParseInt(m[2], 10, 64)
 		if end < d.start || m[3] == last {

@@ -62,7 +62,8 @@ func TestKafkaDumpsOurTransactions(t *testing.T) {
 			t.Fatalf("value %s: %v", m[2], err)
 		}
 		v := value.Data
-		if open := v.TransactionStatus == "Ongoing" || strings.HasPrefix(v.TransactionStatus, "Prepare"); open != (len(v.TransactionPartitions) == 1 && v.TransactionPartitions[0].Topic == "orders") {
+		if open := v.TransactionStatus == "Ongoing" || strings.HasPrefix(v.TransactionStatus,
+			"Prepare"); open != (len(v.TransactionPartitions) == 1 && v.TransactionPartitions[0].Topic == "orders") {
 			t.Errorf("status %s has the partitions %v", v.TransactionStatus, v.TransactionPartitions)
 		}
 		states = append(states, v.TransactionStatus)

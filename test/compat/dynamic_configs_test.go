@@ -53,10 +53,12 @@ var dynamicDifferences = []struct{ key, value, answer string }{
 	{"", "1e400", "INVALID_* Invalid value 1e400 for configuration *: Not a number of type DOUBLE"},
 	// Kafka's messages are "/ by zero" and "begin 0, end -1, length 1", or contain class names.
 	{"log.cleaner.threads", "0", "INVALID_REQUEST log.cleaner.threads must be at least 1: *"},
-	{"max.connections.per.ip.overrides", "", "INVALID_REQUEST Error parsing configuration property 'max.connections.per.ip.overrides': * is not of the form host:limit"},
+	{"max.connections.per.ip.overrides", "",
+		"INVALID_REQUEST Error parsing configuration property 'max.connections.per.ip.overrides': * is not of the form host:limit"},
 	{"metric.reporters", "", "INVALID_REQUEST Invalid value * for configuration metric.reporters: Class * could not be found."},
 	// If there are two errors, the other one is reported.
-	{"log.cleanup.policy", "a,a", "INVALID_REQUEST Invalid value a for configuration log.cleanup.policy: String must be one of: compact, delete"},
+	{"log.cleanup.policy", "a,a",
+		"INVALID_REQUEST Invalid value a for configuration log.cleanup.policy: String must be one of: compact, delete"},
 	// Kafka can open and close listeners at run time, and change more settings that only take
 	// effect at start in brolga.
 	{"config.providers", "", "INVALID_REQUEST config.providers is read when the broker starts: *"},
@@ -230,7 +232,9 @@ func parseOperations(text string) []operation {
 
 // hasLegacy reports whether AlterConfigs can express the operations.
 func hasLegacy(kind, ops string) bool {
-	return kind != "create" && !slices.ContainsFunc(parseOperations(ops), func(o operation) bool { return o.op != kmsg.IncrementalAlterConfigOpSet })
+	return kind != "create" && !slices.ContainsFunc(parseOperations(ops), func(o operation) bool {
+		return o.op != kmsg.IncrementalAlterConfigOpSet
+	})
 }
 
 // change validates a config change without applying it. It returns "ok", or the name and

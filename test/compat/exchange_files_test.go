@@ -53,7 +53,9 @@ func remove(t *testing.T, file string) {
 // those of another.
 func moveCheckpoints(t *testing.T, from, to *harness.Broker, topics []string) {
 	t.Helper()
-	for _, name := range []string{"recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint"} {
+	for _, name := range []string{
+		"recovery-point-offset-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint", "cleaner-offset-checkpoint",
+	} {
 		about := func(line string) bool {
 			topic, _, _ := strings.Cut(line, " ")
 			return slices.Contains(topics, topic)

@@ -114,7 +114,8 @@ func TestMixedGroup(t *testing.T) {
 	members := []*harness.Member{
 		harness.Join(t, harness.Java(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
 		harness.Join(t, harness.OldJava(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, javaRange)...),
-		harness.Join(t, harness.Librdkafka(), b.Address, "mixed", []string{"mixed"}, append(shortTimeouts, "partition.assignment.strategy=range")...),
+		harness.Join(t, harness.Librdkafka(), b.Address, "mixed", []string{"mixed"},
+			append(shortTimeouts, "partition.assignment.strategy=range")...),
 	}
 	awaitShares(t, members, 2, 2, 2)
 	harness.Send(t, harness.Franz{}, b.Address, harness.To("mixed"), spread(6, 10, "x"))
@@ -135,7 +136,8 @@ func TestStaticMembers(t *testing.T) {
 			topic, group := "static-"+c.Name(), "static-"+c.Name()
 			harness.CreateTopic(t, b.Address, topic, 4)
 			join := func(instance string) *harness.Member {
-				return harness.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=20000", "heartbeat.interval.ms=300", "group.instance.id="+instance)
+				return harness.Join(t, c, b.Address, group, []string{topic}, "session.timeout.ms=20000", "heartbeat.interval.ms=300",
+					"group.instance.id="+instance)
 			}
 			one := join("one")
 			awaitShares(t, []*harness.Member{one}, 4)

@@ -28,8 +28,12 @@ func oddRecords() []harness.Record {
 		{Key: []byte("мой ключ"), Value: []byte("鶴は千年 🦩")},
 		{Key: []byte{0, 1, 255}, Value: []byte{0, 10, 13, 9, 128, 255}},
 		{Key: []byte("long"), Value: bytes.Repeat([]byte("0123456789"), 5000)},
-		{Key: []byte("header"), Value: []byte("x"), Headers: []harness.Header{{Key: "trace", Value: []byte("abc")}, {Key: "empty", Value: []byte{}}}},
-		{Key: []byte("same name"), Value: []byte("x"), Headers: []harness.Header{{Key: "h", Value: []byte("1")}, {Key: "h", Value: []byte{2, 0}}}},
+		{Key: []byte("header"), Value: []byte("x"), Headers: []harness.Header{
+			{Key: "trace", Value: []byte("abc")}, {Key: "empty", Value: []byte{}},
+		}},
+		{Key: []byte("same name"), Value: []byte("x"), Headers: []harness.Header{
+			{Key: "h", Value: []byte("1")}, {Key: "h", Value: []byte{2, 0}},
+		}},
 	}
 	for i := range records {
 		records[i].Timestamp = earlier() + int64(i)
@@ -77,7 +81,9 @@ func TestNullHeader(t *testing.T) {
 	for _, writer := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka(), harness.OldJava()} {
 		topic := "null-header-" + writer.Name()
 		harness.CreateTopic(t, b.Address, topic, 1)
-		sent := harness.Record{Timestamp: earlier(), Value: []byte("x"), Headers: []harness.Header{{Key: "null", Value: nil}, {Key: "empty", Value: []byte{}}}}
+		sent := harness.Record{
+			Timestamp: earlier(), Value: []byte("x"), Headers: []harness.Header{{Key: "null", Value: nil}, {Key: "empty", Value: []byte{}}},
+		}
 		harness.Send(t, writer, b.Address, harness.To(topic), []harness.Record{sent})
 		for _, reader := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka()} {
 			got := reader.Consume(t, b.Address, "", []string{topic}, 1)

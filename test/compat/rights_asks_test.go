@@ -101,7 +101,8 @@ func (n names) tame(r kmsg.Request) {
 		r.Markers[0].Topics[0].Partitions = []int32{77}
 	case *kmsg.CreateACLsRequest:
 		c := &r.Creations[0]
-		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Principal, c.Host, c.Operation, c.PermissionType = 2, "z", 3, "User:nobody", "*", 3, 3
+		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Principal, c.Host, c.Operation, c.PermissionType = 2,
+			"z", 3, "User:nobody", "*", 3, 3
 	case *kmsg.DeleteACLsRequest:
 		f, nobody := &r.Filters[0], "User:nobody"
 		f.ResourceType, f.ResourceName, f.ResourcePatternType, f.Principal, f.Host, f.Operation, f.PermissionType = 1, nil, 1, &nobody, nil, 1, 1
@@ -149,7 +150,8 @@ func (n names) fill(v reflect.Value) {
 		m.Call(nil)
 	}
 	text := map[string]string{
-		"Topic": n.topic, "Group": n.group, "Groups": n.group, "GroupID": n.group, "GroupIDs": n.group, "CoordinatorKey": n.group, "CoordinatorKeys": n.group,
+		"Topic": n.topic, "Group": n.group, "Groups": n.group, "GroupID": n.group, "GroupIDs": n.group, "CoordinatorKey": n.group,
+		"CoordinatorKeys":      n.group,
 		"SubscribedTopicNames": n.topic,
 		"TransactionalID":      n.txn, "TransactionID": n.txn, "TransactionalIDs": n.txn, "ProtocolType": "consumer", "MemberID": "",
 	}
@@ -175,7 +177,8 @@ func (n names) fill(v reflect.Value) {
 			n.fill(f.Index(0))
 		case f.Kind() == reflect.Struct:
 			n.fill(f)
-		case name == "ValidateOnly", name == "IncludeAuthorizedOperations", name == "IncludeTopicAuthorizedOperations", name == "IncludeClusterAuthorizedOperations":
+		case name == "ValidateOnly", name == "IncludeAuthorizedOperations", name == "IncludeTopicAuthorizedOperations",
+			name == "IncludeClusterAuthorizedOperations":
 			f.SetBool(true)
 		case name == "Acks", name == "Timestamp":
 			f.SetInt(-1)

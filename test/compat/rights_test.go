@@ -86,7 +86,8 @@ type underTest struct {
 	names          names
 }
 
-const rightsUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="a" user_admin="a" user_alice="p";`
+const rightsUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" ` +
+	`password="a" user_admin="a" user_alice="p";`
 
 func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) *harness.Broker, oldest *kversion.Versions) *underTest {
 	login := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
@@ -96,7 +97,10 @@ func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) 
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin;User:ANONYMOUS")
 	harness.CreateTopic(t, b.Address, "t", 1)
 	alice := kgo.SASL(plain.Auth{User: "alice", Pass: "p"}.AsMechanism())
-	u := &underTest{name: name, admin: harness.NewFranz(t, b.Address), newest: harness.NewFranz(t, login, alice, kgo.ClientID("newest")), oldest: harness.NewFranz(t, login, alice, kgo.ClientID("oldest"), kgo.MaxVersions(oldest))}
+	u := &underTest{
+		name: name, admin: harness.NewFranz(t, b.Address), newest: harness.NewFranz(t, login, alice, kgo.ClientID("newest")),
+		oldest: harness.NewFranz(t, login, alice, kgo.ClientID("oldest"), kgo.MaxVersions(oldest)),
+	}
 	known, err := harness.Admin(t, b.Address).ListTopics(t.Context(), "t")
 	if err != nil {
 		t.Fatal(err)
@@ -138,7 +142,8 @@ func (u *underTest) set(t *testing.T, rules []rule) {
 	set := kmsg.NewPtrCreateACLsRequest()
 	for _, a := range rules {
 		c := kmsg.NewCreateACLsRequestCreation()
-		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Principal, c.Host, c.Operation, c.PermissionType = a.kind, a.name, 4, "User:alice", "*", a.op, a.permission
+		c.ResourceType, c.ResourceName, c.ResourcePatternType, c.Principal, c.Host, c.Operation, c.PermissionType = a.kind,
+			a.name, 4, "User:alice", "*", a.op, a.permission
 		if a.kind == kmsg.ACLResourceTypeCluster {
 			c.ResourcePatternType = 3
 		}

@@ -34,7 +34,8 @@ func schemaKey(subject string, version int) string {
 
 func (r *registry) put(subject string, version int, schema string) {
 	fmt.Fprintf(r.Stdin, "put %s %d %s\n", subject, version, schema)
-	r.schemas[schemaKey(subject, version)] = fmt.Sprintf(`{"subject":"%s","version":%d,"id":1,"schema":"%s","deleted":false}`, subject, version, schema)
+	r.schemas[schemaKey(subject, version)] = fmt.Sprintf(`{"subject":"%s","version":%d,"id":1,"schema":"%s","deleted":false}`,
+		subject, version, schema)
 }
 
 func (r *registry) delete(subject string, version int) {
@@ -75,7 +76,8 @@ func (r *registry) close(t *testing.T) {
 // the latest record of each key, and every restart reads it to the end.
 func TestSchemaStore(t *testing.T) {
 	t.Parallel()
-	b := harness.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001", "log.cleaner.delete.retention.ms=100")
+	b := harness.Start(t, "log.roll.ms=300", "log.cleaner.backoff.ms=100", "log.cleaner.min.cleanable.ratio=0.001",
+		"log.cleaner.delete.retention.ms=100")
 	r := openRegistry(t, b, map[string]string{})
 	for i := range 50 {
 		r.put("birds", 1, fmt.Sprint("edition ", i))

@@ -31,7 +31,8 @@ func TestSecureCommand(t *testing.T) {
 		return string(out)
 	}
 	brolga("secure", "--port", fmt.Sprint(port))
-	server := harness.RunServer(t, dir, "brolga-secure/server.properties", "--override", "console.listener=none", "--override", "metrics.listener=none",
+	server := harness.RunServer(t, dir, "brolga-secure/server.properties", "--override", "console.listener=none",
+		"--override", "metrics.listener=none",
 		"--override", "group.initial.rebalance.delay.ms=0")
 	server.Stdout.Until(t, 20*time.Second, "start", func(log string) bool { return strings.Contains(log, "Kafka Server started") })
 	clients := filepath.Join(dir, "brolga-secure", "clients")
@@ -51,7 +52,8 @@ func TestSecureCommand(t *testing.T) {
 
 	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		topic := "by-" + tools.Name
-		if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", clients+"/client.properties", "--create", "--topic", topic); r.Code != 0 {
+		if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", address, "--command-config", clients+"/client.properties",
+			"--create", "--topic", topic); r.Code != 0 {
 			t.Errorf("tools of %s: %+v", tools.Name, r)
 		}
 	}
@@ -67,7 +69,9 @@ func TestSecureCommand(t *testing.T) {
 		t.Errorf("the broker answers who has neither TLS nor a login: %+v", r)
 	}
 
-	server.Stdout.Until(t, 30*time.Second, "reload", func(log string) bool { return strings.Contains(log, "Listener SASL_SSL has new certificates") })
+	server.Stdout.Until(t, 30*time.Second, "reload", func(log string) bool {
+		return strings.Contains(log, "Listener SASL_SSL has new certificates")
+	})
 	if serial() == before {
 		t.Error("the node shows the old certificate")
 	}

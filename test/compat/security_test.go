@@ -93,7 +93,8 @@ func TestClientsOverTLS(t *testing.T) {
 	for _, tools := range []harness.Tools{harness.BrolgaTools(), harness.JavaTools()} {
 		t.Run("tools of "+tools.Name, func(t *testing.T) {
 			config := commandConfig(t, append(tlsOf(t, "java"), "security.protocol=SSL")...)
-			if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", at["SSL"], "--command-config", config, "--list"); r.Code != 0 || !strings.Contains(r.Stdout, "tls-kcat\n") {
+			if r := tools.Run(t, "", "kafka-topics", "--bootstrap-server", at["SSL"], "--command-config", config, "--list"); r.Code != 0 ||
+				!strings.Contains(r.Stdout, "tls-kcat\n") {
 				t.Errorf("%+v", r)
 			}
 		})
@@ -120,25 +121,30 @@ func loginOf(client, protocol, mechanism, user, password string) []string {
 	if mechanism == "PLAIN" {
 		module = "plain.PlainLoginModule"
 	}
-	return append(all, fmt.Sprintf("sasl.jaas.config=org.apache.kafka.common.security.%s required username=%q password=%q;", module, user, password))
+	return append(all, fmt.Sprintf("sasl.jaas.config=org.apache.kafka.common.security.%s required username=%q password=%q;",
+		module, user, password))
 }
 
 // TestClientsLogIn: all mechanisms, with and without TLS. A wrong password is reported, and
 // requests without a login are not answered.
 func TestClientsLogIn(t *testing.T) {
 	t.Parallel()
-	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="n" user_node="n" user_alice="pa,ss=";`
+	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="n" ` +
+		`user_node="n" user_alice="pa,ss=";`
 	b, at := secured(t, []string{"SASL_PLAINTEXT", "SASL_SSL"}, "inter.broker.listener.name=SASL_PLAINTEXT",
 		"sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512", "sasl.mechanism.inter.broker.protocol=PLAIN",
 		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+plain, "listener.name.sasl_ssl.plain.sasl.jaas.config="+plain,
 		"listener.name.sasl_ssl.plain.connections.max.reauth.ms=2500")
 	for _, credential := range []string{"SCRAM-SHA-256=[iterations=8192,password=pa,ss=]", "SCRAM-SHA-512=[password=pa,ss=]"} {
-		if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "users", "--entity-name", "alice",
+		if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "users",
+			"--entity-name", "alice",
 			"--add-config", credential); r.Code != 0 {
 			t.Fatalf("%+v", r)
 		}
 	}
-	for protocol, mechanisms := range map[string][]string{"SASL_PLAINTEXT": {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, "SASL_SSL": {"PLAIN", "SCRAM-SHA-512"}} {
+	for protocol, mechanisms := range map[string][]string{
+		"SASL_PLAINTEXT": {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"}, "SASL_SSL": {"PLAIN", "SCRAM-SHA-512"},
+	} {
 		for _, mechanism := range mechanisms {
 			for _, c := range []harness.Client{harness.Java(), harness.Librdkafka()} {
 				t.Run(protocol+" "+mechanism+" "+c.Name(), func(t *testing.T) {

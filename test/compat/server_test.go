@@ -40,8 +40,10 @@ func TestServerRefusesBadConfig(t *testing.T) {
 	for _, tt := range []struct{ name, want, arg, value string }{
 		{"bad number", "Invalid value many for configuration num.partitions: Not a number of type INT", "--override", "num.partitions=many"},
 		{"out of range", "Invalid value 0 for configuration num.partitions: Value must be at least 1", "--override", "num.partitions=0"},
-		{"listener without protocol", "Error creating broker listeners from '[FOO://127.0.0.1:0]': No security protocol defined for listener FOO", "--override", "listeners=FOO://127.0.0.1:0"},
-		{"unroutable", "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.", "--override", "advertised.listeners=PLAINTEXT://0.0.0.0:9092"},
+		{"listener without protocol", "Error creating broker listeners from '[FOO://127.0.0.1:0]': No security protocol defined for listener FOO",
+			"--override", "listeners=FOO://127.0.0.1:0"},
+		{"unroutable", "advertised.listeners cannot use the nonroutable meta-address 0.0.0.0. Use a routable IP address.",
+			"--override", "advertised.listeners=PLAINTEXT://0.0.0.0:9092"},
 		{"no quorum", `Missing required configuration "controller.listener.names" which has no default value.`, file, ""},
 		{"no file", "no such file or directory", "missing.properties", ""},
 	} {
@@ -132,11 +134,13 @@ func TestServerKeepsItsIdentity(t *testing.T) {
 	onlyBrolga(t)
 	b := harness.Start(t)
 	b.Stop(t)
-	p := server(t, "--override", "log.dirs="+filepath.Join(b.Dir, "data"), "--override", "node.id=7", "--override", "listeners=PLAINTEXT://127.0.0.1:0")
+	p := server(t, "--override", "log.dirs="+filepath.Join(b.Dir, "data"), "--override", "node.id=7",
+		"--override", "listeners=PLAINTEXT://127.0.0.1:0")
 	if code := p.Wait(t, 10*time.Second); code != 1 {
 		t.Errorf("exit code %d", code)
 	}
-	if said := strings.TrimSpace(p.Stderr.String()); !strings.Contains(said, "belongs to node 1, but this node is 7") || strings.Contains(said, "\n") {
+	if said := strings.TrimSpace(p.Stderr.String()); !strings.Contains(said, "belongs to node 1, but this node is 7") ||
+		strings.Contains(said, "\n") {
 		t.Errorf("said %q", said)
 	}
 }

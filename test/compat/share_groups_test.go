@@ -74,12 +74,14 @@ func TestShareGroupLimits(t *testing.T) {
 	b := harness.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
 	harness.CreateTopic(t, b.Address, "pile", 1)
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "holders", "--add-config",
-		"share.auto.offset.reset=earliest,share.partition.max.record.locks=100,share.renew.acknowledge.enable=false,share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
+		"share.auto.offset.reset=earliest,share.partition.max.record.locks=100,share.renew.acknowledge.enable=false,"+
+			"share.session.timeout.ms=2000,share.heartbeat.interval.ms=300")
 	sendTexts(t, b, "pile", append([]string{"renew"}, slices.Repeat([]string{"hold"}, 119)...)...)
 	worker := harness.JavaProgram(t, "broker", "ShareWorker", b.Address, "holders", "pile")
 	harness.Eventually(t, time.Minute, func() error {
 		said := worker.Stdout.String()
-		if held := strings.Count(said, "\thold\n"); held != 99 || strings.Count(said, "\t1\trenew\n") != 1 || !strings.Contains(said, "failed\tInvalidRecordStateException\n") {
+		if held := strings.Count(said, "\thold\n"); held != 99 || strings.Count(said, "\t1\trenew\n") != 1 ||
+			!strings.Contains(said, "failed\tInvalidRecordStateException\n") {
 			return fmt.Errorf("%d records are held, and the member said\n%s", held, strings.ReplaceAll(said, "\thold\n", " "))
 		}
 		return nil
@@ -100,13 +102,15 @@ func TestShareGroupLimits(t *testing.T) {
 // up goes to the dead-letter topic.
 func TestShareConsumer(t *testing.T) {
 	t.Parallel()
-	b := harness.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.", "num.partitions=8",
+	b := harness.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.",
+		"num.partitions=8",
 		"group.share.min.heartbeat.interval.ms=100")
 	harness.CreateTopic(t, b.Address, "work", 1)
 	settings := func(configs string) {
 		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "workers", "--add-config", configs)
 	}
-	settings("share.auto.offset.reset=earliest,share.delivery.count.limit=3,share.isolation.level=read_committed,share.heartbeat.interval.ms=300," +
+	settings("share.auto.offset.reset=earliest,share.delivery.count.limit=3,share.isolation.level=read_committed," +
+		"share.heartbeat.interval.ms=300," +
 		"share.record.lock.duration.ms=20000,errors.deadletterqueue.topic.name=dead.work,errors.deadletterqueue.copy.record.enable=true")
 	sendTexts(t, b, "work", "accept", "release", "reject", "renew", "accept")
 	abortText(t, b, "work", "aborted")

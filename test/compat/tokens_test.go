@@ -55,13 +55,16 @@ func franzToken(p *oauthtest.Provider, user string) sasl.Mechanism {
 	})
 }
 
-// TestClientsWithTokens: tools and clients log in with tokens of an identity provider. Whoever has none, or one for another cluster, is refused.
+// TestClientsWithTokens: tools and clients log in with tokens of an identity provider. Whoever has none, or one for another
+// cluster, is refused.
 func TestClientsWithTokens(t *testing.T) {
 	t.Parallel()
 	p := oauthtest.Start(t, time.Hour)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "inter.broker.listener.name=SASL_PLAINTEXT",
-		"sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
-		"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="+oauthPackage+`OAuthBearerLoginModule required clientId="node" clientSecret="node";`)...)
+		"sasl.enabled.mechanisms=OAUTHBEARER", "sasl.mechanism.inter.broker.protocol=OAUTHBEARER",
+		"sasl.oauthbearer.token.endpoint.url="+p.TokenURL(),
+		"listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config="+oauthPackage+
+			`OAuthBearerLoginModule required clientId="node" clientSecret="node";`)...)
 	address := at["SASL_PLAINTEXT"]
 	harness.CreateTopic(t, b.Address, "t", 1)
 	list := func(tools harness.Tools, secret string) harness.Result {
@@ -73,7 +76,8 @@ func TestClientsWithTokens(t *testing.T) {
 			t.Errorf("tools of %s: %+v", tools.Name, r)
 		}
 	}
-	if r := list(harness.BrolgaTools(), "wrong"); r.Code == 0 || !strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
+	if r := list(harness.BrolgaTools(), "wrong"); r.Code == 0 ||
+		!strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
 		t.Errorf("a wrong secret: %+v", r)
 	}
 	for audience, right := range map[string]bool{oauthtest.Audience: true, "other": false} {
@@ -87,7 +91,8 @@ func TestClientsWithTokens(t *testing.T) {
 			t.Errorf("audience %s: %v", audience, err)
 		}
 	}
-	if log := b.Log(); !strings.Contains(log, `Failed authentication: {"status":"invalid_token"}`) || !strings.Contains(log, "invalid audience") {
+	if log := b.Log(); !strings.Contains(log, `Failed authentication: {"status":"invalid_token"}`) ||
+		!strings.Contains(log, "invalid audience") {
 		t.Error("the log does not tell why a token was refused")
 	}
 }
@@ -101,9 +106,11 @@ func TestClientsLogInAgain(t *testing.T) {
 	p := oauthtest.Start(t, life)
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, append(checked(p), "sasl.enabled.mechanisms=OAUTHBEARER,PLAIN",
 		fmt.Sprintf("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=%d", life.Milliseconds()),
-		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_plain-java="x" user_plain-librdkafka="x" user_plain-franz="x";`)...)
+		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule `+
+			`required user_plain-java="x" user_plain-librdkafka="x" user_plain-franz="x";`)...)
 	address := at["SASL_PLAINTEXT"]
-	if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address, "--alter", "--entity-type", "broker-loggers", "--entity-name", "1",
+	if r := harness.BrolgaTools().Run(t, "", "kafka-configs", "--bootstrap-server", b.Address,
+		"--alter", "--entity-type", "broker-loggers", "--entity-name", "1",
 		"--add-config", "kafka.authorizer.logger=DEBUG"); r.Code != 0 {
 		t.Fatalf("%+v", r)
 	}

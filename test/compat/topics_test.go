@@ -37,15 +37,22 @@ func TestCreateTopics(t *testing.T) {
 		{"the broker's defaults", "defaults", -1, -1, nil, nil, ""},
 		{"there already", "there", 1, 1, nil, kerr.TopicAlreadyExists, "Topic 'there' already exists."},
 		{"no partitions", "none", 0, 1, nil, kerr.InvalidPartitions, "Number of partitions was set to an invalid non-positive value."},
-		{"no replicas", "none", 1, 0, nil, kerr.InvalidReplicationFactor, "Replication factor must be larger than 0, or -1 to use the default value."},
-		{"more replicas than brokers", "none", 1, 3, nil, kerr.InvalidReplicationFactor, "Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because only 1 broker(s) are registered or some brokers have all their log directories cordoned."},
-		{"illegal name", "a b", 1, 1, nil, kerr.InvalidTopicException, "Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"},
+		{"no replicas", "none", 1, 0, nil, kerr.InvalidReplicationFactor,
+			"Replication factor must be larger than 0, or -1 to use the default value."},
+		{"more replicas than brokers", "none", 1, 3, nil, kerr.InvalidReplicationFactor,
+			"Unable to replicate the partition 3 time(s): The target replication factor of 3 cannot be reached because " +
+				"only 1 broker(s) are registered or some brokers have all their log directories cordoned."},
+		{"illegal name", "a b", 1, 1, nil, kerr.InvalidTopicException,
+			"Topic name is invalid: 'a b' contains one or more characters other than ASCII alphanumerics, '.', '_' and '-'"},
 		{"empty name", "", 1, 1, nil, kerr.InvalidTopicException, "Topic name is invalid: the empty string is not allowed"},
 		{"dots", "..", 1, 1, nil, kerr.InvalidTopicException, "Topic name is invalid: '..' is not allowed"},
-		{"long name", strings.Repeat("x", 250), 1, 1, nil, kerr.InvalidTopicException, "Topic name is invalid: the length of '" + strings.Repeat("x", 250) + "' is longer than the max allowed length 249"},
+		{"long name", strings.Repeat("x", 250), 1, 1, nil, kerr.InvalidTopicException,
+			"Topic name is invalid: the length of '" + strings.Repeat("x", 250) + "' is longer than the max allowed length 249"},
 		{"unknown config", "none", 1, 1, map[string]*string{"foo": ptr("1")}, kerr.InvalidConfig, "Unknown topic config name: foo"},
-		{"bad config", "none", 1, 1, map[string]*string{"retention.ms": ptr("soon")}, kerr.InvalidConfig, "Invalid value soon for configuration retention.ms: Not a number of type LONG"},
-		{"config out of range", "none", 1, 1, map[string]*string{"segment.bytes": ptr("10")}, kerr.InvalidConfig, "Invalid value 10 for configuration segment.bytes: Value must be at least 1048576"},
+		{"bad config", "none", 1, 1, map[string]*string{"retention.ms": ptr("soon")}, kerr.InvalidConfig,
+			"Invalid value soon for configuration retention.ms: Not a number of type LONG"},
+		{"config out of range", "none", 1, 1, map[string]*string{"segment.bytes": ptr("10")}, kerr.InvalidConfig,
+			"Invalid value 10 for configuration segment.bytes: Value must be at least 1048576"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -169,7 +176,8 @@ func TestAutoCreation(t *testing.T) {
 		}
 	}
 	bad := harness.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(1))
-	if err := bad.ProduceSync(t.Context(), &kgo.Record{Topic: "$#!", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.InvalidTopicException) {
+	if err := bad.ProduceSync(t.Context(),
+		&kgo.Record{Topic: "$#!", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.InvalidTopicException) {
 		t.Errorf("an illegal name: %v", err)
 	}
 }
@@ -178,7 +186,8 @@ func TestAutoCreationOff(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "auto.create.topics.enable=false")
 	client := harness.NewFranz(t, b.Address, kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(2))
-	if err := client.ProduceSync(t.Context(), &kgo.Record{Topic: "missing", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
+	if err := client.ProduceSync(t.Context(),
+		&kgo.Record{Topic: "missing", Value: []byte("x")}).FirstErr(); !errors.Is(err, kerr.UnknownTopicOrPartition) {
 		t.Errorf("a missing topic: %v", err)
 	}
 	topics, err := kadm.NewClient(client).ListTopics(t.Context())
@@ -227,7 +236,8 @@ func TestAlterConfigs(t *testing.T) {
 		return r[0].Err
 	}
 	expect("retention.ms", "1000 DYNAMIC_TOPIC_CONFIG [retention.ms=1000 DYNAMIC_TOPIC_CONFIG]")
-	expect("segment.bytes", "2000000 STATIC_BROKER_CONFIG [log.segment.bytes=2000000 STATIC_BROKER_CONFIG, log.segment.bytes=1073741824 DEFAULT_CONFIG]")
+	expect("segment.bytes",
+		"2000000 STATIC_BROKER_CONFIG [log.segment.bytes=2000000 STATIC_BROKER_CONFIG, log.segment.bytes=1073741824 DEFAULT_CONFIG]")
 	expect("cleanup.policy", "delete DEFAULT_CONFIG [log.cleanup.policy=delete DEFAULT_CONFIG]")
 
 	for _, step := range []struct {
@@ -240,8 +250,10 @@ func TestAlterConfigs(t *testing.T) {
 		{kadm.SetConfig, "retention.ms", "5000", nil, "5000 DYNAMIC_TOPIC_CONFIG [retention.ms=5000 DYNAMIC_TOPIC_CONFIG]"},
 		{kadm.SetConfig, "retention.ms", "soon", kerr.InvalidConfig, "5000 DYNAMIC_TOPIC_CONFIG [retention.ms=5000 DYNAMIC_TOPIC_CONFIG]"},
 		{kadm.SetConfig, "foo", "1", kerr.InvalidConfig, "missing"},
-		{kadm.AppendConfig, "cleanup.policy", "compact", nil, "delete,compact DYNAMIC_TOPIC_CONFIG [cleanup.policy=delete,compact DYNAMIC_TOPIC_CONFIG, log.cleanup.policy=delete DEFAULT_CONFIG]"},
-		{kadm.SubtractConfig, "cleanup.policy", "delete", nil, "compact DYNAMIC_TOPIC_CONFIG [cleanup.policy=compact DYNAMIC_TOPIC_CONFIG, log.cleanup.policy=delete DEFAULT_CONFIG]"},
+		{kadm.AppendConfig, "cleanup.policy", "compact", nil,
+			"delete,compact DYNAMIC_TOPIC_CONFIG [cleanup.policy=delete,compact DYNAMIC_TOPIC_CONFIG, log.cleanup.policy=delete DEFAULT_CONFIG]"},
+		{kadm.SubtractConfig, "cleanup.policy", "delete", nil,
+			"compact DYNAMIC_TOPIC_CONFIG [cleanup.policy=compact DYNAMIC_TOPIC_CONFIG, log.cleanup.policy=delete DEFAULT_CONFIG]"},
 		{kadm.AppendConfig, "retention.ms", "1", kerr.InvalidConfig, "5000 DYNAMIC_TOPIC_CONFIG [retention.ms=5000 DYNAMIC_TOPIC_CONFIG]"},
 	} {
 		if err := alter(step.op, step.key, step.value); !errors.Is(err, step.err) {
@@ -259,7 +271,9 @@ func TestAlteredLimitCounts(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "limited", 1)
 	big := []harness.Record{harness.Text("k", strings.Repeat("x", 20_000))}
 	harness.Send(t, harness.Franz{}, b.Address, harness.To("limited"), big)
-	r, err := admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Op: kadm.SetConfig, Name: "max.message.bytes", Value: ptr("10000")}}, "limited")
+	r, err := admin.AlterTopicConfigs(t.Context(), []kadm.AlterConfig{
+		{Op: kadm.SetConfig, Name: "max.message.bytes", Value: ptr("10000")},
+	}, "limited")
 	if err != nil || r[0].Err != nil {
 		t.Fatal(err, r)
 	}

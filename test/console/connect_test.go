@@ -28,7 +28,9 @@ type fakeConnect struct {
 }
 
 const (
-	failedTask  = `{"id":0,"state":"FAILED","worker_id":"127.0.0.1:8083","trace":"org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler\n\tat org.apache.kafka.connect.runtime.errors.RetryWithToleranceOperator.execAndHandleError(RetryWithToleranceOperator.java:260)"}`
+	failedTask = `{"id":0,"state":"FAILED","worker_id":"127.0.0.1:8083","trace":"org.apache.kafka.connect.errors.ConnectException: ` +
+		`Tolerance exceeded in error handler\n\tat ` +
+		`org.apache.kafka.connect.runtime.errors.RetryWithToleranceOperator.execAndHandleError(RetryWithToleranceOperator.java:260)"}`
 	runningTask = `{"id":0,"state":"RUNNING","worker_id":"127.0.0.1:8083"}`
 )
 
@@ -44,9 +46,12 @@ func (f *fakeConnect) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case "GET /":
 		io.WriteString(w, `{"version":"4.4.0","commit":"x","kafka_cluster_id":"y"}`)
 	case "GET /connectors?expand=status&expand=info":
-		io.WriteString(w, `{"orders/sink":{"info":{"name":"orders/sink","config":{"connector.class":"com.example.JdbcSink","topics":"orders","connection.password":"geheim"},
+		io.WriteString(w,
+			`{"orders/sink":{"info":{"name":"orders/sink","config":{"connector.class":"com.example.JdbcSink","topics":"orders",`+
+				`"connection.password":"geheim"},
 			"tasks":[{"connector":"orders/sink","task":0}],"type":"sink"},
-			"status":{"name":"orders/sink","connector":{"state":"RUNNING","worker_id":"127.0.0.1:8083","version":"1"},"tasks":[`+f.task+`],"type":"sink"}}}`)
+			"status":{"name":"orders/sink","connector":{"state":"RUNNING","worker_id":"127.0.0.1:8083","version":"1"},"tasks":[`+
+				f.task+`],"type":"sink"}}}`)
 	case "POST /connectors/orders%2Fsink/restart?includeTasks=true&onlyFailed=true":
 		f.task = runningTask
 		w.WriteHeader(http.StatusAccepted)

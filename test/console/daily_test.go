@@ -35,7 +35,9 @@ func (w *world) manyOrders() {
 	w.t.Helper()
 	var records []*kgo.Record
 	for i := range 5000 {
-		records = append(records, &kgo.Record{Topic: "orders", Key: fmt.Appendf(nil, "order-%d", 200+i), Value: fmt.Appendf(nil, `{"id":%d,"customer":"c-%d"}`, 200+i, i%50)})
+		records = append(records, &kgo.Record{
+			Topic: "orders", Key: fmt.Appendf(nil, "order-%d", 200+i), Value: fmt.Appendf(nil, `{"id":%d,"customer":"c-%d"}`, 200+i, i%50),
+		})
 	}
 	if err := harness.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {
 		w.t.Fatal(err)
@@ -67,7 +69,8 @@ func (w *world) deadLetters() {
 				{Key: "kafka_dlt-exception-fqcn", Value: []byte("org.springframework.kafka.listener.ListenerExecutionFailedException")},
 				{Key: "kafka_dlt-exception-cause-fqcn", Value: []byte("java.lang.IllegalStateException")},
 				{Key: "kafka_dlt-exception-message", Value: fmt.Appendf(nil, "no such account %d", i)},
-				{Key: "kafka_dlt-exception-stacktrace", Value: []byte("java.lang.IllegalStateException: no such account\n\tat com.example.Payments.book(Payments.java:42)")},
+				{Key: "kafka_dlt-exception-stacktrace",
+					Value: []byte("java.lang.IllegalStateException: no such account\n\tat com.example.Payments.book(Payments.java:42)")},
 			}})
 	}
 	if err := harness.NewFranz(w.t, w.broker.Address).ProduceSync(w.t.Context(), records...).FirstErr(); err != nil {

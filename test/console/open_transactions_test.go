@@ -45,7 +45,8 @@ func TestOpenTransactions(t *testing.T) {
 	readOrders("before", 3)
 	readLedger("before", 1)
 
-	shop := harness.NewFranz(t, w.broker.Address, kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	shop := harness.NewFranz(t, w.broker.Address, kgo.TransactionalID("shop"), kgo.TransactionTimeout(10*time.Minute),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	if err := shop.BeginTransaction(); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +136,9 @@ func (w *world) hang(id, topic string) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	b := batch.NewBuilder(batch.BuilderOptions{LeaderEpoch: batch.NoLeaderEpoch, ProducerID: producer.ProducerID, ProducerEpoch: producer.ProducerEpoch, Transactional: true})
+	b := batch.NewBuilder(batch.BuilderOptions{
+		LeaderEpoch: batch.NoLeaderEpoch, ProducerID: producer.ProducerID, ProducerEpoch: producer.ProducerEpoch, Transactional: true,
+	})
 	b.Append(time.Now().Add(-time.Hour).UnixMilli(), nil, []byte("undecided"))
 	req := kmsg.NewPtrProduceRequest()
 	req.TransactionID, req.Acks, req.TimeoutMillis = &id, -1, 10_000

@@ -19,11 +19,14 @@ func TestSecured(t *testing.T) {
 	address := func() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t))) }
 	w := newWorld(t, "listeners=PLAINTEXT://"+address()+",SASL_PLAINTEXT://"+address(), "inter.broker.listener.name=PLAINTEXT",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256,PLAIN",
-		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_root="pw" user_bob="pw";`,
+		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule `+
+			`required user_root="pw" user_bob="pw";`,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS;User:root")
 	w.fill()
 	admin := harness.Admin(t, w.broker.Address)
-	users, err := admin.AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{{User: "ada", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "pw"}})
+	users, err := admin.AlterUserSCRAMs(t.Context(), nil, []kadm.UpsertSCRAM{
+		{User: "ada", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "pw"},
+	})
 	if err != nil || users.Error() != nil {
 		t.Fatal(err, users.Error())
 	}

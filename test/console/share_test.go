@@ -31,14 +31,16 @@ func (w *world) queue() {
 	w.t.Helper()
 	harness.CreateTopic(w.t, w.broker.Address, "jobs", 1)
 	client := harness.NewFranz(w.t, w.broker.Address)
-	setGroup(w.t, client, "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs", "errors.deadletterqueue.copy.record.enable=true")
+	setGroup(w.t, client, "workers", "share.auto.offset.reset=earliest", "errors.deadletterqueue.topic.name=dlq.jobs",
+		"errors.deadletterqueue.copy.record.enable=true")
 	for i := range 7 {
 		r := &kgo.Record{Topic: "jobs", Key: fmt.Appendf(nil, "key-%d", i), Value: fmt.Appendf(nil, "job-%d", i)}
 		if err := client.ProduceSync(w.t.Context(), r).FirstErr(); err != nil {
 			w.t.Fatal(err)
 		}
 	}
-	worker := harness.NewFranz(w.t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"), kgo.ShareMaxRecordsStrict(), kgo.ConnIdleTimeout(15*time.Minute))
+	worker := harness.NewFranz(w.t, w.broker.Address, kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"),
+		kgo.ShareMaxRecordsStrict(), kgo.ConnIdleTimeout(15*time.Minute))
 	for got := 0; got < 7; {
 		fetches := worker.PollFetches(w.t.Context())
 		if err := fetches.Err(); err != nil {
@@ -57,7 +59,10 @@ func (w *world) queue() {
 }
 
 // longLocks lets a member keep records for as long as a test takes.
-var longLocks = []string{"group.share.max.record.lock.duration.ms=3600000", "group.share.record.lock.duration.ms=3600000", "errors.deadletterqueue.auto.create.topics.enable=true"}
+var longLocks = []string{
+	"group.share.max.record.lock.duration.ms=3600000", "group.share.record.lock.duration.ms=3600000",
+	"errors.deadletterqueue.auto.create.topics.enable=true",
+}
 
 // setGroup sets configs of a group, key=value.
 func setGroup(t *testing.T, client *kgo.Client, group string, configs ...string) {

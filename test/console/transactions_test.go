@@ -49,7 +49,8 @@ func TestTransactions(t *testing.T) {
 func startConsole(t *testing.T, bootstrap string) string {
 	t.Helper()
 	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
-	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "console", "--bootstrap", bootstrap, "--listener", url, "--state-file", "")
+	cmd := exec.CommandContext(context.WithoutCancel(t.Context()), harness.Binary(t), "console", "--bootstrap", bootstrap,
+		"--listener", url, "--state-file", "")
 	var out harness.Output
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {

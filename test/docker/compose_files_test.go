@@ -57,7 +57,8 @@ func (f composeFile) comesUp(t *testing.T) {
 	}
 	in("inside\n", "kafka-console-producer.sh", "--topic", "mailbox", "--bootstrap-server", f.inside)
 	run(t, "outside\n", "bin/kafka-console-producer", "--topic", "mailbox", "--bootstrap-server", f.outside)
-	r := in("", "kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--from-beginning", "--max-messages", "2", "--timeout-ms", "30000", "--bootstrap-server", f.inside)
+	r := in("", "kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--from-beginning", "--max-messages", "2",
+		"--timeout-ms", "30000", "--bootstrap-server", f.inside)
 	if r.stdout != "inside\noutside\n" {
 		t.Errorf("the consumer ended with %d: %q %q", r.code, r.stdout, r.stderr)
 	}
@@ -75,7 +76,8 @@ func (f composeFile) comesUp(t *testing.T) {
 		p.do("start")
 	}
 	p.awaitAll()
-	r = run(t, "", "bin/kafka-console-consumer", "--topic", "mailbox", "--from-beginning", "--max-messages", "2", "--timeout-ms", "30000", "--bootstrap-server", f.outside)
+	r = run(t, "", "bin/kafka-console-consumer", "--topic", "mailbox", "--from-beginning", "--max-messages", "2",
+		"--timeout-ms", "30000", "--bootstrap-server", f.outside)
 	if r.stdout != "inside\noutside\n" {
 		t.Errorf("after the next start: %q %q", r.stdout, r.stderr)
 	}
@@ -85,7 +87,8 @@ func (f composeFile) comesUp(t *testing.T) {
 func awaitClusterPage(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, limit, func() error {
-		if list := page(t, "http://127.0.0.1:8080/api/v1/clusters"); !strings.Contains(list, `"name":"local"`) || !strings.Contains(list, `"status":"online"`) {
+		if list := page(t, "http://127.0.0.1:8080/api/v1/clusters"); !strings.Contains(list, `"name":"local"`) ||
+			!strings.Contains(list, `"status":"online"`) {
 			return fmt.Errorf("the page has %s", list)
 		}
 		return nil

@@ -17,7 +17,8 @@ import (
 // directory is mounted.
 func TestMountedProperties(t *testing.T) {
 	dir := t.TempDir()
-	const text = "process.roles=broker,controller\nnode.id=7\ncontroller.quorum.voters=7@localhost:9093\ncontroller.listener.names=CONTROLLER\n" +
+	const text = "process.roles=broker,controller\nnode.id=7\ncontroller.quorum.voters=7@localhost:9093\n" +
+		"controller.listener.names=CONTROLLER\n" +
 		"listeners=PLAINTEXT://:9092,CONTROLLER://:9093\nadvertised.listeners=PLAINTEXT://localhost:9092\nnum.partitions=4\n"
 	file := filepath.Join(dir, "server.properties")
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
@@ -47,7 +48,8 @@ func TestMountedProperties(t *testing.T) {
 			}
 			return nil
 		})
-		r := runInContainer(t, id, "", "/opt/bitnami/kafka/bin/kafka-topics.sh", "--describe", "--topic", "a", "--bootstrap-server", "localhost:9092")
+		r := runInContainer(t, id, "", "/opt/bitnami/kafka/bin/kafka-topics.sh", "--describe", "--topic", "a",
+			"--bootstrap-server", "localhost:9092")
 		if !strings.Contains(r.stdout, "PartitionCount: 4\t") || !strings.Contains(r.stdout, "Leader: 7\t") {
 			t.Errorf("%s: %q %q", mount, r.stdout, r.stderr)
 		}

@@ -85,7 +85,9 @@ func start(l lab) {
 	if up := page(l.T, "http://127.0.0.1:8080/actuator/health"); !strings.Contains(up, `"UP"`) {
 		l.Errorf("the page says %q", up)
 	}
-	who := runInContainer(l.T, "kafka1", "", "bash", "-c", "id -un; pwd; ls -ld /etc/kafka/secrets /var/lib/kafka/data | wc -l; cub kafka-ready 1 10 -b "+inside+" && nc -z localhost 9092 && echo ready")
+	who := runInContainer(l.T, "kafka1", "", "bash",
+		"-c", "id -un; pwd; ls -ld /etc/kafka/secrets /var/lib/kafka/data | wc -l; cub kafka-ready 1 10 -b "+inside+
+			" && nc -z localhost 9092 && echo ready")
 	if who.stdout != "appuser\n/home/appuser\n2\nready\n" {
 		l.Errorf("in the container: %q %q", who.stdout, who.stderr)
 	}
@@ -99,7 +101,8 @@ func commandLine(l lab) {
 		}
 	}
 	l.prints(`^Created topic mailbox\.$`, "kafka-topics", "--create", "--topic", "mailbox")
-	l.prints(`^Topic: mailbox\tTopicId: \S{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*\n\tTopic: mailbox\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1`,
+	l.prints(`^Topic: mailbox\tTopicId: \S{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*\n\tTopic: `+
+		`mailbox\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1`,
 		"kafka-topics", "--describe", "--topic", "mailbox")
 	l.prints(`only 1 broker\(s\) are registered`, "kafka-topics", "--create", "--replication-factor", "3", "--topic", "testreplicated")
 	if r := l.tool("first\nsecond\n", "kafka-console-producer", "--topic", "mailbox"); r.code != 0 || r.stderr != "" {
@@ -109,11 +112,13 @@ func commandLine(l lab) {
 		l.Errorf("with --broker-list the producer ended with %d and %q", r.code, r.stderr)
 	}
 	l.prints(`^group is not a recognized option`, "kafka-console-producer", "--topic", "mailbox", "--group", "Pizza")
-	r := runInContainer(l.T, l.container, "", "timeout", "--signal", "INT", "8", "kafka-console-consumer", "--topic", "mailbox", "--from-beginning", "--bootstrap-server", inside)
+	r := runInContainer(l.T, l.container, "", "timeout", "--signal", "INT", "8", "kafka-console-consumer",
+		"--topic", "mailbox", "--from-beginning", "--bootstrap-server", inside)
 	if r.stdout != "first\nsecond\nthird\n" || !strings.Contains(r.stderr+r.stdout, "Processed a total of 3 messages") {
 		l.Errorf("Ctrl-C: the consumer printed %q %q", r.stdout, r.stderr)
 	}
-	offsets := runInContainer(l.T, l.container, "", "kafka-run-class", "kafka.tools.GetOffsetShell", "--bootstrap-server", inside, "--topic", "mailbox")
+	offsets := runInContainer(l.T, l.container, "", "kafka-run-class", "kafka.tools.GetOffsetShell",
+		"--bootstrap-server", inside, "--topic", "mailbox")
 	if offsets.stdout != "mailbox:0:3\n" {
 		l.Errorf("GetOffsetShell printed %q %q", offsets.stdout, offsets.stderr)
 	}
@@ -124,15 +129,18 @@ func committedOffsets(l lab) {
 	l.prints(`^first\nsecond\nthird\n(?s:.*)Processed a total of 3 messages`,
 		"kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--from-beginning", "--max-messages", "3")
 	l.tool("fourth\n", "kafka-console-producer", "--topic", "mailbox")
-	l.prints(`^GROUP +TOPIC +PARTITION +CURRENT-OFFSET +LOG-END-OFFSET +LAG +CONSUMER-ID +HOST +CLIENT-ID *\nPizza +mailbox +0 +3 +4 +1 +- +- +- *$`,
+	l.prints(`^GROUP +TOPIC +PARTITION +CURRENT-OFFSET +LOG-END-OFFSET +LAG +CONSUMER-ID +HOST +CLIENT-ID *\nPizza `+
+		`+mailbox +0 +3 +4 +1 +- +- +- *$`,
 		"kafka-consumer-groups", "--describe", "--group", "Pizza")
 	l.prints(`Consumer group 'Pizza' has no active members\.`, "kafka-consumer-groups", "--describe", "--group", "Pizza")
 	l.prints(`^fourth$`, "kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--max-messages", "1")
 	l.prints(`^Pizza$`, "kafka-consumer-groups", "--list")
 	l.prints(`^Pizza .* Empty +0$`, "kafka-consumer-groups", "--describe", "--group", "Pizza", "--state")
-	l.prints(`^Pizza +mailbox +0 +1 *$`, "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--topic", "mailbox", "--to-offset", "1", "--execute")
+	l.prints(`^Pizza +mailbox +0 +1 *$`, "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza",
+		"--topic", "mailbox", "--to-offset", "1", "--execute")
 	harness.Eventually(l.T, limit, func() error {
-		if r := l.tool("", "kafka-consumer-groups", "--delete", "--group", "Pizza"); !strings.Contains(r.stdout, "Deletion of requested consumer groups ('Pizza') was successful.") {
+		if r := l.tool("", "kafka-consumer-groups",
+			"--delete", "--group", "Pizza"); !strings.Contains(r.stdout, "Deletion of requested consumer groups ('Pizza') was successful.") {
 			return fmt.Errorf("--delete printed %q %q", r.stdout, r.stderr)
 		}
 		return nil

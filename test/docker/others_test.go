@@ -113,7 +113,8 @@ func TestTestcontainers(t *testing.T) {
 			if r := run(t, "a\n", "bin/kafka-console-producer", "--bootstrap-server", address, "--topic", "plain"); r.code != 0 {
 				t.Errorf("the producer on the host: %q", r.stderr)
 			}
-			r := run(t, "", "bin/kafka-console-consumer", "--bootstrap-server", address, "--topic", "plain", "--from-beginning", "--max-messages", "1")
+			r := run(t, "", "bin/kafka-console-consumer", "--bootstrap-server", address, "--topic", "plain",
+				"--from-beginning", "--max-messages", "1")
 			if r.stdout != "a\n" {
 				t.Errorf("the consumer on the host: %q %q", r.stdout, r.stderr)
 			}
@@ -128,12 +129,15 @@ func TestRefusals(t *testing.T) {
 		want string
 	}{
 		{[]string{"KAFKA_OPTS=-Djava.security.auth.login.config=/x"}, "KAFKA_OPTS names a JAAS file that cannot be read"},
-		{[]string{"KAFKA_PROCESS_ROLES=broker"}, "KAFKA_ADVERTISED_LISTENERS is required.\nCommand [/usr/local/bin/dub ensure KAFKA_ADVERTISED_LISTENERS] FAILED !"},
+		{[]string{"KAFKA_PROCESS_ROLES=broker"},
+			"KAFKA_ADVERTISED_LISTENERS is required.\nCommand [/usr/local/bin/dub ensure KAFKA_ADVERTISED_LISTENERS] FAILED !"},
 		{[]string{"KAFKA_CFG_AUTHORIZER_CLASS_NAME=com.vendor.Authorizer"}, "Class com.vendor.Authorizer could not be found"},
 		{[]string{"PORT_COMMAND=docker port $(hostname) 9092"}, "PORT_COMMAND=docker port $(hostname) 9092 gives no value"},
 		{[]string{"ADVERTISED_HOST_NAME=localhost", "ADVERTISED_PORT=many"}, "ADVERTISED_PORT=many is no port"},
-		{[]string{"KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1", "KAFKA_CONTROLLER_LISTENER_NAMES=C",
-			"KAFKA_LISTENERS=PLAINTEXT://:9092,C://:1", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:PLAINTEXT,PLAINTEXT:PLAINTEXT"}, "CLUSTER_ID is required."},
+		{[]string{"KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1",
+			"KAFKA_CONTROLLER_LISTENER_NAMES=C",
+			"KAFKA_LISTENERS=PLAINTEXT://:9092,C://:1", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
+			"CLUSTER_ID is required."},
 		{[]string{"BROLGA_TOPICS=a:b"}, "BROLGA_TOPICS has an entry a:b"},
 	} {
 		args := []string{"docker", "run", "--rm"}

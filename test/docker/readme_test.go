@@ -72,7 +72,8 @@ func TestReadme(t *testing.T) {
 	p.useFile(multiple)
 	p.do("up", "--detach")
 	awaitHealthy(t, "kafka1", "kafka2", "kafka3")
-	if r := runInContainer(t, "kafka1", "", "kafka-topics", "--list", "--bootstrap-server", inside); strings.TrimSpace(r.stdout) != "" || r.code != 0 {
+	if r := runInContainer(t, "kafka1", "", "kafka-topics", "--list", "--bootstrap-server", inside); strings.TrimSpace(r.stdout) != "" ||
+		r.code != 0 {
 		t.Errorf("after down --volumes there are %q %q", r.stdout, r.stderr)
 	}
 }

@@ -32,7 +32,8 @@ func secrets(t *testing.T) string {
 		}
 	}
 	for from, to := range map[string][]string{
-		"node.jks": {"node.jks"}, "trust.jks": {"trust.jks"}, "node.p12": {"node.p12", "bitnami/kafka.keystore.jks"}, "trust.p12": {"trust.p12", "bitnami/kafka.truststore.jks"},
+		"node.jks": {"node.jks"}, "trust.jks": {"trust.jks"}, "node.p12": {"node.p12", "bitnami/kafka.keystore.jks"},
+		"trust.p12": {"trust.p12", "bitnami/kafka.truststore.jks"},
 	} {
 		text, err := os.ReadFile(filepath.Join("internal/auth/testdata", from))
 		if err != nil {
@@ -50,9 +51,12 @@ func secrets(t *testing.T) string {
 };
 Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="x" password="y"; };
 `)
-	const tls = "ssl.truststore.type=PKCS12\nssl.truststore.location=/etc/kafka/secrets/trust.p12\nssl.truststore.password=secret\nssl.endpoint.identification.algorithm=\n"
-	put("secured-apache.properties", tls+"security.protocol=SSL\nssl.keystore.type=PKCS12\nssl.keystore.location=/etc/kafka/secrets/node.p12\nssl.keystore.password=secret\n")
-	put("secured-confluent.properties", tls+"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config="+plain+` username="alice" password="alice-secret";`)
+	const tls = "ssl.truststore.type=PKCS12\nssl.truststore.location=/etc/kafka/secrets/trust.p12\n" +
+		"ssl.truststore.password=secret\nssl.endpoint.identification.algorithm=\n"
+	put("secured-apache.properties", tls+
+		"security.protocol=SSL\nssl.keystore.type=PKCS12\nssl.keystore.location=/etc/kafka/secrets/node.p12\nssl.keystore.password=secret\n")
+	put("secured-confluent.properties",
+		tls+"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config="+plain+` username="alice" password="alice-secret";`)
 	put("secured-bitnami.properties", tls+"security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-512\n"+
 		`sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="bob" password="bob-secret";`)
 	return dir
@@ -86,7 +90,8 @@ func TestSecuredComposeFiles(t *testing.T) {
 // `brolga secure`, which needs nothing but the image, secures the compose files of this repository.
 func TestSecureComposeFile(t *testing.T) {
 	here := t.TempDir()
-	must(t, "docker", "run", "--rm", "--user", fmt.Sprint(os.Getuid()), "--volume", here+":"+here, "--workdir", here, "brolga/brolga", "brolga", "secure")
+	must(t, "docker", "run", "--rm", "--user", fmt.Sprint(os.Getuid()), "--volume", here+":"+here, "--workdir", here,
+		"brolga/brolga", "brolga", "secure")
 	dir := filepath.Join(here, "brolga-secure")
 	p := upAs(t, "brolgalab", "docker-compose-multiple-kafka.yml", filepath.Join(dir, "docker-compose-multiple-kafka.yml"))
 	p.awaitAll()
@@ -101,7 +106,10 @@ func TestSecureComposeFile(t *testing.T) {
 	}
 	resp.Body.Close()
 	topics := func(bin, at, config string) []string {
-		return []string{bin, "--bootstrap-server", at, "--command-config", config, "--create", "--topic", "t" + strings.ReplaceAll(at, ":", ""), "--replication-factor", "3"}
+		return []string{
+			bin, "--bootstrap-server", at, "--command-config", config, "--create", "--topic", "t" + strings.ReplaceAll(at, ":", ""),
+			"--replication-factor", "3",
+		}
 	}
 	if r := run(t, "", topics("bin/kafka-topics", "localhost:9093", dir+"/clients/client.properties")...); r.code != 0 {
 		t.Errorf("on the host: %s%s", r.stdout, r.stderr)
@@ -131,7 +139,8 @@ for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
 		t.Fatal(err)
 	}
 	dir := filepath.Join(t.TempDir(), "s")
-	if _, err := secure.Make(secure.Options{Dir: dir, Hosts: []string{"localhost"}, Ports: []int{9092}, DataDir: "/data", Now: time.Now()}); err != nil {
+	if _, err := secure.Make(secure.Options{Dir: dir, Hosts: []string{"localhost"}, Ports: []int{9092}, DataDir: "/data",
+		Now: time.Now()}); err != nil {
 		t.Fatal(err)
 	}
 	const network = "brolga-pods"
@@ -139,7 +148,8 @@ for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
 	must(t, "docker", "network", "create", network)
 	for i := range 3 {
 		name := fmt.Sprintf("brolga-%d", i)
-		words := []string{"docker", "run", "--detach", "--name", name, "--hostname", name, "--network", network, "--network-alias", name + ".brolga", "--network-alias", "brolga",
+		words := []string{"docker", "run", "--detach", "--name", name, "--hostname", name, "--network", network,
+			"--network-alias", name + ".brolga", "--network-alias", "brolga",
 			"--volume", dir + "/node:/etc/kafka/secrets:ro"}
 		for _, e := range spec.Env {
 			words = append(words, "--env", e.Name+"="+e.Value)
@@ -155,7 +165,8 @@ for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
 		must(t, words...)
 	}
 	harness.Eventually(t, limit, func() error {
-		r := runInContainer(t, "brolga-0", "", "kafka-topics", "--bootstrap-server", "brolga:9092", "--command-config", "/etc/kafka/secrets/client.properties",
+		r := runInContainer(t, "brolga-0", "", "kafka-topics", "--bootstrap-server", "brolga:9092",
+			"--command-config", "/etc/kafka/secrets/client.properties",
 			"--create", "--if-not-exists", "--topic", "a", "--replication-factor", "3")
 		if r.code != 0 {
 			return fmt.Errorf("%s%s", r.stdout, r.stderr)

@@ -36,8 +36,10 @@ func TestTestcontainersLibraries(t *testing.T) {
 	}{
 		{"java", jars + "driver-testcontainers", []string{"java", "-version"},
 			[]string{"java", "-cp", jars + "driver-testcontainers:" + jars + "testcontainers/*", "Containers"},
-			"apache/kafka: t-0@0\napache/kafka-native: t-0@0\nconfluentinc/cp-kafka: t-0@0\nZooKeeper: t-0@0\nKRaft: t-0@0\nKRaft before 7.4: t-0@0\n"},
-		{"python", python, []string{python, "-W", "ignore", "-c", "import testcontainers.kafka"}, []string{python, "-W", "ignore", "test/docker/testdata/containers.py"},
+			"apache/kafka: t-0@0\napache/kafka-native: t-0@0\nconfluentinc/cp-kafka: t-0@0\nZooKeeper: t-0@0\nKRaft: t-0@0\n" +
+				"KRaft before 7.4: t-0@0\n"},
+		{"python", python, []string{python, "-W", "ignore", "-c", "import testcontainers.kafka"},
+			[]string{python, "-W", "ignore", "test/docker/testdata/containers.py"},
 			"ZooKeeper ZooKeeper\nKRaft KRaft\n"},
 		{"node", modules, []string{"node", "-e", "require('@testcontainers/kafka')"}, []string{"node", "test/docker/testdata/containers.js"},
 			"ZooKeeper ZooKeeper\nKRaft KRaft\nKRaft-before-7.4 KRaft-before-7.4\nZooKeeper-elsewhere ZooKeeper-elsewhere\n"},

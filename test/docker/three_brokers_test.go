@@ -28,16 +28,19 @@ func TestThreeBrokers(t *testing.T) {
 }
 
 func loseBrokers(l lab) {
-	l.prints(`^Created topic testreplicated\.$`, "kafka-topics", "--create", "--replication-factor", "3", "--partitions", "2", "--topic", "testreplicated")
+	l.prints(`^Created topic testreplicated\.$`, "kafka-topics", "--create", "--replication-factor", "3",
+		"--partitions", "2", "--topic", "testreplicated")
 	awaitISR(l, 3)
 	l.prints(`(?m)^LeaderId: +\d+$`, "kafka-metadata-quorum", "describe", "--status")
 	producer := begin(l, `n=0
 while [ ! -e /tmp/stop ]; do
   n=$((n+1))
-  if echo "Your string message $n" | kafka-console-producer --topic testreplicated --bootstrap-server localhost:19092 2>/tmp/err && [ ! -s /tmp/err ]; then echo $n; fi
+  if echo "Your string message $n" | kafka-console-producer --topic testreplicated --bootstrap-server localhost:19092 `+
+		`2>/tmp/err && [ ! -s /tmp/err ]; then echo $n; fi
   sleep 0.2
 done`)
-	consumer := begin(l, `exec kafka-console-consumer --topic testreplicated --group Pizza --from-beginning --bootstrap-server localhost:19092`)
+	consumer := begin(l,
+		`exec kafka-console-consumer --topic testreplicated --group Pizza --from-beginning --bootstrap-server localhost:19092`)
 	producer.await(3)
 	for victim, take := range map[string]func(string){
 		"kafka2": func(c string) { stop(l.T, c) },
@@ -117,7 +120,8 @@ func awaitISR(l lab, want int) {
 // checkStored reads everything and checks that it was stored once and in order.
 func checkStored(l lab, acked []string) {
 	l.Helper()
-	r := l.tool("", "kafka-console-consumer", "--topic", "testreplicated", "--from-beginning", "--timeout-ms", "10000", "--formatter-property", "print.partition=true")
+	r := l.tool("", "kafka-console-consumer", "--topic", "testreplicated", "--from-beginning", "--timeout-ms", "10000",
+		"--formatter-property", "print.partition=true")
 	last, stored := map[string]int{}, map[string]int{}
 	for line := range strings.Lines(r.stdout) {
 		m := printed.FindStringSubmatch(strings.TrimSuffix(line, "\n"))

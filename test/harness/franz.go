@@ -63,7 +63,8 @@ func franzProduce(t testing.TB, address string, to Target, records []Record) []A
 		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
 		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	}
-	client := NewFranz(t, address, kgo.ProducerBatchCompression(codecs[to.Codec]), kgo.ProducerBatchMaxBytes(8<<20), kgo.BrokerMaxWriteBytes(64<<20),
+	client := NewFranz(t, address, kgo.ProducerBatchCompression(codecs[to.Codec]), kgo.ProducerBatchMaxBytes(8<<20),
+		kgo.BrokerMaxWriteBytes(64<<20),
 		kgo.RecordPartitioner(ownPartitioner{kgo.StickyKeyPartitioner(nil)}), kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(20))
 	defer client.Close()
 	out := make([]*kgo.Record, len(records))

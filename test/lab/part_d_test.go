@@ -22,7 +22,8 @@ func committedOffsets(d *desk) {
 	probe(d, live, "menu")
 	awaitStable(d, "Margherita")
 	busy := d.tools.Run(d, "", "kafka-consumer-groups", "--describe", "--group", "Margherita", "--bootstrap-server", d.broker.Address)
-	d.expect("live group", busy.Stdout, `^Margherita +menu +0 +\S+ +\d+ +\S+ +console-consumer-[0-9a-f-]{36} +/127\.0\.0\.1 +console-consumer *$`)
+	d.expect("live group", busy.Stdout,
+		`^Margherita +menu +0 +\S+ +\d+ +\S+ +console-consumer-[0-9a-f-]{36} +/127\.0\.0\.1 +console-consumer *$`)
 	d.run("", "kafka-consumer-groups", "--describe", "--group", "Margherita", "--members", "--verbose")
 	d.run("", "kafka-consumer-groups", "--describe", "--group", "Margherita", "--state")
 	d.unordered = true
@@ -74,7 +75,8 @@ func awaitStable(d *desk, group string) {
 // internal/cli cover all options and errors.
 func resets(d *desk) {
 	for i := range 5 {
-		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("dated"), []harness.Record{{Timestamp: 1_600_000_000_000 + int64(i)*86_400_000, Value: fmt.Append(nil, "day ", i)}})
+		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("dated"),
+			[]harness.Record{{Timestamp: 1_600_000_000_000 + int64(i)*86_400_000, Value: fmt.Append(nil, "day ", i)}})
 	}
 	d.run("", "kafka-console-consumer", "--topic", "dated", "--from-beginning", "--max-messages", "1", "--group", "Pizza")
 	reset := func(args ...string) {
@@ -92,7 +94,8 @@ func resets(d *desk) {
 	reset("--to-earliest", "--all-topics", "--execute")
 	d.unordered = false
 	plan := d.TempDir() + "/plan.csv"
-	exported := d.tools.Run(d, "", "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--to-offset", "3", "--topic", "dated", "--export", "--bootstrap-server", d.broker.Address)
+	exported := d.tools.Run(d, "", "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--to-offset", "3",
+		"--topic", "dated", "--export", "--bootstrap-server", d.broker.Address)
 	fromFile(d, plan, exported.Stdout)
 	d.run("", "kafka-consumer-groups", "--delete-offsets", "--group", "Pizza", "--topic", "dated")
 	d.run("", "kafka-consumer-groups", "--delete", "--group", "Pizza")
@@ -107,7 +110,8 @@ func fromFile(d *desk, path, plan string) {
 	if err := os.WriteFile(path, []byte(plan), 0o600); err != nil {
 		d.Fatal(err)
 	}
-	r := d.tools.Run(d, "", "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--from-file", path, "--execute", "--bootstrap-server", d.broker.Address)
+	r := d.tools.Run(d, "", "kafka-consumer-groups", "--reset-offsets", "--group", "Pizza", "--from-file", path,
+		"--execute", "--bootstrap-server", d.broker.Address)
 	d.note("kafka-consumer-groups --reset-offsets --from-file", fmt.Sprintf("%s%sexit %d\n", r.Stdout, r.Stderr, r.Code))
 	d.expect("from a file", r.Stdout, `^Pizza +dated +0 +3 *$`)
 }

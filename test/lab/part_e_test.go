@@ -88,7 +88,8 @@ func (w *lossWatch) lose(name string, begin, mend func(*fleet.Node)) {
 	})
 	w.loop.await(w.T, 2)
 	w.Logf("%s of broker %d: described as gone and two more lines written after %s", name, victim, time.Since(begun).Round(time.Millisecond))
-	if under := w.run("kafka-topics", "--describe", "--under-replicated-partitions").Stdout; strings.Count(under, "Topic: "+replicated+"\t") != 2 {
+	if under := w.run("kafka-topics", "--describe", "--under-replicated-partitions").
+		Stdout; strings.Count(under, "Topic: "+replicated+"\t") != 2 {
 		w.Errorf("%s: under-replicated: %s", name, under)
 	}
 	mend(w.fleet.Node(int32(victim)))
@@ -164,7 +165,8 @@ var printed = regexp.MustCompile(`^Partition:(\d+)\tYour string message (\d+)$`)
 // partition in the order in which it was sent.
 func (w *lossWatch) storedOnceInOrder(acked []int) {
 	w.Helper()
-	r := w.run("kafka-console-consumer", "--topic", replicated, "--from-beginning", "--timeout-ms", "5000", "--formatter-property", "print.partition=true")
+	r := w.run("kafka-console-consumer", "--topic", replicated, "--from-beginning", "--timeout-ms", "5000",
+		"--formatter-property", "print.partition=true")
 	last, stored := map[string]int{}, map[int]int{}
 	for line := range strings.Lines(r.Stdout) {
 		m := printed.FindStringSubmatch(strings.TrimSuffix(line, "\n"))
@@ -226,7 +228,8 @@ func (l *producerLoop) run(t *testing.T, address string) {
 	defer close(l.ended)
 	const pause = 100 * time.Millisecond
 	for n := 1; ; n++ {
-		r := l.tools.Run(t, fmt.Sprintf("Your string message %d\n", n), "kafka-console-producer", "--topic", replicated, "--bootstrap-server", address)
+		r := l.tools.Run(t, fmt.Sprintf("Your string message %d\n", n), "kafka-console-producer", "--topic", replicated,
+			"--bootstrap-server", address)
 		if r.Code == 0 && r.Stderr == "" { // lines without an acknowledgement are reported on standard error
 			l.mu.Lock()
 			l.acked = append(l.acked, n)

@@ -40,7 +40,10 @@ type topicSpec struct {
 // create creates a topic unless it exists, and calls then once the admin client sees it.
 func (a *admin) create(s topicSpec, then func()) {
 	t := wire.CreateTopicsRequestCreatableTopic{Name: s.name, NumPartitions: s.partitions, ReplicationFactor: 3}
-	for _, key := range []string{"internal.segment.bytes", "index.interval.bytes", "cleanup.policy", "retention.bytes", "file.delete.delay.ms", "min.cleanable.dirty.ratio", "segment.ms", "delete.retention.ms"} {
+	for _, key := range []string{
+		"internal.segment.bytes", "index.interval.bytes", "cleanup.policy", "retention.bytes", "file.delete.delay.ms",
+		"min.cleanable.dirty.ratio", "segment.ms", "delete.retention.ms",
+	} {
 		if value, ok := s.configs[key]; ok {
 			t.Configs = append(t.Configs, wire.CreateTopicsRequestCreatableTopicConfig{Name: key, Value: &value})
 		}
@@ -87,8 +90,9 @@ func (a *admin) remove(name string, then func()) {
 // configure sets a config.
 func (a *admin) configure(kind int8, name, key, value string, then func()) {
 	a.ask(5, func(c *controller.Controller, who controller.Caller) (any, error) {
-		resp, err := c.IncrementalAlterConfigs(who, &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{
-			{ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}}}}})
+		resp, err := c.IncrementalAlterConfigs(who,
+			&wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{
+				{ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}}}}})
 		return resp, err
 	}, func(answer any) {
 		if resp, _ := answer.(*wire.IncrementalAlterConfigsResponse); resp != nil && resp.Responses[0].ErrorCode != wire.None {

@@ -35,13 +35,16 @@ func newRegistrar(p *process) *registrar {
 	r := &registrar{p: p, epoch: -1, heard: -1}
 	previous := p.dirs.PreviousBrokerEpoch()
 	id, _ := p.dirs.Registering(logdir.UUID(p.newUUID())) // a failed directory reports itself
-	r.request = wire.BrokerRegistrationRequest{BrokerId: p.node.id, ClusterId: clusterID, IncarnationId: wire.UUID(id), PreviousBrokerEpoch: previous,
-		Listeners: []wire.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "node", Port: uint16(9000 + p.node.id)}}}
+	r.request = wire.BrokerRegistrationRequest{BrokerId: p.node.id, ClusterId: clusterID, IncarnationId: wire.UUID(id),
+		PreviousBrokerEpoch: previous,
+		Listeners:           []wire.BrokerRegistrationRequestListener{{Name: "PLAINTEXT", Host: "node", Port: uint16(9000 + p.node.id)}}}
 	for _, d := range p.dirs.Dirs() {
 		r.request.LogDirs = append(r.request.LogDirs, wire.UUID(d.DirectoryID))
 	}
 	for _, f := range metadata.Features() {
-		r.request.Features = append(r.request.Features, wire.BrokerRegistrationRequestFeature{Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})
+		r.request.Features = append(r.request.Features, wire.BrokerRegistrationRequestFeature{
+			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
+		})
 	}
 	return r
 }
@@ -58,7 +61,9 @@ func (r *registrar) alive() bool {
 }
 
 // askController sends a request to the node that is believed to be the active controller.
-func (p *process) askController(what string, handle func(c *controller.Controller, who controller.Caller) (any, error), done func(answer any, err error)) {
+func (p *process) askController(
+	what string, handle func(c *controller.Controller, who controller.Caller) (any, error), done func(answer any, err error),
+) {
 	to := int32(p.quorum.rn.BasicStatus().Lead)
 	if to == 0 || p.rng.IntN(30) == 0 {
 		to = 1 + int32(p.rng.IntN(voters))
@@ -95,7 +100,8 @@ func (r *registrar) register() {
 	}, func(answer any, err error) {
 		resp, _ := answer.(*wire.BrokerRegistrationResponse)
 		if err != nil || resp.ErrorCode != wire.None {
-			if err == nil && resp.ErrorCode != wire.DuplicateBrokerRegistration && resp.ErrorCode != wire.NotController && !resp.ErrorCode.Retriable() {
+			if err == nil && resp.ErrorCode != wire.DuplicateBrokerRegistration && resp.ErrorCode != wire.NotController &&
+				!resp.ErrorCode.Retriable() {
 				p.w.fail("node %d: its registration was refused: %v", p.node.id, resp.ErrorCode)
 			}
 			p.w.after(20*time.Millisecond+p.shortDelay(), p, "register", r.register)

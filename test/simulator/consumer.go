@@ -102,7 +102,9 @@ func (m *consumer) heartbeat(then func()) {
 		req.RebalanceTimeoutMs, req.SubscribedTopicNames = 60_000, []string{steadyTopic, oftenTopic}
 	}
 	for _, topic := range slices.SortedFunc(maps.Keys(m.owned), func(a, b wire.UUID) int { return bytes.Compare(a[:], b[:]) }) {
-		req.TopicPartitions = append(req.TopicPartitions, wire.ConsumerGroupHeartbeatRequestTopicPartitions{TopicId: topic, Partitions: m.owned[topic]})
+		req.TopicPartitions = append(req.TopicPartitions, wire.ConsumerGroupHeartbeatRequestTopicPartitions{
+			TopicId: topic, Partitions: m.owned[topic],
+		})
 	}
 	sent := m.w.now()
 	m.ask("consumer heartbeat", func(g *group.Coordinator) any { return m.beat(g, req) }, func(answer any) {
@@ -141,7 +143,8 @@ func (m *consumer) takes(a *wire.ConsumerGroupHeartbeatResponseAssignment) {
 			}
 			for _, p := range topic.Partitions {
 				if slices.Contains(other.owned[topic.TopicId], p) {
-					m.w.fail("I13 exclusive ownership: %s gets partition %d of %v in epoch %d, which %s has in epoch %d", m.id(), p, topic.TopicId, m.epoch, other.id(), other.epoch)
+					m.w.fail("I13 exclusive ownership: %s gets partition %d of %v in epoch %d, which %s has in epoch %d",
+						m.id(), p, topic.TopicId, m.epoch, other.id(), other.epoch)
 				}
 			}
 		}
@@ -175,7 +178,9 @@ func (m *consumer) commit(then func()) {
 	partition, offset := has[m.rng.IntN(len(has))], m.c.nextCommit
 	h := &m.w.seen.h
 	place := len(h.Commits)
-	h.Commits = append(h.Commits, history.Commit{Partition: history.Partition{Topic: steadyTopic, Number: partition}, Group: consumersID, Offset: offset, Invoked: m.w.now()})
+	h.Commits = append(h.Commits, history.Commit{
+		Partition: history.Partition{Topic: steadyTopic, Number: partition}, Group: consumersID, Offset: offset, Invoked: m.w.now(),
+	})
 	req := m.commitOf(m.id(), m.epoch, partition, offset)
 	m.ask("consumer commit", func(g *group.Coordinator) any { return g.OffsetCommit(9, req) }, func(answer any) {
 		resp, _ := answer.(*wire.OffsetCommitResponse)
@@ -202,15 +207,18 @@ func (m *consumer) commit(then func()) {
 // fetch requests a committed offset.
 func (m *consumer) fetch(then func()) {
 	invoked, partition := m.w.now(), int32(m.rng.IntN(2))
-	req := &wire.OffsetFetchRequest{GroupId: consumersID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{partition}}}}
+	req := &wire.OffsetFetchRequest{
+		GroupId: consumersID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{partition}}},
+	}
 	m.ask("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(answer any) {
 		resp, _ := answer.(*wire.OffsetFetchResponse)
 		if resp == nil || resp.ErrorCode != wire.None || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
 			m.refresh(then)
 			return
 		}
-		m.w.seen.h.Commits = append(m.w.seen.h.Commits, history.Commit{Partition: history.Partition{Topic: steadyTopic, Number: partition}, Group: consumersID, Fetched: true,
-			Offset: resp.Topics[0].Partitions[0].CommittedOffset, Invoked: invoked, Ended: m.w.now(), Outcome: history.OK})
+		m.w.seen.h.Commits = append(m.w.seen.h.Commits,
+			history.Commit{Partition: history.Partition{Topic: steadyTopic, Number: partition}, Group: consumersID, Fetched: true,
+				Offset: resp.Topics[0].Partitions[0].CommittedOffset, Invoked: invoked, Ended: m.w.now(), Outcome: history.OK})
 		then()
 	})
 }

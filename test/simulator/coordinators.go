@@ -31,9 +31,12 @@ func (w *world) checkCoordinators() {
 	t := w.newest().TopicByName(steadyTopic)
 	for p := range int32(t.PartitionCount()) {
 		number := shard.PartitionOf(share.KeyOf(sharersID, t.ID, p), shareStates)
-		sameOnReplicas(w, metadata.ShareStateTopic, number, func(p *process) *share.Coordinator { return p.shareStates }, (*process).newShareStates, func(c *share.Coordinator) (any, wire.ErrorCode) {
-			row := &c.ReadSummary(&wire.ReadShareGroupStateSummaryRequest{GroupId: sharersID, Topics: []wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{
-				{TopicId: t.ID, Partitions: []wire.ReadShareGroupStateSummaryRequestPartitionData{{Partition: p}}}}}).Results[0].Partitions[0]
+		sameOnReplicas(w, metadata.ShareStateTopic, number, func(p *process) *share.Coordinator {
+			return p.shareStates
+		}, (*process).newShareStates, func(c *share.Coordinator) (any, wire.ErrorCode) {
+			row := &c.ReadSummary(&wire.ReadShareGroupStateSummaryRequest{GroupId: sharersID,
+				Topics: []wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{
+					{TopicId: t.ID, Partitions: []wire.ReadShareGroupStateSummaryRequestPartitionData{{Partition: p}}}}}).Results[0].Partitions[0]
 			return row, row.ErrorCode
 		})
 	}

@@ -107,7 +107,8 @@ func (w *world) laggingReplica(t *metadata.Topic, number int32, mp *metadata.Par
 			return fmt.Sprintf("%s-%d is not on %d: %v", t.Name, number, id, err)
 		}
 		if part.HighWatermark() != end || part.Log().EndOffset() != end || part.Log().StartOffset() < leader.Log().StartOffset() {
-			return fmt.Sprintf("%s-%d on %d begins at %d, ends at %d and is committed up to %d, its leader's begins at %d and ends at %d", t.Name, number, id,
+			return fmt.Sprintf("%s-%d on %d begins at %d, ends at %d and is committed up to %d, its leader's begins at %d and ends at %d",
+				t.Name, number, id,
 				part.Log().StartOffset(), part.Log().EndOffset(), part.HighWatermark(), leader.Log().StartOffset(), end)
 		}
 	}
@@ -134,13 +135,17 @@ func (w *world) readPartition(t *metadata.Topic, number int32, mp *metadata.Part
 		return
 	}
 	at := w.seen.at(t.Name, t.ID, number)
-	read := func(isolation int8, each func(d *wire.FetchResponsePartitionData, from int64, fn func(batch.Header, batch.Record), next *int64) error, into *[]history.Poll) {
+	read := func(isolation int8, each func(
+		d *wire.FetchResponsePartitionData, from int64, fn func(batch.Header, batch.Record), next *int64,
+	) error, into *[]history.Poll) {
 		for next := part.Log().StartOffset(); next < part.HighWatermark(); {
 			before, req := next, fetchOf(t.ID, number, next)
 			req.IsolationLevel = isolation
 			d := &p.serveConsumer(req).Responses[0].Partitions[0]
 			err := each(d, next, func(b batch.Header, rec batch.Record) {
-				*into = append(*into, history.Poll{Partition: at, Consumer: "the last read", Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: w.now()})
+				*into = append(*into, history.Poll{
+					Partition: at, Consumer: "the last read", Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: w.now(),
+				})
 			}, &next)
 			if err != nil || d.ErrorCode != 0 || next == before {
 				w.fail("the last read of %v ends at %d of %d: %v %v", at, next, part.HighWatermark(), d.ErrorCode, err)

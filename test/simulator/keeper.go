@@ -113,7 +113,9 @@ func (k *keeper) commit(g *keptGroup) {
 
 // offsetsOf asks for all offsets of a group.
 func offsetsOf(c *group.Coordinator, id string) *wire.OffsetFetchResponse {
-	return c.OffsetFetch(5, &wire.OffsetFetchRequest{GroupId: id, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0, 1}}}})
+	return c.OffsetFetch(5, &wire.OffsetFetchRequest{
+		GroupId: id, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0, 1}}},
+	})
 }
 
 func (k *keeper) list(g *keptGroup) {
@@ -152,8 +154,14 @@ func (k *keeper) deleteOffset(g *keptGroup) {
 
 // forget deletes the offset of a partition.
 func (k *keeper) forget(id string, number int32) wire.ErrorCode {
-	req := &wire.OffsetDeleteRequest{GroupId: id, Topics: []wire.OffsetDeleteRequestTopic{{Name: steadyTopic, Partitions: []wire.OffsetDeleteRequestPartition{{PartitionIndex: number}}}}}
-	resp, _ := k.askGroup(id, "admin deletes offsets", func(c *group.Coordinator) any { return c.OffsetDelete(req) }).(*wire.OffsetDeleteResponse)
+	req := &wire.OffsetDeleteRequest{
+		GroupId: id, Topics: []wire.OffsetDeleteRequestTopic{
+			{Name: steadyTopic, Partitions: []wire.OffsetDeleteRequestPartition{{PartitionIndex: number}}},
+		},
+	}
+	resp, _ := k.askGroup(id, "admin deletes offsets", func(c *group.Coordinator) any {
+		return c.OffsetDelete(req)
+	}).(*wire.OffsetDeleteResponse)
 	switch {
 	case resp == nil:
 		return wire.RequestTimedOut
@@ -240,20 +248,21 @@ func (k *keeper) check() {
 				mine = append(mine, g)
 			}
 		}
-		all, _ := sameOnReplicas(k.w, metadata.OffsetsTopic, number, groups, (*process).newGroups, func(c *group.Coordinator) (any, wire.ErrorCode) {
-			var all []*wire.OffsetFetchResponse
-			for _, g := range mine {
-				resp := offsetsOf(c, g.id)
-				if resp.ErrorCode != wire.None {
-					return nil, resp.ErrorCode
+		all, _ := sameOnReplicas(k.w, metadata.OffsetsTopic, number, groups,
+			(*process).newGroups, func(c *group.Coordinator) (any, wire.ErrorCode) {
+				var all []*wire.OffsetFetchResponse
+				for _, g := range mine {
+					resp := offsetsOf(c, g.id)
+					if resp.ErrorCode != wire.None {
+						return nil, resp.ErrorCode
+					}
+					if code := resp.Topics[0].Partitions[0].ErrorCode; code != wire.None {
+						return nil, code
+					}
+					all = append(all, resp)
 				}
-				if code := resp.Topics[0].Partitions[0].ErrorCode; code != wire.None {
-					return nil, code
-				}
-				all = append(all, resp)
-			}
-			return all, wire.None
-		}).([]*wire.OffsetFetchResponse)
+				return all, wire.None
+			}).([]*wire.OffsetFetchResponse)
 		for i, resp := range all {
 			k.compare(mine[i], resp, k.w.now()+staleAnswers)
 		}

@@ -82,7 +82,8 @@ func (m *member) lost(then func()) {
 }
 
 func (m *member) join(then func()) {
-	req := &wire.JoinGroupRequest{GroupId: groupID, SessionTimeoutMs: int32(groupSession.Milliseconds()), RebalanceTimeoutMs: 900, MemberId: m.id,
+	req := &wire.JoinGroupRequest{GroupId: groupID, SessionTimeoutMs: int32(groupSession.Milliseconds()),
+		RebalanceTimeoutMs: 900, MemberId: m.id,
 		ProtocolType: "consumer", Protocols: []wire.JoinGroupRequestProtocol{{Name: "range"}}}
 	m.owner = false
 	m.ask("join", func(g *group.Coordinator) any { return g.JoinGroup(group.Client{ID: "c", Host: "10.0.0.1"}, 3, req) }, func(answer any) {
@@ -134,7 +135,9 @@ func (m *member) commit(then func()) {
 	}
 	h := &m.w.seen.h
 	place := len(h.Commits)
-	h.Commits = append(h.Commits, history.Commit{Partition: history.Partition{Topic: steadyTopic}, Group: groupID, Offset: offset, Invoked: m.w.now()})
+	h.Commits = append(h.Commits, history.Commit{
+		Partition: history.Partition{Topic: steadyTopic}, Group: groupID, Offset: offset, Invoked: m.w.now(),
+	})
 	p := wire.OffsetCommitRequestPartition{CommittedOffset: offset, CommittedLeaderEpoch: -1}
 	req := &wire.OffsetCommitRequest{GroupId: groupID, GenerationIdOrMemberEpoch: generation, MemberId: m.id, RetentionTimeMs: -1,
 		Topics: []wire.OffsetCommitRequestTopic{{Name: steadyTopic, Partitions: []wire.OffsetCommitRequestPartition{p}}}}
@@ -162,15 +165,18 @@ func (m *member) commit(then func()) {
 // fetch requests the committed offset.
 func (m *member) fetch(then func()) {
 	invoked := m.w.now()
-	req := &wire.OffsetFetchRequest{GroupId: groupID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0}}}}
+	req := &wire.OffsetFetchRequest{
+		GroupId: groupID, Topics: []wire.OffsetFetchRequestTopic{{Name: steadyTopic, PartitionIndexes: []int32{0}}},
+	}
 	m.ask("committed", func(g *group.Coordinator) any { return g.OffsetFetch(5, req) }, func(answer any) {
 		resp, _ := answer.(*wire.OffsetFetchResponse)
 		if resp == nil || resp.ErrorCode != wire.None || resp.Topics[0].Partitions[0].ErrorCode != wire.None {
 			m.refresh(then)
 			return
 		}
-		m.w.seen.h.Commits = append(m.w.seen.h.Commits, history.Commit{Partition: history.Partition{Topic: steadyTopic}, Group: groupID, Fetched: true,
-			Offset: resp.Topics[0].Partitions[0].CommittedOffset, Invoked: invoked, Ended: m.w.now(), Outcome: history.OK})
+		m.w.seen.h.Commits = append(m.w.seen.h.Commits,
+			history.Commit{Partition: history.Partition{Topic: steadyTopic}, Group: groupID, Fetched: true,
+				Offset: resp.Topics[0].Partitions[0].CommittedOffset, Invoked: invoked, Ended: m.w.now(), Outcome: history.OK})
 		then()
 	})
 }

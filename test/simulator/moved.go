@@ -155,7 +155,10 @@ func (e *era) given(id string, s *shareSession, got *share.FetchedPart, committe
 			}
 			all = append(all, delivery{sharedPartition: at, offset: rec.Offset})
 			if committed {
-				h := history.Poll{Partition: e.w.shared.at(at), Consumer: s.member, Offset: rec.Offset, Epoch: h.PartitionLeaderEpoch, Value: string(rec.Value), At: e.w.now()}
+				h := history.Poll{
+					Partition: e.w.shared.at(at), Consumer: s.member, Offset: rec.Offset, Epoch: h.PartitionLeaderEpoch,
+					Value: string(rec.Value), At: e.w.now(),
+				}
 				e.w.seen.h.PollsCommitted = append(e.w.seen.h.PollsCommitted, h)
 			}
 			known, again := part.counts[rec.Offset]
@@ -165,7 +168,8 @@ func (e *era) given(id string, s *shareSession, got *share.FetchedPart, committe
 			case part.over[rec.Offset]:
 				e.w.fail("I30 one lock: %s of %s got %v@%d, which was accepted or given up", s.member, id, e.w.shared.at(at), rec.Offset)
 			case !again && a.Count > 1 && !e.doubt:
-				e.w.fail("I30 one lock: %s of %s got %v@%d for the %d. time since its offsets were altered, and had never got it", s.member, id, e.w.shared.at(at), rec.Offset, a.Count)
+				e.w.fail("I30 one lock: %s of %s got %v@%d for the %d. time since its offsets were altered, and had never got it",
+					s.member, id, e.w.shared.at(at), rec.Offset, a.Count)
 			}
 			part.counts[rec.Offset] = max(known, a.Count)
 			if part.first == noOffset || rec.Offset < part.first {
@@ -198,9 +202,12 @@ func (m *mover) check() {
 	t := m.w.newest().TopicByName(steadyTopic)
 	for number := range int32(2) {
 		row, _ := sameOnReplicas(m.w, metadata.ShareStateTopic, shard.PartitionOf(share.KeyOf(g.id, t.ID, number), shareStates),
-			func(p *process) *share.Coordinator { return p.shareStates }, (*process).newShareStates, func(c *share.Coordinator) (any, wire.ErrorCode) {
-				row := &c.ReadSummary(&wire.ReadShareGroupStateSummaryRequest{GroupId: g.id, Topics: []wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{
-					{TopicId: t.ID, Partitions: []wire.ReadShareGroupStateSummaryRequestPartitionData{{Partition: number}}}}}).Results[0].Partitions[0]
+			func(p *process) *share.Coordinator {
+				return p.shareStates
+			}, (*process).newShareStates, func(c *share.Coordinator) (any, wire.ErrorCode) {
+				row := &c.ReadSummary(&wire.ReadShareGroupStateSummaryRequest{GroupId: g.id,
+					Topics: []wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{
+						{TopicId: t.ID, Partitions: []wire.ReadShareGroupStateSummaryRequestPartitionData{{Partition: number}}}}}).Results[0].Partitions[0]
 				if row.StartOffset == noOffset {
 					row.StateEpoch = 0 // of a deleted state, which is remembered for a while only
 				}
@@ -221,7 +228,8 @@ func (e *era) checkFirst(id string, number int, committed []int64) {
 	}
 	for _, offset := range committed {
 		if start <= offset && offset < first {
-			e.w.fail("I29 no record skipped: %s began at %d of partition %d at %v, and its first record is %d, not %d", id, start, number, e.since, first, offset)
+			e.w.fail("I29 no record skipped: %s began at %d of partition %d at %v, and its first record is %d, not %d",
+				id, start, number, e.since, first, offset)
 			return
 		}
 	}
@@ -230,7 +238,8 @@ func (e *era) checkFirst(id string, number int, committed []int64) {
 // checkStart is I29 for the records before the place where a group is.
 func (e *era) checkStart(id string, number int32, start int64, committed []int64) {
 	for _, offset := range committed {
-		if _, known := e.parts[number].over[offset]; e.start(number) <= offset && offset < start && !known && !e.doubt && (e.starts != nil || !slices.Contains(e.resets, "latest")) {
+		if _, known := e.parts[number].over[offset]; e.start(number) <= offset && offset < start && !known && !e.doubt &&
+			(e.starts != nil || !slices.Contains(e.resets, "latest")) {
 			e.w.fail("I29 no record skipped: %s is at %d of partition %d, and nobody has accepted %d", id, start, number, offset)
 			return
 		}

@@ -95,7 +95,9 @@ func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int
 		return m.remove(id), nil
 	case choice > 3:
 		req := &wire.DeleteShareGroupOffsetsRequest{GroupId: id, Topics: []wire.DeleteShareGroupOffsetsRequestTopic{{TopicName: steadyTopic}}}
-		resp, _ := m.askGroup(id, "admin deletes shares", func(c *group.Coordinator) any { return c.DeleteShareGroupOffsets(req) }).(*wire.DeleteShareGroupOffsetsResponse)
+		resp, _ := m.askGroup(id, "admin deletes shares", func(c *group.Coordinator) any {
+			return c.DeleteShareGroupOffsets(req)
+		}).(*wire.DeleteShareGroupOffsetsResponse)
 		if resp == nil {
 			return wire.RequestTimedOut, nil
 		}
@@ -111,7 +113,9 @@ func (m *mover) change(id string, choice int) (code wire.ErrorCode, starts []int
 		topic.Partitions = append(topic.Partitions, wire.AlterShareGroupOffsetsRequestPartition{PartitionIndex: number, StartOffset: start})
 	}
 	req := &wire.AlterShareGroupOffsetsRequest{GroupId: id, Topics: []wire.AlterShareGroupOffsetsRequestTopic{topic}}
-	resp, _ := m.askGroup(id, "admin alters shares", func(c *group.Coordinator) any { return c.AlterShareGroupOffsets(req) }).(*wire.AlterShareGroupOffsetsResponse)
+	resp, _ := m.askGroup(id, "admin alters shares", func(c *group.Coordinator) any {
+		return c.AlterShareGroupOffsets(req)
+	}).(*wire.AlterShareGroupOffsetsResponse)
 	if resp == nil {
 		return wire.RequestTimedOut, nil
 	}
@@ -164,7 +168,9 @@ func (m *mover) list(g *movedGroup) {
 // startsOf lists the offsets of a share group. It returns nil without a complete answer.
 func (m *mover) startsOf(id string) *wire.DescribeShareGroupOffsetsResponseGroup {
 	req := &wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{{GroupId: id}}}
-	resp, _ := m.askGroup(id, "admin lists shares", func(c *group.Coordinator) any { return c.DescribeShareGroupOffsets(req) }).(*wire.DescribeShareGroupOffsetsResponse)
+	resp, _ := m.askGroup(id, "admin lists shares", func(c *group.Coordinator) any {
+		return c.DescribeShareGroupOffsets(req)
+	}).(*wire.DescribeShareGroupOffsetsResponse)
 	if resp == nil || resp.Groups[0].ErrorCode != wire.None {
 		return nil
 	}
@@ -253,7 +259,9 @@ func (m *mover) heartbeat(req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroup
 
 // beat sends a heartbeat. It returns true once the member has all partitions.
 func (m *mover) beat(id string) bool {
-	resp := m.heartbeat(&wire.ShareGroupHeartbeatRequest{GroupId: id, MemberId: m.member, MemberEpoch: m.epoch, SubscribedTopicNames: []string{steadyTopic}})
+	resp := m.heartbeat(&wire.ShareGroupHeartbeatRequest{
+		GroupId: id, MemberId: m.member, MemberEpoch: m.epoch, SubscribedTopicNames: []string{steadyTopic},
+	})
 	switch {
 	case resp == nil:
 		return false

@@ -90,7 +90,8 @@ func (w *world) settings(id int32) []string {
 		fmt.Sprintf("node.id=%d", id), "offsets.topic.num.partitions=2", "offsets.topic.replication.factor=3",
 		"default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
 		"broker.session.timeout.ms=1200", "broker.heartbeat.interval.ms=250", "leader.imbalance.check.interval.seconds=3",
-		"log.retention.check.interval.ms=2000", "offsets.commit.timeout.ms=2000", "log.cleaner.backoff.ms=500", "group.share.min.record.lock.duration.ms=1000",
+		"log.retention.check.interval.ms=2000", "offsets.commit.timeout.ms=2000", "log.cleaner.backoff.ms=500",
+		"group.share.min.record.lock.duration.ms=1000",
 	}
 	if w.run.Fsync {
 		s = append(s, "log.durability=fsync")
@@ -101,9 +102,13 @@ func (w *world) settings(id int32) []string {
 func (p *process) openDirs() error {
 	o := logdir.Config{
 		Dirs: []string{dataDir}, NodeID: p.node.id, ClusterID: clusterID, RecoveryThreads: 1, Stepped: true,
-		Log: replica.LogConfig(config.ResolveTopic(nil, p.static.Lookup)), Machine: p.node.bootID, NewID: func() logdir.UUID { return logdir.UUID(p.newUUID()) },
+		Log: replica.LogConfig(config.ResolveTopic(nil, p.static.Lookup)), Machine: p.node.bootID, NewID: func() logdir.UUID {
+			return logdir.UUID(p.newUUID())
+		},
 		RetentionInterval: 2 * time.Second, CheckpointEvery: time.Second, FlushInterval: 2 * time.Second,
-		Cleaner:   logdir.CleanerConfig{Enable: true, Threads: 1, Backoff: time.Second, DedupeBufferBytes: 1 << 16, LoadFactor: 0.9, MaxBytesPerSecond: 1e18},
+		Cleaner: logdir.CleanerConfig{
+			Enable: true, Threads: 1, Backoff: time.Second, DedupeBufferBytes: 1 << 16, LoadFactor: 0.9, MaxBytesPerSecond: 1e18,
+		},
 		OnFailure: p.directoryFailed,
 	}
 	var err error
@@ -149,10 +154,14 @@ func (p *process) newGroups() *group.Coordinator {
 	return group.New(group.Options{
 		Runtime: p.runtime, Config: groupConfig(p.static), Topics: func() group.Topics { return group.TopicsOf(p.feed.image) },
 		ConsumerGroup: func(string) group.ConsumerGroupConfig {
-			return group.ConsumerGroupConfig{SessionTimeoutMs: int32(consumerSession.Milliseconds()), HeartbeatIntervalMs: 300, AssignmentIntervalMs: 200}
+			return group.ConsumerGroupConfig{
+				SessionTimeoutMs: int32(consumerSession.Milliseconds()), HeartbeatIntervalMs: 300, AssignmentIntervalMs: 200,
+			}
 		},
 		ShareGroup: func(string) group.ConsumerGroupConfig {
-			return group.ConsumerGroupConfig{SessionTimeoutMs: int32(consumerSession.Milliseconds()), HeartbeatIntervalMs: 300, AssignmentIntervalMs: 200}
+			return group.ConsumerGroupConfig{
+				SessionTimeoutMs: int32(consumerSession.Milliseconds()), HeartbeatIntervalMs: 300, AssignmentIntervalMs: 200,
+			}
 		},
 		ShareStates: p.persister, ListOffsets: p.listOffsets,
 		Partitions:      func() int32 { return int32(p.static.Int("offsets.topic.num.partitions")) },
@@ -237,7 +246,9 @@ func (p *process) topicSettings(image *metadata.Image, topic string) config.Topi
 type replicaLogs struct{ *logdir.Dirs }
 
 // Create implements replica.Logs.
-func (r replicaLogs) Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error) {
+func (r replicaLogs) Create(
+	tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config,
+) (*commitlog.Log, error) {
 	log, err := r.Dirs.Create(tp, topicID, home, cfg)
 	if errors.Is(err, logdir.ErrExists) {
 		if err := r.Dirs.SetAside(tp); err != nil {

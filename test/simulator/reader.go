@@ -116,7 +116,9 @@ func (r *reader) record(at history.Partition, d *wire.FetchResponsePartitionData
 		}
 	}
 	err := each(d.Records, r.offset, func(b batch.Header, rec batch.Record) {
-		*polls = append(*polls, history.Poll{Partition: at, Consumer: r.name, Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: r.w.now()})
+		*polls = append(*polls, history.Poll{
+			Partition: at, Consumer: r.name, Offset: rec.Offset, Epoch: b.PartitionLeaderEpoch, Value: string(rec.Value), At: r.w.now(),
+		})
 	}, &r.offset)
 	if err != nil {
 		r.w.fail("%s got bytes that are no records at %v@%d: %v", r.name, at, r.offset, err)
@@ -142,7 +144,9 @@ func (r *reader) askEnd(leader int32, then func()) {
 			r.refresh(then)
 			return
 		}
-		r.w.seen.h.Ends = append(r.w.seen.h.Ends, history.End{Partition: r.w.seen.at(r.topic, id, r.number), Invoked: invoked, Ended: r.w.now(), Offset: end})
+		r.w.seen.h.Ends = append(r.w.seen.h.Ends, history.End{
+			Partition: r.w.seen.at(r.topic, id, r.number), Invoked: invoked, Ended: r.w.now(), Offset: end,
+		})
 		then()
 	})
 }

@@ -26,7 +26,9 @@ type record struct {
 }
 
 func newRecord(w *world) *record {
-	return &record{w: w, h: history.History{MinISR: 2}, names: map[wire.UUID]string{}, count: map[string]int{}, last: map[history.Partition]int32{}}
+	return &record{
+		w: w, h: history.History{MinISR: 2}, names: map[wire.UUID]string{}, count: map[string]int{}, last: map[history.Partition]int32{},
+	}
 }
 
 // at returns a partition's name in the history.
@@ -130,7 +132,9 @@ func readReplica(part *replica.Partition, into *history.Replica) error {
 			return err
 		}
 		if err := eachBatch(b, func(h batch.Header, raw []byte, values []string) {
-			into.Batches = append(into.Batches, history.Batch{Base: h.BaseOffset, Last: h.LastOffset(), Epoch: h.PartitionLeaderEpoch, Hash: sha256.Sum256(raw), Values: values})
+			into.Batches = append(into.Batches, history.Batch{
+				Base: h.BaseOffset, Last: h.LastOffset(), Epoch: h.PartitionLeaderEpoch, Hash: sha256.Sum256(raw), Values: values,
+			})
 		}); err != nil {
 			return err
 		}

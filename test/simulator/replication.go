@@ -162,7 +162,9 @@ func (p *process) fetchResponse(f *replica.Fetch) *wire.FetchResponse {
 			d.DivergingEpoch = wire.FetchResponseEpochEndOffset{Epoch: r.Epoch, EndOffset: r.EndOffset}
 		}
 		for _, t := range r.Aborted {
-			d.AbortedTransactions = append(d.AbortedTransactions, wire.FetchResponseAbortedTransaction{ProducerId: t.ProducerID, FirstOffset: t.FirstOffset})
+			d.AbortedTransactions = append(d.AbortedTransactions, wire.FetchResponseAbortedTransaction{
+				ProducerId: t.ProducerID, FirstOffset: t.FirstOffset,
+			})
 		}
 		if r.Bytes > 0 {
 			b := make([]byte, r.Bytes)

@@ -59,7 +59,9 @@ func (p *process) awaitProduce(part *replica.Partition, at *replica.Staged, wait
 	p.between("await", func() {
 		p.lastTicket++
 		ticket := p.lastTicket
-		late := p.w.after(time.Duration(waitMs)*time.Millisecond, p, "produce timed out", func() { p.Complete(ticket, int16(wire.RequestTimedOut)) })
+		late := p.w.after(time.Duration(waitMs)*time.Millisecond, p, "produce timed out", func() {
+			p.Complete(ticket, int16(wire.RequestTimedOut))
+		})
 		p.tickets[ticket] = func(code int16) {
 			p.w.cancel(late)
 			reply(produced{code: wire.ErrorCode(code), offset: at.BaseOffset})

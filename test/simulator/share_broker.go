@@ -53,8 +53,9 @@ func (p *process) shareConfig(id string) share.GroupConfig {
 	}
 	reset := text("share.auto.offset.reset", "earliest")
 	c := share.GroupConfig{
-		LockMs: number("share.record.lock.duration.ms", shareLock.Milliseconds()), Deliveries: int16(number("share.delivery.count.limit", shareDeliveries)),
-		Locks: 200, Renew: true, CommittedOnly: text("share.isolation.level", "read_committed") == "read_committed",
+		LockMs:     number("share.record.lock.duration.ms", shareLock.Milliseconds()),
+		Deliveries: int16(number("share.delivery.count.limit", shareDeliveries)),
+		Locks:      200, Renew: true, CommittedOnly: text("share.isolation.level", "read_committed") == "read_committed",
 		Begin: func(nowMs int64) int64 {
 			p.w.clients.mover.begins(id, reset)
 			return config.ResetTimestamp(reset, nowMs)
@@ -122,7 +123,9 @@ func askShare[Q, R any](s shareSender, broker int32, q Q, handle func(*share.Coo
 }
 
 // InitializeShareGroupState implements share.Sender.
-func (s shareSender) InitializeShareGroupState(broker int32, q *wire.InitializeShareGroupStateRequest) (*wire.InitializeShareGroupStateResponse, error) {
+func (s shareSender) InitializeShareGroupState(
+	broker int32, q *wire.InitializeShareGroupStateRequest,
+) (*wire.InitializeShareGroupStateResponse, error) {
 	return askShare(s, broker, q, (*share.Coordinator).Initialize)
 }
 
@@ -137,12 +140,16 @@ func (s shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroupS
 }
 
 // DeleteShareGroupState implements share.Sender.
-func (s shareSender) DeleteShareGroupState(broker int32, q *wire.DeleteShareGroupStateRequest) (*wire.DeleteShareGroupStateResponse, error) {
+func (s shareSender) DeleteShareGroupState(
+	broker int32, q *wire.DeleteShareGroupStateRequest,
+) (*wire.DeleteShareGroupStateResponse, error) {
 	return askShare(s, broker, q, (*share.Coordinator).Delete)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
-func (s shareSender) ReadShareGroupStateSummary(broker int32, q *wire.ReadShareGroupStateSummaryRequest) (*wire.ReadShareGroupStateSummaryResponse, error) {
+func (s shareSender) ReadShareGroupStateSummary(
+	broker int32, q *wire.ReadShareGroupStateSummaryRequest,
+) (*wire.ReadShareGroupStateSummaryResponse, error) {
 	return askShare(s, broker, q, (*share.Coordinator).ReadSummary)
 }
 
@@ -156,7 +163,9 @@ func (d deadLetters) WriteDeadLetters(topic string, _ int32, b []byte) error {
 		return wire.LeaderNotAvailable
 	}
 	req := &produceRequest{topic: t.ID, batch: b, all: true, waitMs: requestLimit.Milliseconds() / 2}
-	got, err := roundTrip[produced](d.p, t.Partition(0).Leader, "dead letters", func(to *process, reply func(any)) { to.serveProduce(req, reply) })
+	got, err := roundTrip[produced](d.p, t.Partition(0).Leader, "dead letters", func(to *process, reply func(any)) {
+		to.serveProduce(req, reply)
+	})
 	switch {
 	case err != nil:
 		return wire.NetworkException // perhaps written, and written again

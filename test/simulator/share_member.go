@@ -75,7 +75,10 @@ const (
 )
 
 func (c *clients) addSharer(topics ...string) {
-	m := &sharer{client: c.client(), c: c, name: fmt.Sprint("sharer", len(c.sharers)), topics: topics, owned: map[wire.UUID][]int32{}, sessions: map[int32]*shareSession{}}
+	m := &sharer{
+		client: c.client(), c: c, name: fmt.Sprint("sharer", len(c.sharers)), topics: topics, owned: map[wire.UUID][]int32{},
+		sessions: map[int32]*shareSession{},
+	}
 	c.sharers = append(c.sharers, m)
 	m.refresh(m.tick)
 }
@@ -110,7 +113,9 @@ func (m *sharer) restart(orderly bool, then func()) {
 		m.refresh(then)
 		return
 	}
-	m.beat(&wire.ShareGroupHeartbeatRequest{GroupId: sharersID, MemberId: old, MemberEpoch: leaves}, func(*wire.ShareGroupHeartbeatResponse) { m.refresh(then) })
+	m.beat(&wire.ShareGroupHeartbeatRequest{GroupId: sharersID, MemberId: old, MemberEpoch: leaves}, func(*wire.ShareGroupHeartbeatResponse) {
+		m.refresh(then)
+	})
 }
 
 // disconnect closes the connection of a session.
@@ -274,7 +279,9 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	rows := map[sharedPartition]*wire.ShareFetchRequestFetchPartition{}
 	row := func(at sharedPartition) *wire.ShareFetchRequestFetchPartition {
 		if rows[at] == nil {
-			q.Topics = append(q.Topics, wire.ShareFetchRequestFetchTopic{TopicId: at.topic, Partitions: []wire.ShareFetchRequestFetchPartition{{PartitionIndex: at.number}}})
+			q.Topics = append(q.Topics, wire.ShareFetchRequestFetchTopic{
+				TopicId: at.topic, Partitions: []wire.ShareFetchRequestFetchPartition{{PartitionIndex: at.number}},
+			})
 			rows[at] = &q.Topics[len(q.Topics)-1].Partitions[0]
 		}
 		return rows[at]
@@ -291,7 +298,9 @@ func (q *shareRequest) fill(s *shareSession, wanted []sharedPartition) {
 	slices.SortStableFunc(said, func(a, b delivery) int { return int(a.offset - b.offset) })
 	for _, d := range said {
 		r := row(d.sharedPartition)
-		r.AcknowledgementBatches = append(r.AcknowledgementBatches, wire.ShareFetchRequestAcknowledgementBatch{FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{d.kind}})
+		r.AcknowledgementBatches = append(r.AcknowledgementBatches, wire.ShareFetchRequestAcknowledgementBatch{
+			FirstOffset: d.offset, LastOffset: d.offset, AcknowledgeTypes: []int8{d.kind},
+		})
 	}
 }
 

@@ -60,7 +60,9 @@ type sessionAt struct {
 }
 
 func newSharedRecords(w *world) *sharedRecords {
-	return &sharedRecords{w: w, records: map[history.Partition]map[int64]*sharedRecord{}, sessions: map[sessionAt]*shareSession{}, dead: map[string]bool{}}
+	return &sharedRecords{
+		w: w, records: map[history.Partition]map[int64]*sharedRecord{}, sessions: map[sessionAt]*shareSession{}, dead: map[string]bool{},
+	}
 }
 
 // watchedSource is a partition that tells when its records are given away.
@@ -191,7 +193,9 @@ func (r *sharedRecords) given(p *process, s *shareSession, part *share.FetchedPa
 func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Header, got *batch.Record, count int16, when moment) {
 	w := r.w
 	if strings.HasPrefix(at.Topic, steadyTopic) { // the others have no transactions
-		w.seen.h.PollsCommitted = append(w.seen.h.PollsCommitted, history.Poll{Partition: at, Consumer: s.member, Offset: got.Offset, Epoch: h.PartitionLeaderEpoch, Value: string(got.Value), At: w.now()})
+		w.seen.h.PollsCommitted = append(w.seen.h.PollsCommitted, history.Poll{
+			Partition: at, Consumer: s.member, Offset: got.Offset, Epoch: h.PartitionLeaderEpoch, Value: string(got.Value), At: w.now(),
+		})
 	}
 	if r.records[at] == nil {
 		r.records[at] = map[int64]*sharedRecord{}
@@ -203,7 +207,8 @@ func (r *sharedRecords) one(s *shareSession, at history.Partition, h *batch.Head
 	}
 	switch {
 	case (rec.fate == accepted || rec.fate == givenUp) && rec.since < when.at:
-		w.fail("I30 one lock: %v@%d was given to %s at %v, after its fate %d was written at %v", at, got.Offset, s.member, when.at, rec.fate, rec.since)
+		w.fail("I30 one lock: %v@%d was given to %s at %v, after its fate %d was written at %v",
+			at, got.Offset, s.member, when.at, rec.fate, rec.since)
 	case when.number < rec.last.number:
 		return // somebody else has had it since
 	case rec.until > when.at && !rec.by.over && rec.last.leader == when.leader && rec.last.epoch == when.epoch:
@@ -255,7 +260,8 @@ func (r *sharedRecords) fateOf(p *history.Poll) string {
 	case rec.fate == givenUp:
 		return fmt.Sprintf("I31 dead letters: %v@%d was rejected by %s and is none", p.Partition, p.Offset, rec.by.member)
 	}
-	return fmt.Sprintf("I29 no record skipped: %v@%d was given to %s at %v for the %d. time, not accepted, and does not come again", p.Partition, p.Offset, rec.by.member, rec.last.at, rec.count)
+	return fmt.Sprintf("I29 no record skipped: %v@%d was given to %s at %v for the %d. time, not accepted, and does not come again",
+		p.Partition, p.Offset, rec.by.member, rec.last.at, rec.count)
 }
 
 // readDead reads what is new in the dead-letter topic.

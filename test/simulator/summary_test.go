@@ -53,8 +53,12 @@ func (s *summary) add(r Result) {
 
 func (s *summary) line(took time.Duration) string {
 	cpu := processorTime() - s.cpu
-	return fmt.Sprintf("%d failed; %.1f simulated hours in %v (%v of processors), %.0f times real time (%.0f per processor), %d events; %d records sent, %d acknowledged, %d read, %d transactions, %d of known end, offsets of share groups moved %d times and %d times refused, %d elections, %d faults planned: %s",
-		s.failed, s.simulated.Hours(), took.Round(time.Millisecond), cpu.Round(time.Millisecond), s.simulated.Seconds()/took.Seconds(), s.simulated.Seconds()/cpu.Seconds(), s.events, s.sent, s.acked, s.read, s.txns, s.txnsEnded, s.moves, s.denied, s.led, s.planned, s.faults())
+	return fmt.Sprintf("%d failed; %.1f simulated hours in %v (%v of processors), %.0f times real time (%.0f per processor), %d events; "+
+		"%d records sent, %d acknowledged, %d read, %d transactions, %d of known end, offsets of share groups moved "+
+		"%d times and %d times refused, %d elections, %d faults planned: %s",
+		s.failed, s.simulated.Hours(), took.Round(time.Millisecond), cpu.Round(time.Millisecond), s.simulated.Seconds()/took.Seconds(),
+		s.simulated.Seconds()/cpu.Seconds(), s.events, s.sent, s.acked, s.read, s.txns, s.txnsEnded, s.moves, s.denied,
+		s.led, s.planned, s.faults())
 }
 
 func (s *summary) faults() string {

@@ -27,7 +27,9 @@ func (p *process) buildTransactions() {
 		Partitions: func() int32 { return transactionPartitions },
 		Config:     txn.Config{MaxTimeoutMs: 60_000, ExpirationMs: 7 * 24 * 3_600_000, ExpirationCheckMs: 3_600_000, CommitTimeoutMs: 2_000},
 	})
-	p.verifier = txn.NewVerifier(txn.VerifierOptions{Runtime: p.runtime, Image: image, Sender: txnSender{p}, Pause: 20 * time.Millisecond, GiveUpAfter: 100 * time.Millisecond})
+	p.verifier = txn.NewVerifier(txn.VerifierOptions{
+		Runtime: p.runtime, Image: image, Sender: txnSender{p}, Pause: 20 * time.Millisecond, GiveUpAfter: 100 * time.Millisecond,
+	})
 }
 
 // txnIDs returns the transactional ids of a run. Those with an even index use the new
@@ -132,7 +134,8 @@ func (p *process) writeMarker(m *wire.WriteTxnMarkersRequestWritableTxnMarker, t
 		done(codeOf(err))
 		return
 	}
-	required, epoch, err := part.AppendMarker(replica.Marker{ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch, Commit: m.TransactionResult,
+	required, epoch, err := part.AppendMarker(replica.Marker{ProducerID: m.ProducerId, ProducerEpoch: m.ProducerEpoch,
+		Commit:           m.TransactionResult,
 		CoordinatorEpoch: m.CoordinatorEpoch, Bumped: bumped}, p.wallMs())
 	if err != nil {
 		done(codeOf(err))
@@ -149,7 +152,9 @@ func (p *process) addForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPa
 	adds := make([]txn.Addition, len(req.Transactions))
 	for i := range req.Transactions {
 		q := &req.Transactions[i]
-		adds[i] = txn.Addition{TransactionalID: q.TransactionalId, Producer: txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, VerifyOnly: q.VerifyOnly}
+		adds[i] = txn.Addition{
+			TransactionalID: q.TransactionalId, Producer: txn.Producer{ID: q.ProducerId, Epoch: q.ProducerEpoch}, VerifyOnly: q.VerifyOnly,
+		}
 		for _, t := range q.Topics {
 			for _, number := range t.Partitions {
 				adds[i].Partitions = append(adds[i].Partitions, txn.Partition{Topic: t.Name, Number: number})
@@ -163,7 +168,9 @@ func (p *process) addForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPa
 		result := wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult{TransactionalId: add.TransactionalID}
 		for k, at := range add.Partitions {
 			one := wire.AddPartitionsToTxnResponseAddPartitionsToTxnPartitionResult{PartitionIndex: at.Number, PartitionErrorCode: codes[i][k]}
-			place := slices.IndexFunc(result.TopicResults, func(t wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult) bool { return t.Name == at.Topic })
+			place := slices.IndexFunc(result.TopicResults, func(t wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult) bool {
+				return t.Name == at.Topic
+			})
 			if place < 0 {
 				place = len(result.TopicResults)
 				result.TopicResults = append(result.TopicResults, wire.AddPartitionsToTxnResponseAddPartitionsToTxnTopicResult{Name: at.Topic})

@@ -194,7 +194,11 @@ func (t *txnClient) add(number int32, then func()) {
 	}
 	producer, conn := t.producer, t.conn
 	t.ask("add", func(p *process) any {
-		return txnAnswer{code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{{Topic: steadyTopic, Number: number}}})}
+		return txnAnswer{
+			code: p.txns.AddPartitions(conn, txn.Addition{
+				TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{{Topic: steadyTopic, Number: number}},
+			}),
+		}
 	}, func(answer any) {
 		a, ok := answer.(txnAnswer)
 		switch {
@@ -237,7 +241,9 @@ func (t *txnClient) send(req *produceRequest, place int) {
 	if _, mp := t.partition(steadyTopic, req.number); mp != nil && mp.Leader > 0 {
 		to = mp.Leader
 	}
-	t.w.ask(t.client.id, nil, to, "produce", produceWait+300*time.Millisecond, func(p *process, reply func(any)) { p.serveTransactional(req, reply) },
+	t.w.ask(t.client.id, nil, to, "produce", produceWait+300*time.Millisecond, func(p *process, reply func(any)) {
+		p.serveTransactional(req, reply)
+	},
 		func(answer any, _ error) {
 			got, ok := answer.(produced)
 			switch {
@@ -260,7 +266,8 @@ func groupOf(id string) string { return "group of " + id }
 func (t *txnClient) commitOffset() {
 	one := &t.w.seen.h.Txns[t.at]
 	one.Offset = true
-	req := &wire.TxnOffsetCommitRequest{TransactionalId: t.id, GroupId: groupOf(t.id), ProducerId: t.producer.ID, ProducerEpoch: t.producer.Epoch, GenerationIdOrMemberEpoch: -1,
+	req := &wire.TxnOffsetCommitRequest{TransactionalId: t.id, GroupId: groupOf(t.id), ProducerId: t.producer.ID,
+		ProducerEpoch: t.producer.Epoch, GenerationIdOrMemberEpoch: -1,
 		Topics: []wire.TxnOffsetCommitRequestTopic{{Name: steadyTopic, Partitions: []wire.TxnOffsetCommitRequestPartition{
 			{CommittedOffset: int64(one.Number), CommittedLeaderEpoch: -1}}}}}
 	t.sendOffset(req)
@@ -272,7 +279,9 @@ func (t *txnClient) sendOffset(req *wire.TxnOffsetCommitRequest) {
 	if !t.adds {
 		producer, conn := t.producer, t.conn
 		t.ask("add offsets", func(p *process) any {
-			return txnAnswer{code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at}})}
+			return txnAnswer{
+				code: p.txns.AddPartitions(conn, txn.Addition{TransactionalID: t.id, Producer: producer, Partitions: []txn.Partition{at}}),
+			}
 		}, func(answer any) {
 			if a, ok := answer.(txnAnswer); !ok || a.code != wire.None {
 				t.retryOffset(req, ok && !a.code.Retriable())
@@ -304,7 +313,8 @@ func (t *txnClient) putOffset(req *wire.TxnOffsetCommitRequest, at txn.Partition
 	t.w.ask(t.client.id, nil, to, "offset", groupWait, func(p *process, reply func(any)) {
 		p.call(func() {
 			resp := p.groups.TxnOffsetCommit(version, req, func(int32) wire.ErrorCode {
-				return p.verifier.Ask(txn.Addition{TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
+				return p.verifier.Ask(txn.Addition{TransactionalID: req.TransactionalId,
+					Producer:   txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 					Partitions: []txn.Partition{at}, VerifyOnly: version < 5})[0]
 			})
 			p.news()
@@ -368,7 +378,8 @@ func (w *world) unfinishedTransactions() string {
 				return err.Error()
 			}
 			if stable, err := part.Log().LastStableOffset(part.HighWatermark()); err != nil || stable != part.HighWatermark() {
-				return fmt.Sprintf("I10: a transaction is open in %s-%d at %d of %d, by %v: %v", t.Name, number, stable, part.HighWatermark(), openProducers(part), err)
+				return fmt.Sprintf("I10: a transaction is open in %s-%d at %d of %d, by %v: %v",
+					t.Name, number, stable, part.HighWatermark(), openProducers(part), err)
 			}
 		}
 	}

@@ -39,7 +39,9 @@ func (w *world) spec(name string) topicSpec {
 // begin creates the topics and starts the clients.
 func (c *clients) begin() {
 	c.admin = &admin{client: c.client(), c: c}
-	names := []string{steadyTopic, metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic, deadTopic, oftenTopic, shortTopic, keyedTopic}
+	names := []string{
+		steadyTopic, metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic, deadTopic, oftenTopic, shortTopic, keyedTopic,
+	}
 	var next func()
 	next = func() {
 		if len(names) == 0 {

@@ -117,31 +117,32 @@ func (m *Member) spoil(name string, spoil func(c *Cluster, b []byte) []byte) boo
 // damaged while it is down, and it may become active controller afterwards. Whatever happens
 // to the node, no replica is deleted.
 func TestNATS7556DamagedSnapshot(t *testing.T) {
-	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=500"}, want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
-		c := w.c
-		for i := range 6 {
-			c.CreateTopic(fmt.Sprint("more", i), 3) // so that there are snapshots
-		}
-		time.Sleep(2 * time.Second)
-		for range 3 {
-			m := c.randomMember()
-			before := m.directories(w.topic)
-			m.Kill()
-			for _, name := range m.snapshotFiles() {
-				m.spoil(name, func(c *Cluster, b []byte) []byte {
-					b[c.rng.IntN(len(b))] ^= 1 << c.rng.IntN(8)
-					return b
-				})
-				did["damaged"]++
+	runScenario(t, scenario{overrides: []string{"metadata.log.max.record.bytes.between.snapshots=500"},
+		want: []string{"damaged"}, happens: func(w *Workload, did faultCounts) {
+			c := w.c
+			for i := range 6 {
+				c.CreateTopic(fmt.Sprint("more", i), 3) // so that there are snapshots
 			}
-			m.Start()
-			c.Heal(w.topic)
-			if after := m.directories(w.topic); !slices.Equal(before, after) {
-				c.found("node %d had %v and has %v", m.ID, before, after)
+			time.Sleep(2 * time.Second)
+			for range 3 {
+				m := c.randomMember()
+				before := m.directories(w.topic)
+				m.Kill()
+				for _, name := range m.snapshotFiles() {
+					m.spoil(name, func(c *Cluster, b []byte) []byte {
+						b[c.rng.IntN(len(b))] ^= 1 << c.rng.IntN(8)
+						return b
+					})
+					did["damaged"]++
+				}
+				m.Start()
+				c.Heal(w.topic)
+				if after := m.directories(w.topic); !slices.Equal(before, after) {
+					c.found("node %d had %v and has %v", m.ID, before, after)
+				}
+				time.Sleep(c.randomDuration(0, 2*time.Second))
 			}
-			time.Sleep(c.randomDuration(0, 2*time.Second))
-		}
-	}})
+		}})
 }
 
 // snapshotFiles returns the snapshots of the metadata log.

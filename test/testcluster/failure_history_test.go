@@ -49,21 +49,22 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 // TestKIP903EmptyDisk: a broker is killed and comes back at once with an empty data disk.
 // Whatever the controller knew about its replicas is no longer valid.
 func TestKIP903EmptyDisk(t *testing.T) {
-	runScenario(t, scenario{overrides: []string{"metadata.log.dir=/meta"}, want: []string{"wiped"}, happens: func(w *Workload, did faultCounts) {
-		for i := range 3 {
-			m := w.c.randomMember()
-			m.Kill()
-			if err := m.wipeData(byte(i + 1)); err != nil {
-				t.Fatal(err)
+	runScenario(t, scenario{overrides: []string{"metadata.log.dir=/meta"}, want: []string{"wiped"},
+		happens: func(w *Workload, did faultCounts) {
+			for i := range 3 {
+				m := w.c.randomMember()
+				m.Kill()
+				if err := m.wipeData(byte(i + 1)); err != nil {
+					t.Fatal(err)
+				}
+				w.c.say("node %d has an empty disk", m.ID)
+				did["wiped"]++
+				time.Sleep(w.c.randomDuration(0, 300*time.Millisecond))
+				m.Start()
+				w.c.Heal(w.topic) // only one replica may lose data at a time
+				time.Sleep(w.c.randomDuration(0, 2*time.Second))
 			}
-			w.c.say("node %d has an empty disk", m.ID)
-			did["wiped"]++
-			time.Sleep(w.c.randomDuration(0, 300*time.Millisecond))
-			m.Start()
-			w.c.Heal(w.topic) // only one replica may lose data at a time
-			time.Sleep(w.c.randomDuration(0, 2*time.Second))
-		}
-	}})
+		}})
 }
 
 // wipeData gives a stopped member a new, empty data disk.

@@ -71,7 +71,8 @@ func (w *Workload) Judge() *history.History {
 			c.found("node %d was stopped and has no mark of a clean shutdown: %v", m.ID, err)
 		}
 	}
-	c.T.Logf("seed %d: %v of its own time, %d records sent, %d acknowledged, %d read, %d recoveries rehearsed", c.Seed, c.now().Round(time.Millisecond),
+	c.T.Logf("seed %d: %v of its own time, %d records sent, %d acknowledged, %d read, %d recoveries rehearsed",
+		c.Seed, c.now().Round(time.Millisecond),
 		len(w.h.Produces), w.h.Acked(), len(w.h.Polls), len(w.h.Recoveries))
 	for _, m := range c.Members {
 		w.dump(m, "at the end", true)
@@ -140,7 +141,9 @@ func (w *Workload) readAll() {
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			next[r.Partition] = r.Offset + 1
-			w.h.Final = append(w.h.Final, history.Poll{Partition: w.at(r.Partition), Consumer: "the last read", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: w.c.now()})
+			w.h.Final = append(w.h.Final, history.Poll{
+				Partition: w.at(r.Partition), Consumer: "the last read", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: w.c.now(),
+			})
 		})
 	}
 }

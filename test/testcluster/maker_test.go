@@ -72,7 +72,9 @@ func (m *maker) look() {
 			if made.Op != history.Create {
 				continue
 			}
-			seen := history.Change{Resource: made.Resource, Client: fmt.Sprint("node ", member.ID), Op: history.Read, Invoked: m.c.now(), Outcome: history.OK}
+			seen := history.Change{
+				Resource: made.Resource, Client: fmt.Sprint("node ", member.ID), Op: history.Read, Invoked: m.c.now(), Outcome: history.OK,
+			}
 			if image.TopicByName(strings.TrimPrefix(made.Resource, "topic ")) != nil {
 				seen.Value = made.Value
 			}

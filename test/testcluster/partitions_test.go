@@ -99,19 +99,20 @@ func TestSlowNetwork(t *testing.T) {
 func TestSlowDisks(t *testing.T) {
 	for _, durability := range []string{"os", "fsync"} {
 		t.Run(durability, func(t *testing.T) {
-			runScenario(t, scenario{overrides: []string{"log.durability=" + durability}, want: []string{"slow syncs"}, happens: func(w *Workload, did faultCounts) {
-				m := w.c.randomMember()
-				m.SlowDisk(w.c.randomDuration(50*time.Millisecond, 3*time.Second))
-				time.Sleep(8 * time.Second)
-				for _, other := range w.c.Members {
-					other.SlowDisk(w.c.randomDuration(10*time.Millisecond, 500*time.Millisecond))
-				}
-				time.Sleep(8 * time.Second)
-				for _, other := range w.c.Members {
-					did["slow syncs"] += other.proc.disk.heldSyncs()
-					other.SlowDisk(0)
-				}
-			}})
+			runScenario(t, scenario{overrides: []string{"log.durability=" + durability}, want: []string{"slow syncs"},
+				happens: func(w *Workload, did faultCounts) {
+					m := w.c.randomMember()
+					m.SlowDisk(w.c.randomDuration(50*time.Millisecond, 3*time.Second))
+					time.Sleep(8 * time.Second)
+					for _, other := range w.c.Members {
+						other.SlowDisk(w.c.randomDuration(10*time.Millisecond, 500*time.Millisecond))
+					}
+					time.Sleep(8 * time.Second)
+					for _, other := range w.c.Members {
+						did["slow syncs"] += other.proc.disk.heldSyncs()
+						other.SlowDisk(0)
+					}
+				}})
 		})
 	}
 }

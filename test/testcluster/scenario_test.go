@@ -66,7 +66,9 @@ const quietTime = 2 * time.Second
 
 // shortScenarios are the scenarios that run with -short. Under the race detector they take ten
 // times as long, and any of them would reveal a race.
-var shortScenarios = []string{"TestKills", "TestRollingRestarts", "TestControllerLoss", "TestReassignmentUnderLoad", "TestAsymmetricPartitions", "TestHangingDisk"}
+var shortScenarios = []string{
+	"TestKills", "TestRollingRestarts", "TestControllerLoss", "TestReassignmentUnderLoad", "TestAsymmetricPartitions", "TestHangingDisk",
+}
 
 // runScenario runs a scenario with several seeds.
 func runScenario(t *testing.T, s scenario) {

@@ -111,24 +111,25 @@ func (w *Workload) losePower(m *Member, did faultCounts) {
 // TestPowerLoss: with log.durability=fsync, any machines may lose their unsynced data, even
 // all at once.
 func TestPowerLoss(t *testing.T) {
-	runScenario(t, scenario{overrides: []string{"log.durability=fsync"}, want: []string{"a leader died", "all died"}, happens: func(w *Workload, did faultCounts) {
-		for range 2 {
-			m := w.c.randomMember()
-			w.losePower(m, did)
-			time.Sleep(w.c.randomDuration(200*time.Millisecond, 5*time.Second))
-			m.Start()
-			time.Sleep(w.c.randomDuration(2*time.Second, 5*time.Second))
-		}
-		for _, m := range w.c.Members {
-			w.losePower(m, did)
-		}
-		did["all died"]++
-		time.Sleep(time.Second)
-		for _, m := range w.c.Members {
-			m.Start()
-		}
-		time.Sleep(10 * time.Second)
-	}})
+	runScenario(t, scenario{overrides: []string{"log.durability=fsync"}, want: []string{"a leader died", "all died"},
+		happens: func(w *Workload, did faultCounts) {
+			for range 2 {
+				m := w.c.randomMember()
+				w.losePower(m, did)
+				time.Sleep(w.c.randomDuration(200*time.Millisecond, 5*time.Second))
+				m.Start()
+				time.Sleep(w.c.randomDuration(2*time.Second, 5*time.Second))
+			}
+			for _, m := range w.c.Members {
+				w.losePower(m, did)
+			}
+			did["all died"]++
+			time.Sleep(time.Second)
+			for _, m := range w.c.Members {
+				m.Start()
+			}
+			time.Sleep(10 * time.Second)
+		}})
 }
 
 // TestPowerLossAfterFsyncWasTurnedOn: log.durability=fsync is enabled in a running cluster.

@@ -115,7 +115,9 @@ func (w *Workload) runConsumer() {
 		at := w.c.now()
 		w.h.Record(func(h *history.History) {
 			fetches.EachRecord(func(r *kgo.Record) {
-				h.Polls = append(h.Polls, history.Poll{Partition: w.at(r.Partition), Consumer: "reader", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: at, Session: 1})
+				h.Polls = append(h.Polls, history.Poll{
+					Partition: w.at(r.Partition), Consumer: "reader", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: at, Session: 1,
+				})
 			})
 			fetches.EachError(func(_ string, p int32, err error) {
 				if errors.Is(err, kerr.OffsetOutOfRange) {
@@ -157,7 +159,10 @@ func (w *Workload) runGroup() {
 		at := w.c.now()
 		w.h.Record(func(h *history.History) {
 			fetches.EachRecord(func(r *kgo.Record) {
-				h.Polls = append(h.Polls, history.Poll{Partition: w.at(r.Partition), Consumer: "group", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: at, Session: int(session)})
+				h.Polls = append(h.Polls, history.Poll{
+					Partition: w.at(r.Partition), Consumer: "group", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value),
+					At: at, Session: int(session),
+				})
 				next[r.Partition] = r.Offset + 1
 			})
 		})
@@ -273,7 +278,9 @@ func (w *Workload) askCommitted(admin *kadm.Client) {
 	ended := w.c.now()
 	w.h.Record(func(h *history.History) {
 		for p := range w.partitions {
-			one := history.Commit{Partition: w.at(p), Group: groupName, Fetched: true, Offset: -1, Invoked: invoked, Ended: ended, Outcome: history.OK}
+			one := history.Commit{
+				Partition: w.at(p), Group: groupName, Fetched: true, Offset: -1, Invoked: invoked, Ended: ended, Outcome: history.OK,
+			}
 			if o, ok := committed.Lookup(w.topic, p); ok {
 				if o.Err != nil {
 					continue

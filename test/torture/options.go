@@ -45,8 +45,10 @@ func parse(args []string) (*options, error) {
 	flags := flag.NewFlagSet("torture", flag.ContinueOnError)
 	flags.IntVar(&o.seconds, "seconds", 60, "how long faults happen")
 	flags.Uint64Var(&o.seed, "seed", 1, "decides what happens and when")
-	flags.StringVar(&o.faults, "faults", "", "families of faults, comma separated: "+strings.Join(schedule.Families(), ", ")+"; those of several rounds are parted by /, and the seed takes one; default: as the seed says")
-	flags.StringVar(&o.roles, "roles", "", "combined: every node is broker and controller; dedicated: three controllers and three brokers; default: as the seed says")
+	flags.StringVar(&o.faults, "faults", "", "families of faults, comma separated: "+strings.Join(schedule.Families(), ", ")+
+		"; those of several rounds are parted by /, and the seed takes one; default: as the seed says")
+	flags.StringVar(&o.roles, "roles", "",
+		"combined: every node is broker and controller; dedicated: three controllers and three brokers; default: as the seed says")
 	flags.IntVar(&o.nodes, "nodes", 0, "three or five processes; default: as the seed says")
 	flags.IntVar(&o.rate, "rate", 2500, "records a second that are sent")
 	flags.StringVar(&o.durability, "durability", "", "log.durability: os or fsync; default: as the seed says")
@@ -120,7 +122,9 @@ func (o *options) families() []string {
 
 // args returns the flags for the process that runs one round.
 func (o *options) args(seed uint64, dir string) []string {
-	return []string{"-seconds", fmt.Sprint(o.seconds), "-seed", fmt.Sprint(seed), "-faults", o.faults, "-nodes", fmt.Sprint(o.nodes), "-roles", o.roles,
-		"-rate", fmt.Sprint(o.rate), "-durability", o.durability, fmt.Sprint("-secured=", o.secured), fmt.Sprint("-members=", o.members), "-library", o.library, "-binary", o.binary, "-older", o.older, "-tagged", o.tagged, "-dir", dir,
+	return []string{"-seconds", fmt.Sprint(o.seconds), "-seed", fmt.Sprint(seed), "-faults", o.faults,
+		"-nodes", fmt.Sprint(o.nodes), "-roles", o.roles,
+		"-rate", fmt.Sprint(o.rate), "-durability", o.durability, fmt.Sprint("-secured=", o.secured),
+		fmt.Sprint("-members=", o.members), "-library", o.library, "-binary", o.binary, "-older", o.older, "-tagged", o.tagged, "-dir", dir,
 		"-results", o.results}
 }

@@ -23,7 +23,9 @@ func killed(t *testing.T) string {
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	dirs, err := logdir.Open(logdir.Config{Dirs: []string{dir}, NodeID: 1, ClusterID: cluster.ClusterID, Format: true, NewID: func() logdir.UUID { return logdir.UUID{9} }},
+	dirs, err := logdir.Open(logdir.Config{
+		Dirs: []string{dir}, NodeID: 1, ClusterID: cluster.ClusterID, Format: true, NewID: func() logdir.UUID { return logdir.UUID{9} },
+	},
 		vfs.OS, func() int64 { return time.Now().UnixMilli() })
 	if err != nil {
 		t.Fatal(err)

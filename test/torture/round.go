@@ -104,7 +104,9 @@ func (r *round) run(ctx context.Context, v *verdict) error {
 		return nil
 	}
 	if r.load.StopProducers(); r.load.Members {
-		if err := r.await(ctx, v, "a share group has got every record", queueLimit, func() error { return r.load.CheckQueue(r.admin) }); err != nil {
+		if err := r.await(ctx, v, "a share group has got every record", queueLimit, func() error {
+			return r.load.CheckQueue(r.admin)
+		}); err != nil {
 			v.Found = append(v.Found, "I24 liveness after heal: "+err.Error())
 		}
 	}
@@ -147,7 +149,8 @@ func (r *round) start(ctx context.Context) error {
 	}
 	// Measure resource usage without clients before and after the load, to compare them.
 	r.sample(true)
-	r.load, err = load.Start(load.Options{Seeds: r.cluster.Addresses(), TLS: r.cluster.TLS, Login: r.cluster.Login(), Topic: topic, Partitions: partitions, Rate: r.rate, Library: r.shape.library, Logs: r.dir, Transactions: !r.shape.has("upgrade", "mixed"),
+	r.load, err = load.Start(load.Options{Seeds: r.cluster.Addresses(), TLS: r.cluster.TLS, Login: r.cluster.Login(), Topic: topic,
+		Partitions: partitions, Rate: r.rate, Library: r.shape.library, Logs: r.dir, Transactions: !r.shape.has("upgrade", "mixed"),
 		Members: r.members && !r.shape.has("upgrade", "mixed"),
 		Begin:   r.begin, Say: r.say}, r.h)
 	if err != nil {
@@ -155,7 +158,8 @@ func (r *round) start(ctx context.Context) error {
 	}
 	r.nemesis = &schedule.Nemesis{Seed: r.seed, Families: r.shape.families, Begin: r.begin, World: schedule.World{
 		Cluster: r.cluster, Client: r.client, Admin: r.admin, Topic: topic, Partitions: partitions, Groups: load.Groups(), Say: r.say,
-		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.shape.durability == "fsync", Older: r.older, Newer: r.binary, ReportViolation: r.reportViolation,
+		Socket: r.socket, Disks: r.disks, Proxy: r.proxy, Durable: r.shape.durability == "fsync", Older: r.older,
+		Newer: r.binary, ReportViolation: r.reportViolation,
 		ConsumedOffset: r.load.ConsumedOffset, History: r.h, Now: func() time.Duration { return time.Since(r.begin) },
 	}}
 	return nil
@@ -164,8 +168,10 @@ func (r *round) start(ctx context.Context) error {
 // clusterOptions returns the cluster options for the shape.
 func (r *round) clusterOptions() cluster.Options {
 	o := cluster.Options{
-		Dir: r.dir, Binary: r.binary, Nodes: r.shape.nodes, Isolated: cluster.InWorld(), Secured: r.shape.secured, Dynamic: r.shape.has("quorum"), Say: r.say, Before: r.rehearse,
-		Properties: map[string]string{"log.durability": r.shape.durability, "min.insync.replicas": fmt.Sprint(minISR), "offsets.retention.minutes": fmt.Sprint(math.MaxInt32),
+		Dir: r.dir, Binary: r.binary, Nodes: r.shape.nodes, Isolated: cluster.InWorld(), Secured: r.shape.secured,
+		Dynamic: r.shape.has("quorum"), Say: r.say, Before: r.rehearse,
+		Properties: map[string]string{"log.durability": r.shape.durability, "min.insync.replicas": fmt.Sprint(minISR),
+			"offsets.retention.minutes": fmt.Sprint(math.MaxInt32),
 			"metadata.max.retention.ms": fmt.Sprint(math.MaxInt64)},
 	}
 	if r.shape.roles == dedicated {
@@ -182,7 +188,8 @@ func (r *round) clusterOptions() cluster.Options {
 			"group.consumer.min.session.timeout.ms": "5000", "group.consumer.session.timeout.ms": fmt.Sprint(memberSession.Milliseconds()),
 			"group.consumer.min.heartbeat.interval.ms": "500", "group.consumer.heartbeat.interval.ms": "1000",
 			"group.share.min.session.timeout.ms": "5000", "group.share.session.timeout.ms": fmt.Sprint(memberSession.Milliseconds()),
-			"group.share.min.heartbeat.interval.ms": "500", "group.share.heartbeat.interval.ms": "1000", "group.share.max.delivery.count.limit": "25",
+			"group.share.min.heartbeat.interval.ms": "500", "group.share.heartbeat.interval.ms": "1000",
+			"group.share.max.delivery.count.limit":    "25",
 			"group.share.min.record.lock.duration.ms": "1000", "group.share.record.lock.duration.ms": fmt.Sprint(load.QueueLock.Milliseconds()),
 		})
 	}
@@ -217,14 +224,20 @@ func (r *round) heal(ctx context.Context, v *verdict) error {
 	}
 	r.load.Settle()
 	r.h.Record(func(h *history.History) { h.Healed = time.Since(r.begin) })
-	if err := r.await(ctx, v, "every partition has a leader", history.LeaderLimit, func() error { return r.cluster.CheckLeaders(ctx, topic, load.TxnTopic, "__consumer_offsets") }); err != nil {
+	if err := r.await(ctx, v, "every partition has a leader", history.LeaderLimit, func() error {
+		return r.cluster.CheckLeaders(ctx, topic, load.TxnTopic, "__consumer_offsets")
+	}); err != nil {
 		return err
 	}
-	if err := r.await(ctx, v, "all replicas are in sync", history.ISRLimit, func() error { return r.cluster.CheckInSync(ctx, topic, load.TxnTopic, "__consumer_offsets") }); err != nil {
+	if err := r.await(ctx, v, "all replicas are in sync", history.ISRLimit, func() error {
+		return r.cluster.CheckInSync(ctx, topic, load.TxnTopic, "__consumer_offsets")
+	}); err != nil {
 		return err
 	}
 	if r.load.Members {
-		if err := r.await(ctx, v, "the members of a group share its partitions", 2*memberSession, func() error { return r.load.CheckSettled(ctx, r.client) }); err != nil {
+		if err := r.await(ctx, v, "the members of a group share its partitions", 2*memberSession, func() error {
+			return r.load.CheckSettled(ctx, r.client)
+		}); err != nil {
 			return err
 		}
 	}

@@ -30,7 +30,8 @@ func rounds(ctx context.Context, o *options) int {
 	}
 	running.Wait()
 	if o.rounds > 1 {
-		fmt.Printf("%d rounds: %d passed, %d failed, %d inconclusive, %d in trouble\n", o.rounds, count[passed], count[failed], count[inconclusive], count[trouble])
+		fmt.Printf("%d rounds: %d passed, %d failed, %d inconclusive, %d in trouble\n",
+			o.rounds, count[passed], count[failed], count[inconclusive], count[trouble])
 	}
 	for _, code := range []int{failed, trouble, inconclusive} {
 		if count[code] > 0 {

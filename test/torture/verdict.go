@@ -57,8 +57,10 @@ func (v *verdict) close(r *round) int {
 	for _, n := range v.Families {
 		bit += n
 	}
-	r.say("%s seed %d, %v, %d s: %d faults bit, %d did not, %d found nobody; %d records sent, %d acknowledged, %d read; %d leader changes; whole after %.1f s; %s %s",
-		v.Verdict, v.Seed, v.Shape, v.Seconds, bit, len(v.Blunt), v.Missed, v.Sent, v.Acked, v.Polled, v.LeaderChanges, v.Healed, v.checkedText(), v.Why)
+	r.say("%s seed %d, %v, %d s: %d faults bit, %d did not, %d found nobody; %d records sent, %d acknowledged, %d read; "+
+		"%d leader changes; whole after %.1f s; %s %s",
+		v.Verdict, v.Seed, v.Shape, v.Seconds, bit, len(v.Blunt), v.Missed, v.Sent, v.Acked, v.Polled, v.LeaderChanges,
+		v.Healed, v.checkedText(), v.Why)
 	if err := v.append(r.results); err != nil {
 		r.say("%v", err)
 		return trouble

@@ -107,7 +107,8 @@ func (r *readers) replace(t *testing.T, ctx context.Context, opts ...kgo.Opt) {
 	ctx, r.stop = context.WithCancel(ctx)
 	t.Cleanup(r.stop)
 	for range 2 {
-		client := r.f.Client(t, append([]kgo.Opt{kgo.AlwaysRetryEOF(), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.Balancers(kgo.RangeBalancer()),
+		client := r.f.Client(t, append([]kgo.Opt{kgo.AlwaysRetryEOF(), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic),
+			kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.Balancers(kgo.RangeBalancer()),
 			kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}, opts...)...)
 		r.members.Go(func() {
 			for ctx.Err() == nil {

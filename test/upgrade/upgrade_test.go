@@ -82,7 +82,8 @@ func upgrade(t *testing.T, from, to string) {
 			// The active controller may run either release and answers in all cases.
 			for _, asked := range f.Nodes {
 				name := fmt.Sprintf("made-%d-%d-%d", step, n.ID, asked.ID)
-				if _, err := f.Admin(t, kgo.SeedBrokers(asked.Address)).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("100000")}, name); err != nil {
+				if _, err := f.Admin(t, kgo.SeedBrokers(asked.Address)).CreateTopic(ctx, 1, 3, map[string]*string{"retention.ms": new("100000")},
+					name); err != nil {
 					t.Errorf("create a topic through node %d after node %d: %v", asked.ID, n.ID, err)
 				}
 			}

@@ -161,7 +161,8 @@ func (t *aclTool) removeRules() error {
 	for _, r := range rules {
 		question := fmt.Sprintf("Are you sure you want to delete all ACLs for resource filter `%s`? (y/n)", r.aclPattern)
 		if len(r.entries) > 0 {
-			question = fmt.Sprintf("Are you sure you want to remove ACLs: \n %s\n from resource filter `%s`? (y/n)", joinACLs(r.entries), r.aclPattern)
+			question = fmt.Sprintf("Are you sure you want to remove ACLs: \n %s\n from resource filter `%s`? (y/n)",
+				joinACLs(r.entries), r.aclPattern)
 		}
 		if !t.confirmed(question) {
 			continue

@@ -42,7 +42,8 @@ type aclRules struct {
 }
 
 func compareACLs(a, b aclEntry) int {
-	return cmp.Or(strings.Compare(a.principal, b.principal), strings.Compare(a.host, b.host), cmp.Compare(a.operation, b.operation), cmp.Compare(a.permission, b.permission))
+	return cmp.Or(strings.Compare(a.principal, b.principal), strings.Compare(a.host, b.host), cmp.Compare(a.operation, b.operation),
+		cmp.Compare(a.permission, b.permission))
 }
 
 func joinACLs(entries []aclEntry) string {

@@ -32,29 +32,37 @@ func newACLOptions() *aclOptions {
 		"This list should be in the form host1:port1,host2:port2,... This config is required for acl management using admin client API."
 	o.bootstrap = p.Accepts("bootstrap-server", servers).WithRequired("server to connect to")
 	o.controller = p.Accepts("bootstrap-controller", servers).WithRequired("controller to connect to")
-	o.commandConfig = p.Accepts("command-config", "A property file containing configs to be passed to Admin Client.").WithOptional("command-config")
+	o.commandConfig = p.Accepts("command-config",
+		"A property file containing configs to be passed to Admin Client.").WithOptional("command-config")
 	o.add = p.Accepts("add", "Indicates you are trying to add ACLs.")
 	o.remove = p.Accepts("remove", "Indicates you are trying to remove ACLs.")
-	o.list = p.Accepts("list", "List ACLs for the specified resource, use --topic <topic> or --group <group> or --cluster to specify a resource.")
+	o.list = p.Accepts("list",
+		"List ACLs for the specified resource, use --topic <topic> or --group <group> or --cluster to specify a resource.")
 	o.force = p.Accepts("force", "Assume Yes to all queries and do not prompt.")
 	o.acceptResources(p)
 	o.acceptPrincipals(p)
 	o.operation = p.Accepts("operation", "Operation that is being allowed or denied. Valid operation names are: \n\t"+
 		strings.Join(aclOperationNames(), "\n\t")+"\n").WithRequired("").DefaultsTo("All")
-	o.producer = p.Accepts("producer", "Convenience option to add/remove ACLs for producer role. This will generate ACLs that allows WRITE,DESCRIBE and CREATE on topic.")
-	o.consumer = p.Accepts("consumer", "Convenience option to add/remove ACLs for consumer role. This will generate ACLs that allows READ,DESCRIBE on topic and READ on group.")
-	o.idempotent = p.Accepts("idempotent", "Enable idempotence for the producer. This should be used in combination with the --producer option. "+
-		"Note that idempotence is enabled automatically if the producer is authorized to a particular transactional-id.")
+	o.producer = p.Accepts("producer",
+		"Convenience option to add/remove ACLs for producer role. This will generate ACLs that allows WRITE,DESCRIBE and CREATE on topic.")
+	o.consumer = p.Accepts("consumer",
+		"Convenience option to add/remove ACLs for consumer role. This will generate ACLs that allows READ,DESCRIBE on topic and READ on group.")
+	o.idempotent = p.Accepts("idempotent",
+		"Enable idempotence for the producer. This should be used in combination with the --producer option. "+
+			"Note that idempotence is enabled automatically if the producer is authorized to a particular transactional-id.")
 	return o
 }
 
 func (o *aclOptions) acceptResources(p *joptsimple.Parser) {
-	o.topic = p.Accepts("topic", "topic to which ACLs should be added or removed. A value of '*' indicates ACL should apply to all topics.").WithRequired("topic")
+	o.topic = p.Accepts("topic", "topic to which ACLs should be added or removed. A value of '*' indicates ACL should apply to all topics.").
+		WithRequired("topic")
 	o.cluster = p.Accepts("cluster", "Add/Remove cluster ACLs.")
-	o.group = p.Accepts("group", "Consumer Group to which the ACLs should be added or removed. A value of '*' indicates the ACLs should apply to all groups.").WithRequired("group")
+	o.group = p.Accepts("group", "Consumer Group to which the ACLs should be added or removed. "+
+		"A value of '*' indicates the ACLs should apply to all groups.").WithRequired("group")
 	o.transactionalID = p.Accepts("transactional-id", "The transactionalId to which ACLs should be added or removed. "+
 		"A value of '*' indicates the ACLs should apply to all transactionalIds.").WithRequired("transactional-id")
-	o.token = p.Accepts("delegation-token", "Delegation token to which ACLs should be added or removed. A value of '*' indicates ACL should apply to all tokens.").WithRequired("delegation-token")
+	o.token = p.Accepts("delegation-token", "Delegation token to which ACLs should be added or removed. "+
+		"A value of '*' indicates ACL should apply to all tokens.").WithRequired("delegation-token")
 	o.user = p.Accepts("user-principal", "Specifies a user principal as a resource in relation with the operation. "+
 		"For instance one could grant CreateTokens or DescribeTokens permission on a given user principal.").WithRequired("user-principal")
 	o.patternType = p.Accepts("resource-pattern-type", "The type of the resource pattern or pattern filter. "+
@@ -67,18 +75,26 @@ func (o *aclOptions) acceptResources(p *joptsimple.Parser) {
 }
 
 func (o *aclOptions) acceptPrincipals(p *joptsimple.Parser) {
-	o.allowed = p.Accepts("allow-principal", "principal is in principalType:name format. Note that principalType must be supported by the Authorizer being used. "+
-		"For example, User:'*' is the wild card indicating all users.").WithRequired("allow-principal")
-	o.denied = p.Accepts("deny-principal", "principal is in principalType:name format. By default anyone not added through --allow-principal is denied access. "+
-		"You only need to use this option as negation to already allowed set. Note that principalType must be supported by the Authorizer being used. "+
-		"For example if you wanted to allow access to all users in the system but not test-user you can define an ACL that allows access to User:'*' "+
-		"and specify --deny-principal=User:test@EXAMPLE.COM. AND PLEASE REMEMBER DENY RULES TAKES PRECEDENCE OVER ALLOW RULES.").WithRequired("deny-principal")
+	o.allowed = p.Accepts("allow-principal",
+		"principal is in principalType:name format. Note that principalType must be supported by the Authorizer being used. "+
+			"For example, User:'*' is the wild card indicating all users.").WithRequired("allow-principal")
+	o.denied = p.Accepts("deny-principal",
+		"principal is in principalType:name format. By default anyone not added through --allow-principal is denied access. "+
+			"You only need to use this option as negation to already allowed set. "+
+			"Note that principalType must be supported by the Authorizer being used. "+
+			"For example if you wanted to allow access to all users in the system but not test-user you can define an "+
+			"ACL that allows access to User:'*' "+
+			"and specify --deny-principal=User:test@EXAMPLE.COM. AND PLEASE REMEMBER DENY RULES TAKES PRECEDENCE OVER ALLOW RULES.").
+		WithRequired("deny-principal")
 	o.principal = p.Accepts("principal", "List ACLs for the specified principal. principal is in principalType:name format. "+
-		"Note that principalType must be supported by the Authorizer being used. Multiple --principal option can be passed.").WithOptional("principal")
+		"Note that principalType must be supported by the Authorizer being used. Multiple --principal option can be passed.").
+		WithOptional("principal")
 	o.allowHost = p.Accepts("allow-host", "Host from which principals listed in --allow-principal will have access. "+
-		"If you have specified --allow-principal then the default for this option will be set to '*' which allows access from all hosts.").WithRequired("allow-host")
+		"If you have specified --allow-principal then the default for this option will be set to '*' which allows access from all hosts.").
+		WithRequired("allow-host")
 	o.denyHost = p.Accepts("deny-host", "Host from which principals listed in --deny-principal will be denied access. "+
-		"If you have specified --deny-principal then the default for this option will be set to '*' which denies access from all hosts.").WithRequired("deny-host")
+		"If you have specified --deny-principal then the default for this option will be set to '*' which denies access from all hosts.").
+		WithRequired("deny-host")
 }
 
 // parse parses a command line and refuses combinations of options, in the order of the original.
@@ -112,7 +128,8 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	case has(o.idempotent) && !has(o.producer):
 		return joptsimple.Usage("The --idempotent option is only available if --producer is set")
 	case has(o.consumer) && (!has(o.topic) || !has(o.group) || !has(o.producer) && (has(o.cluster) || has(o.transactionalID))):
-		return joptsimple.Usage("With --consumer you must specify a --topic and a --group and no --cluster or --transactional-id option should be specified.")
+		return joptsimple.Usage("With --consumer you must specify a --topic and a --group and no --cluster or " +
+			"--transactional-id option should be specified.")
 	}
 	return nil
 }
@@ -143,7 +160,8 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	take(kmsg.ACLResourceTypeDelegationToken, o.token)
 	take(kmsg.ACLResourceTypeUser, o.user)
 	if len(all) == 0 && needed {
-		return nil, joptsimple.Usage("You must provide at least one resource: --topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>")
+		return nil, joptsimple.Usage("You must provide at least one resource: " +
+			"--topic <topic> or --cluster or --group <group> or --delegation-token <Delegation Token ID>")
 	}
 	return all, nil
 }
@@ -154,12 +172,16 @@ func (o *aclOptions) pattern() (kmsg.ACLResourcePatternType, error) {
 	if err != nil {
 		return 0, err
 	}
-	for _, p := range []kmsg.ACLResourcePatternType{kmsg.ACLResourcePatternTypeAny, kmsg.ACLResourcePatternTypeMatch, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLResourcePatternTypePrefixed} {
+	for _, p := range []kmsg.ACLResourcePatternType{
+		kmsg.ACLResourcePatternTypeAny, kmsg.ACLResourcePatternTypeMatch, kmsg.ACLResourcePatternTypeLiteral, kmsg.ACLResourcePatternTypePrefixed,
+	} {
 		if strings.EqualFold(p.String(), text) {
 			return p, nil
 		}
 	}
-	return 0, &joptsimple.OptionError{Class: "joptsimple.OptionArgumentConversionException", Text: "Cannot parse argument '" + text + "' of option resource-pattern-type"}
+	return 0, &joptsimple.OptionError{
+		Class: "joptsimple.OptionArgumentConversionException", Text: "Cannot parse argument '" + text + "' of option resource-pattern-type",
+	}
 }
 
 // principals are the values of an option, each a type and a name.

@@ -140,7 +140,10 @@ func (a *Client) explain(ctx context.Context, name string, err error) error {
 	}
 	// The library does not export the errors for requests that a broker does not support.
 	if text := err.Error(); strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown") {
-		return &java.Exception{Class: java.ErrorsPackage + "UnsupportedVersionException", Text: "The broker does not support " + name, Code: wire.UnsupportedVersion, Cause: err}
+		return &java.Exception{
+			Class: java.ErrorsPackage + "UnsupportedVersionException", Text: "The broker does not support " + name,
+			Code: wire.UnsupportedVersion, Cause: err,
+		}
 	}
 	if !a.Connected.Load() {
 		return java.TimedOut("Timed out waiting for a node assignment. Call: " + name)

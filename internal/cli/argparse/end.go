@@ -9,7 +9,9 @@ import (
 
 // Run runs a tool: plan makes a request of the parsed command line, run carries it out. Without arguments
 // it prints the help. It returns the exit code.
-func Run[Plan any](p *Parser, env *process.Env, args []string, plan func(*process.Env, *Result) (Plan, error), run func(*process.Env, Plan) error) int {
+func Run[Plan any](
+	p *Parser, env *process.Env, args []string, plan func(*process.Env, *Result) (Plan, error), run func(*process.Env, Plan) error,
+) int {
 	if len(args) == 0 {
 		p.PrintHelp(env.Stdout)
 		return 0

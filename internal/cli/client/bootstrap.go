@@ -51,7 +51,8 @@ func parseBootstrap(env *process.Env, list string) ([]string, error) {
 			return nil, ConfigError("Invalid port in bootstrap.servers: " + address)
 		}
 		if _, err := net.DefaultResolver.LookupHost(env.UntilCut(), m[1]); err != nil {
-			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+m[1], "org.apache.kafka.clients.ClientUtils")
+			env.Log("WARN", "Couldn't resolve server "+address+" from bootstrap.servers as DNS resolution failed for "+m[1],
+				"org.apache.kafka.clients.ClientUtils")
 			continue
 		}
 		seeds = append(seeds, net.JoinHostPort(m[1], m[2]))

@@ -117,9 +117,11 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 	why := "could not be established. Node may not be available."
 	if conn != nil {
-		why = fmt.Sprintf("was accepted, but not answered as a Kafka broker does (%v): it is still starting, another program has the port, or security.protocol is another one there.", RootCause(err))
+		why = fmt.Sprintf("was accepted, but not answered as a Kafka broker does (%v): "+
+			"it is still starting, another program has the port, or security.protocol is another one there.", RootCause(err))
 	}
-	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), why), logger)
+	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), why),
+		logger)
 	if bootstrap && c.kind != "AdminClient" {
 		c.Env.Log("WARN", fmt.Sprintf("%s Bootstrap broker %s:%d (id: %d rack: null isFenced: false) disconnected",
 			c.Name, meta.Host, meta.Port, id), logger)

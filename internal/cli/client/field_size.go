@@ -59,7 +59,8 @@ func longField(v reflect.Value) error {
 				continue
 			}
 			text := reflect.Indirect(v.Field(i))
-			if name := v.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 && name.Kind() == reflect.String {
+			if name := v.FieldByName("Name"); field.Name == "Value" && text.Kind() == reflect.String && text.Len() > math.MaxInt16 &&
+				name.Kind() == reflect.String {
 				return FieldTooLong("The value of "+name.String(), text.Len())
 			}
 			if err := longField(v.Field(i)); err != nil {
@@ -72,5 +73,8 @@ func longField(v reflect.Value) error {
 
 // FieldTooLong returns the error for a string of size bytes, which exceeds the protocol's limit of 32,767.
 func FieldTooLong(what string, size int) error {
-	return &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("%s is too long: it has %d bytes, and Kafka's protocol takes %d.", what, size, math.MaxInt16)}
+	return &java.Exception{
+		Class: "java.lang.RuntimeException",
+		Text:  fmt.Sprintf("%s is too long: it has %d bytes, and Kafka's protocol takes %d.", what, size, math.MaxInt16),
+	}
 }

@@ -60,7 +60,9 @@ func TestBufferedDialer(t *testing.T) {
 	}
 	var size int
 	var failed error
-	if err := raw.Control(func(fd uintptr) { size, failed = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF) }); err != nil || failed != nil {
+	if err := raw.Control(func(fd uintptr) {
+		size, failed = unix.GetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_RCVBUF)
+	}); err != nil || failed != nil {
 		t.Fatal(err, failed)
 	}
 	if size != 40000 {
@@ -76,11 +78,13 @@ func TestUntrustedCertificate(t *testing.T) {
 	defer broker.Close()
 	d := &bufferedDialer{secure: func(host string) *tls.Config { return &tls.Config{ServerName: host} }}
 	_, err := d.dial(t.Context(), "tcp", broker.Listener.Addr().String())
-	if java.ExceptionClass(err) != java.ErrorsPackage+"SslAuthenticationException" || !strings.Contains(err.Error(), "SSL handshake failed: tls: failed to verify certificate") {
+	if java.ExceptionClass(err) != java.ErrorsPackage+"SslAuthenticationException" ||
+		!strings.Contains(err.Error(), "SSL handshake failed: tls: failed to verify certificate") {
 		t.Errorf("%v", err)
 	}
 	broker.Close()
-	if _, err := d.dial(t.Context(), "tcp", broker.Listener.Addr().String()); err == nil || java.ExceptionClass(err) == java.ErrorsPackage+"SslAuthenticationException" {
+	if _, err := d.dial(t.Context(), "tcp", broker.Listener.Addr().String()); err == nil ||
+		java.ExceptionClass(err) == java.ErrorsPackage+"SslAuthenticationException" {
 		t.Errorf("no broker: %v", err)
 	}
 }

@@ -19,7 +19,8 @@ import (
 // supports. In Kafka 4.4, kafka-cluster api-versions does the same (KIP-1220).
 func RunBrokerAPIVersions(env *process.Env, args []string) int {
 	p := joptsimple.NewParser()
-	commandConfig := p.Accepts("command-config", "A property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
+	commandConfig := p.Accepts("command-config",
+		"A property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
 	bootstrap := p.Accepts("bootstrap-server", "REQUIRED: The server to connect to.").WithRequired("server(s) to use for bootstrapping")
 	set, err := p.Read(env, args, "This tool helps to retrieve broker version information.")
 	if err == nil {
@@ -75,7 +76,9 @@ func nodesFromMetadata(c *client.Client, seeds []string) ([]admin.Node, error) {
 		admin.SortNodes(nodes)
 		return nodes, nil
 	}
-	return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "Request METADATA failed on brokers [" + strings.Join(asked, ", ") + "]"}
+	return nil, &java.Exception{
+		Class: "java.lang.RuntimeException", Text: "Request METADATA failed on brokers [" + strings.Join(asked, ", ") + "]",
+	}
 }
 
 // printAPIVersions prints the APIs of a node, or the error if it did not answer.

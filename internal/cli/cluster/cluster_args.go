@@ -26,11 +26,15 @@ func newClusterArgs() *clusterArgs {
 			Help: "(DEPRECATED) A property file containing configurations for the Admin client. " +
 				"This option will be removed in a future version. Use --command-config instead."},
 		commandConfig: &argparse.Argument{Names: []string{"--command-config", "-c"}, Help: "Config properties file for the Admin client."},
-		id:            &argparse.Argument{Names: []string{"--id", "-i"}, Required: true, JavaType: "Integer", Help: "The ID of the broker to unregister."},
+		id: &argparse.Argument{
+			Names: []string{"--id", "-i"}, Required: true, JavaType: "Integer", Help: "The ID of the broker to unregister.",
+		},
 		fenced: &argparse.Argument{Names: []string{"--include-fenced-brokers"}, Flag: true,
 			Help: "Whether to include fenced brokers when listing broker endpoints"},
 	}
-	p.controllerID = &argparse.Argument{Names: p.id.Names, Required: true, JavaType: "Integer", Help: "The ID of the controller to unregister."}
+	p.controllerID = &argparse.Argument{
+		Names: p.id.Names, Required: true, JavaType: "Integer", Help: "The ID of the controller to unregister.",
+	}
 	p.clusterID = p.sub("cluster-id", "Get information about the ID of a cluster.")
 	p.unregister = p.sub("unregister", "Unregister a broker.", p.id)
 	p.unregisterController = p.sub("unregister-controller", "Unregister a controller.", p.controllerID)

@@ -23,7 +23,8 @@ func newFeatureArgs() *featureArgs {
 			Help: "A comma-separated list of host:port pairs to use for establishing the connection to the KRaft quorum."},
 		config: &argparse.Argument{Names: []string{"--command-config"}, Help: "Property file containing configs to be passed to Admin Client."},
 		nodeID: &argparse.Argument{Names: []string{"--node-id"}, JavaType: "Integer",
-			Help: "The node id to which the requests should be sent. If not specified, the requests will be sent to an arbitrary controller/broker."},
+			Help: "The node id to which the requests should be sent. " +
+				"If not specified, the requests will be sent to an arbitrary controller/broker."},
 		metadata: &argparse.Argument{Names: []string{"--metadata"}},
 		release:  &argparse.Argument{Names: []string{"--release-version"}},
 		feature:  &argparse.Argument{Names: []string{"--feature"}},
@@ -55,7 +56,8 @@ func newFeatureArgs() *featureArgs {
 		"If the feature is not known or the version not yet defined, an error is thrown. Multiple features can be specified.",
 		p.required.With("The feature and version to look up dependencies for, in feature=version format. For example: `metadata.version=5`."))
 	p.Parser = &argparse.Parser{Prog: "kafka-features", About: "This tool manages feature flags in Kafka.", ShowDefault: true,
-		Args: []*argparse.Argument{p.config}, Exclusive: []*argparse.Argument{p.server, p.controller}, Ordered: []*argparse.Argument{p.server, p.controller, p.config},
+		Args: []*argparse.Argument{p.config}, Exclusive: []*argparse.Argument{p.server, p.controller},
+		Ordered:     []*argparse.Argument{p.server, p.controller, p.config},
 		Subcommands: []*argparse.Parser{p.describe, p.upgrade, p.downgrade, p.disable, p.mapping, p.dependencies}}
 	return p
 }

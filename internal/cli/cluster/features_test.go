@@ -39,8 +39,10 @@ func TestLevelText(t *testing.T) {
 func TestFeaturesOfRelease(t *testing.T) {
 	addr := clitest.StartFake(t)
 	for command, want := range map[string]string{
-		"upgrade --release-version 3.9-IV0 --dry-run": "Can not upgrade kraft.version to 1. downgrade not allowed\nCan not upgrade metadata.version to 21. downgrade not allowed\n",
-		"downgrade --release-version 3.8-IV0 --dry-run": "eligible.leader.replicas.version can be downgraded to 0.\ngroup.version can be downgraded to 0.\n" +
+		"upgrade --release-version 3.9-IV0 --dry-run": "Can not upgrade kraft.version to 1. downgrade not allowed\n" +
+			"Can not upgrade metadata.version to 21. downgrade not allowed\n",
+		"downgrade --release-version 3.8-IV0 --dry-run": "eligible.leader.replicas.version can be downgraded to 0.\n" +
+			"group.version can be downgraded to 0.\n" +
 			"kraft.version can be downgraded to 0.\nmetadata.version can be downgraded to 20.\nshare.version can be downgraded to 0.\n" +
 			"streams.version can be downgraded to 0.\ntransaction.version can be downgraded to 0.\n",
 	} {

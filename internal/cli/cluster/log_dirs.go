@@ -23,8 +23,10 @@ type logDirsOptions struct {
 func newLogDirsOptions() *logDirsOptions {
 	p := joptsimple.NewParser()
 	o := &logDirsOptions{parser: p}
-	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: the server(s) to use for bootstrapping").WithRequired("The server(s) to use for bootstrapping")
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("Admin client property file")
+	o.bootstrap = p.Accepts("bootstrap-server",
+		"REQUIRED: the server(s) to use for bootstrapping").WithRequired("The server(s) to use for bootstrapping")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client.").WithRequired("Admin client property file")
 	o.describe = p.Accepts("describe", "Describe the specified log directories on the specified brokers.")
 	o.topics = p.Accepts("topic-list", "The list of topics to be queried in the form \"topic1,topic2,topic3\". "+
 		"All topics will be queried if no topic list is specified (default: )").WithRequired("Topic list")

@@ -187,7 +187,8 @@ func parseDirectoryID(text string) (wire.UUID, error) {
 	}
 	id, err := wire.ParseUUID(text)
 	if err != nil {
-		return id, fmt.Errorf("Input string `%s` decoded as %d bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID", text, len(text)*6/8)
+		return id, fmt.Errorf("Input string `%s` decoded as %d bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID",
+			text, len(text)*6/8)
 	}
 	return id, nil
 }

@@ -123,7 +123,8 @@ func (t *quorumTool) timestamp(ms int64, what string) (string, error) {
 	ago := now.Sub(time.UnixMilli(ms))
 	if ms == 0 || ago < 0 {
 		return "", &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf(
-			"Error while computing relative time, possible drift in system clock.\nCurrent timestamp is %d, %s timestamp is %d", now.UnixMilli(), what, ms)}
+			"Error while computing relative time, possible drift in system clock.\nCurrent timestamp is %d, %s timestamp is %d",
+			now.UnixMilli(), what, ms)}
 	}
 	return fmt.Sprintf("%d ms ago", ago.Milliseconds()), nil
 }

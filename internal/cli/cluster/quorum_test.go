@@ -16,10 +16,13 @@ import (
 
 func TestReplicasText(t *testing.T) {
 	q := &admin.QuorumState{Nodes: []kmsg.DescribeQuorumResponseNode{
-		{NodeID: 1, Listeners: []kmsg.DescribeQuorumResponseNodeListener{{Name: "CONTROLLER", Host: "a", Port: 9093}, {Name: "SECOND", Host: "::1", Port: 9094}}}}}
+		{NodeID: 1, Listeners: []kmsg.DescribeQuorumResponseNodeListener{
+			{Name: "CONTROLLER", Host: "a", Port: 9093}, {Name: "SECOND", Host: "::1", Port: 9094},
+		}}}}
 	for want, replicas := range map[string][]admin.QuorumReplica{
 		"[]": nil,
-		`[{"id": 1, "directoryId": "AAAAAAAAAAAAAAAAAAAABA", "endpoints": ["CONTROLLER://a:9093", "SECOND://[::1]:9094"]}]`: {{ReplicaID: 1, ReplicaDirectoryID: [16]byte{15: 4}}},
+		`[{"id": 1, "directoryId": "AAAAAAAAAAAAAAAAAAAABA", "endpoints": ["CONTROLLER://a:9093", "SECOND://[::1]:9094"]}]`: {{ReplicaID: 1,
+			ReplicaDirectoryID: [16]byte{15: 4}}},
 		`[{"id": 2}, {"id": 3}]`: {{ReplicaID: 2}, {ReplicaID: 3}},
 	} {
 		if got := replicasText(q, replicas); got != want {
@@ -65,12 +68,14 @@ func TestControllerConfig(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(c.listeners) != 2 || c.listeners[0].Host != "a" || c.listeners[0].Port != 19093 || c.listeners[1].Host != "::1" || c.id != 3 || c.directory[15] != 4 {
+	if len(c.listeners) != 2 || c.listeners[0].Host != "a" || c.listeners[0].Port != 19093 || c.listeners[1].Host != "::1" ||
+		c.id != 3 || c.directory[15] != 4 {
 		t.Errorf("%+v", c)
 	}
 	for key, want := range map[string]string{
-		"node.id":                   "node.id not found in configuration file. Is this a valid controller configuration file?",
-		"process.roles":             "process.roles did not contain 'controller' in configuration file. Is this a valid controller configuration file?",
+		"node.id": "node.id not found in configuration file. Is this a valid controller configuration file?",
+		"process.roles": "process.roles did not contain 'controller' in configuration file. " +
+			"Is this a valid controller configuration file?",
 		"metadata.log.dir":          "Unable to read meta.properties from /nothing",
 		"controller.listener.names": "controller.listener.names was not found. Is this a valid controller configuration file?",
 		"listeners":                 "Cannot find information about controller listener name: SECOND",
@@ -85,8 +90,9 @@ func TestControllerConfig(t *testing.T) {
 
 func TestParseDirectoryID(t *testing.T) {
 	for text, want := range map[string]string{
-		"AAAAAAAAAAAAAAAAAAAABA":    "",
-		"nonsense":                  "Input string `nonsense` decoded as 6 bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID",
+		"AAAAAAAAAAAAAAAAAAAABA": "",
+		"nonsense": "Input string `nonsense` decoded as 6 bytes, which is not equal to the expected " +
+			"16 bytes of a base64-encoded UUID",
 		"AAAAAAAAAAAAAAAAAAAAAAAAB": "Input string with prefix `AAAAAAAAAAAAAAAAAAAAAAAA` is too long to be decoded as a base64 UUID",
 	} {
 		_, err := parseDirectoryID(text)

@@ -106,7 +106,8 @@ func (s *storageArgs) readQuorum(r *argparse.Result, p *formatPlan) error {
 		return formatError("You cannot specify controller.quorum.voters and format the node with --initial-controllers or --standalone. " +
 			"If you want to use dynamic quorum, please remove controller.quorum.voters and specify controller.quorum.bootstrap.servers instead.")
 	case !static && !p.static.Alone() && isController && !r.Has(s.standalone) && !r.Has(s.controllers) && !r.Has(s.noControllers):
-		return formatError("Because controller.quorum.voters is not set on this controller, you must specify one of the following: --standalone, --initial-controllers, or --no-initial-controllers.")
+		return formatError("Because controller.quorum.voters is not set on this controller, you must specify one of the following: " +
+			"--standalone, --initial-controllers, or --no-initial-controllers.")
 	case r.Has(s.standalone):
 		p.metadataDirKind, p.alone = "dynamic metadata voter directory", true
 	case r.Has(s.controllers):
@@ -199,7 +200,8 @@ func (p *formatPlan) unformatted(skip bool) ([]string, error) {
 		case meta.NodeID != p.static.NodeID():
 			return nil, fmt.Errorf("Invalid node.id in: %s/meta.properties. Expected %d, but read %d", dir, p.static.NodeID(), meta.NodeID)
 		case !skip:
-			return nil, formatError("Log directory " + dir + " is already formatted. Use --ignore-formatted to ignore this directory and format the others.")
+			return nil, formatError("Log directory " + dir +
+				" is already formatted. Use --ignore-formatted to ignore this directory and format the others.")
 		}
 	}
 	return todo, nil

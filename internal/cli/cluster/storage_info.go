@@ -74,7 +74,8 @@ func storageInfo(env *process.Env, path string) (int, error) {
 		}
 	}
 	if meta != nil && meta["version"] != "1" {
-		problems = append(problems, "The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
+		problems = append(problems,
+			"The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
 	}
 	printInfo(env, found, meta, problems)
 	return min(len(problems), 1), nil

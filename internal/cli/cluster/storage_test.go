@@ -41,7 +41,8 @@ func TestFormatWritesIdentity(t *testing.T) {
 	}
 	data := filepath.Join(dir, "data")
 	meta, err := logdir.ReadMetaProperties(vfs.OS, data)
-	if err != nil || meta.Version != 1 || meta.NodeID != 7 || meta.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg" || meta.DirectoryID == (logdir.UUID{}) {
+	if err != nil || meta.Version != 1 || meta.NodeID != 7 || meta.ClusterID != "MkU3OEVBNTcwNTJENDM2Qg" ||
+		meta.DirectoryID == (logdir.UUID{}) {
 		t.Errorf("identity %+v, %v", meta, err)
 	}
 	if _, err := os.Stat(filepath.Join(data, bootstrapName)); err == nil {
@@ -157,7 +158,8 @@ func TestScramMistakes(t *testing.T) {
 
 func TestInitialControllers(t *testing.T) {
 	voters, err := parseInitialControllers("1@a:9093:JEXY6aqzQY-32P5TStzaFg, 2@[::1]:9093:MvDxzVmcRsaTz33bUuRU6A,")
-	if err != nil || len(voters) != 2 || voters[1].VoterDirectoryId.String() != "JEXY6aqzQY-32P5TStzaFg" || voters[2].Endpoints[0].Host != "::1" {
+	if err != nil || len(voters) != 2 || voters[1].VoterDirectoryId.String() != "JEXY6aqzQY-32P5TStzaFg" ||
+		voters[2].Endpoints[0].Host != "::1" {
 		t.Errorf("voters %v, %v", voters, err)
 	}
 	for text, want := range map[string]string{
@@ -203,7 +205,8 @@ func TestInfoProblems(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(data, "meta.properties"), []byte("broker.id=0\ncluster.id=abc\nversion=0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	expect("ZooKeeper's time", "The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
+	expect("ZooKeeper's time",
+		"The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
 }
 
 // The levels that kafka-storage of Kafka 4.4.0 prints for these releases.

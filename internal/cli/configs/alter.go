@@ -121,15 +121,18 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 	}
 	switch {
 	case len(oddSet) > 0:
-		return java.IllegalArgument("Only quota and SCRAM credential configs can be added for 'users' using --bootstrap-server. Unexpected config names: " +
-			strings.Join(oddSet, ","))
+		return java.IllegalArgument(
+			"Only quota and SCRAM credential configs can be added for 'users' using --bootstrap-server. Unexpected config names: " +
+				strings.Join(oddSet, ","))
 	case len(oddRemove) > 0:
-		return java.IllegalArgument("Only quota and SCRAM credential configs can be deleted for 'users' using --bootstrap-server. Unexpected config names: " +
-			strings.Join(oddRemove, ","))
+		return java.IllegalArgument(
+			"Only quota and SCRAM credential configs can be deleted for 'users' using --bootstrap-server. Unexpected config names: " +
+				strings.Join(oddRemove, ","))
 	case len(scramSet)+len(scramRemove) == 0:
 		return t.alterQuotas(changes)
 	case slices.Contains(t.names, ""):
-		return java.IllegalArgument("The use of --entity-default or --user-defaults is not allowed with User SCRAM Credentials using --bootstrap-server.")
+		return java.IllegalArgument("The use of --entity-default or --user-defaults is not allowed with User SCRAM " +
+			"Credentials using --bootstrap-server.")
 	case quotas:
 		return java.IllegalArgument("Cannot alter both quota and SCRAM credential configs simultaneously for 'users' using --bootstrap-server.")
 	}
@@ -139,7 +142,8 @@ func (t *configsTool) alterUsersOrClients(changes *configChanges) error {
 func (t *configsTool) alterIPs(changes *configChanges) error {
 	odd := keep(slices.Concat(changes.keys(), changes.remove), func(k string) bool { return !slices.Contains(ipQuotas(), k) })
 	if len(odd) > 0 {
-		return java.IllegalArgument("Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config names: " + strings.Join(odd, ","))
+		return java.IllegalArgument("Only connection quota configs can be added for 'ips' using --bootstrap-server. Unexpected config names: " +
+			strings.Join(odd, ","))
 	}
 	return t.alterQuotas(changes)
 }

@@ -50,16 +50,20 @@ func newConfigsOptions() *configsOptions {
 	o.bootstrap = p.Accepts("bootstrap-server", "The Kafka servers to connect to.").WithRequired("server to connect to")
 	o.controller = p.Accepts("bootstrap-controller", "The Kafka controllers to connect to.").WithRequired("controller to connect to")
 	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client. "+
-		"This is used only with --bootstrap-server option for describing and altering broker configs.").WithRequired("command config property file")
+		"This is used only with --bootstrap-server option for describing and altering broker configs.").
+		WithRequired("command config property file")
 	o.alter = p.Accepts("alter", "Alter the configuration for the entity.")
 	o.describe = p.Accepts("describe", "List configs for the given entity.")
 	o.all = p.Accepts("all", "List all configs for the given entity, including static configs if available.")
-	o.entityType = p.Accepts("entity-type", "Type of entity (topics/clients/users/brokers/broker-loggers/ips/client-metrics/groups)").WithRequired("")
-	o.entityName = p.Accepts("entity-name", "Name of entity (topic name/client id/user principal name/broker id/ip/client metrics/group id)").WithRequired("")
+	o.entityType = p.Accepts("entity-type",
+		"Type of entity (topics/clients/users/brokers/broker-loggers/ips/client-metrics/groups)").WithRequired("")
+	o.entityName = p.Accepts("entity-name",
+		"Name of entity (topic name/client id/user principal name/broker id/ip/client metrics/group id)").WithRequired("")
 	o.entityDefault = p.Accepts("entity-default", "Default entity name for clients/users/brokers/ips (applies to corresponding entity type)")
 	o.add = p.Accepts("add-config", "Key Value pairs of configs to add. Square brackets can be used to group values which contain commas: "+
 		"'k1=v1,k2=[v1,v2,v2],k3=v3'. The following is a list of valid configurations: "+knownConfigs()).WithRequired("")
-	o.addFile = p.Accepts("add-config-file", "Path to a properties file with configs to add. See add-config for a list of valid configurations.").WithRequired("")
+	o.addFile = p.Accepts("add-config-file",
+		"Path to a properties file with configs to add. See add-config for a list of valid configurations.").WithRequired("")
 	o.remove = p.Accepts("delete-config", "config keys to remove 'k1,k2'").WithRequired("")
 	p.AcceptsOld("force")
 	o.acceptShortcuts(p)

@@ -68,10 +68,13 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 		}
 	}
 	if iterations < minScramIterations {
-		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s", iterations, minScramIterations, mechanism))
+		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
+			iterations, minScramIterations, mechanism))
 	}
 	if m[2] == "" { // everybody could log in
-		return u, java.ExecutionFailed(&java.Exception{Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty"})
+		return u, java.ExecutionFailed(&java.Exception{
+			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
+		})
 	}
 	u = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 	u.Name, u.Mechanism, u.Iterations = user, scramNumber(mechanism), int32(iterations)

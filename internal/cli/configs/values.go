@@ -60,7 +60,8 @@ func parseAddConfig(text string) (map[string]string, error) {
 	for _, pair := range splitOutsideBrackets(text, ',') {
 		parts := splitOutsideBrackets(pair, '=')
 		if len(parts) != 2 {
-			return nil, java.IllegalArgument(`Invalid entity config: all configs to be added must be in the format "key=val" or  "key=[val1,val2]" to group values which contain commas.`)
+			return nil, java.IllegalArgument(`Invalid entity config: ` +
+				`all configs to be added must be in the format "key=val" or  "key=[val1,val2]" to group values which contain commas.`)
 		}
 		value := strings.NewReplacer("[", "", "]", "").Replace(parts[1])
 		set[strings.TrimSpace(parts[0])] = strings.TrimSpace(value)

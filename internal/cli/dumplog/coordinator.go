@@ -60,7 +60,8 @@ func valueJSON(value wire.Record, version int16) string {
 	text := string(value.AppendJSON(nil, version))
 	if txn, ok := value.(*wire.TransactionLogValue); ok {
 		const field = `"transactionStatus":`
-		return strings.Replace(text, field+strconv.Itoa(int(txn.TransactionStatus)), field+strconv.Quote(java.TransactionStatus(txn.TransactionStatus)), 1)
+		return strings.Replace(text, field+strconv.Itoa(int(txn.TransactionStatus)),
+			field+strconv.Quote(java.TransactionStatus(txn.TransactionStatus)), 1)
 	}
 	group, ok := value.(*wire.GroupMetadataValue)
 	if !ok || group.ProtocolType != "consumer" {

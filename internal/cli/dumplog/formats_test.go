@@ -21,7 +21,9 @@ func TestFirstSequence(t *testing.T) {
 }
 
 func TestRecordTypeNames(t *testing.T) {
-	for in, want := range map[string]string{"TopicRecord": "TOPIC_RECORD", "NoOpRecord": "NO_OP_RECORD", "ClearElrRecord": "CLEAR_ELR_RECORD"} {
+	for in, want := range map[string]string{
+		"TopicRecord": "TOPIC_RECORD", "NoOpRecord": "NO_OP_RECORD", "ClearElrRecord": "CLEAR_ELR_RECORD",
+	} {
 		if got := snakeUpper(in); got != want {
 			t.Errorf("%s: %s, want %s", in, got, want)
 		}

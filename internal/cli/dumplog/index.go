@@ -59,7 +59,8 @@ func (x *offsetIndex) lookup(target int64) int64 {
 func (x *offsetIndex) sanityCheck() error {
 	if n := x.entries(); n > 0 {
 		if last, _ := x.entry(n - 1); last < x.base {
-			return corruptIndex("Corrupt index found, index file %s has non-zero size but the last offset is %d which is less than the base offset %d",
+			return corruptIndex("Corrupt index found, index file %s has non-zero size but the last offset is %d which "+
+				"is less than the base offset %d",
 				java.AbsolutePath(x.file), last, x.base)
 		}
 	}
@@ -129,11 +130,13 @@ func (d *dump) reportSanity(file string, err error) error {
 // firstLastOffset returns the last offset of the batch at a position.
 func firstLastOffset(segment *segmentFile, position, length int64) (int64, error) {
 	if position < 0 || position > segment.size {
-		return 0, java.IllegalArgument("Slice from position " + strconv.FormatInt(position, 10) + " exceeds end position of " + segment.file.Name())
+		return 0, java.IllegalArgument("Slice from position " + strconv.FormatInt(position, 10) + " exceeds end position of " +
+			segment.file.Name())
 	}
 	b, err := segment.scan(position, length).next()
 	if errors.Is(err, io.EOF) {
-		return 0, java.BareException("java.util.NoSuchElementException", fmt.Sprintf("There is no batch at position %d of %s", position, segment.file.Name()))
+		return 0, java.BareException("java.util.NoSuchElementException",
+			fmt.Sprintf("There is no batch at position %d of %s", position, segment.file.Name()))
 	}
 	if err != nil {
 		return 0, err

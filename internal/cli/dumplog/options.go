@@ -26,11 +26,13 @@ type dumpOptions struct {
 func newDumpOptions() *dumpOptions {
 	p := joptsimple.NewParser()
 	o := &dumpOptions{parser: p}
-	o.printData = p.Accepts("print-data-log", "If set, printing the messages content when dumping data logs. Automatically set if any decoder option is specified.")
+	o.printData = p.Accepts("print-data-log",
+		"If set, printing the messages content when dumping data logs. Automatically set if any decoder option is specified.")
 	o.verifyOnly = p.Accepts("verify-index-only", "If set, just verify the index log without printing its content.")
 	o.sanityCheck = p.Accepts("index-sanity-check", "If set, just checks the index sanity without printing its content. "+
 		"This is the same check that is executed on broker startup to determine if an index needs rebuilding or not.")
-	o.files = p.Accepts("files", "REQUIRED: The comma separated list of data and index log files to be dumped.").WithRequired("file1, file2, ...")
+	o.files = p.Accepts("files", "REQUIRED: The comma separated list of data and index log files to be dumped.").
+		WithRequired("file1, file2, ...")
 	o.maxMessageSize = p.Accepts("max-message-size", "Size of largest message.").WithRequired("size").OfType("Integer").DefaultsTo("5242880")
 	o.maxBytes = p.Accepts("max-bytes", "Limit the amount of total batches read in bytes avoiding reading the whole .log file(s).").
 		WithRequired("size").OfType("Integer").DefaultsTo("2147483647")
@@ -41,15 +43,20 @@ func newDumpOptions() *dumpOptions {
 }
 
 func (o *dumpOptions) acceptDecoders(p *joptsimple.Parser) {
-	const custom = " This class should implement org.apache.kafka.tools.api.Decoder trait. Custom jar should be available in kafka/libs directory."
-	o.valueDecoder = p.Accepts("value-decoder-class", "If set, used to deserialize the messages."+custom).WithOptional("").DefaultsTo(defaultDecoder)
+	const custom = " This class should implement org.apache.kafka.tools.api.Decoder trait. " +
+		"Custom jar should be available in kafka/libs directory."
+	o.valueDecoder = p.Accepts("value-decoder-class",
+		"If set, used to deserialize the messages."+custom).WithOptional("").DefaultsTo(defaultDecoder)
 	o.keyDecoder = p.Accepts("key-decoder-class", "If set, used to deserialize the keys."+custom).WithOptional("").DefaultsTo(defaultDecoder)
 	o.offsets = p.Accepts("offsets-decoder", "If set, log data will be parsed as offset data from the __consumer_offsets topic.")
-	o.transactions = p.Accepts("transaction-log-decoder", "If set, log data will be parsed as transaction metadata from the __transaction_state topic.")
+	o.transactions = p.Accepts("transaction-log-decoder",
+		"If set, log data will be parsed as transaction metadata from the __transaction_state topic.")
 	o.metadata = p.Accepts("cluster-metadata-decoder", "If set, log data will be parsed as cluster metadata records.")
-	o.remoteLog = p.Accepts("remote-log-metadata-decoder", "If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata records. "+
-		"Instead, the value-decoder-class option can be used if a custom RLMM implementation is configured.")
-	o.shareState = p.Accepts("share-group-state-decoder", "If set, log data will be parsed as share group state data from the __share_group_state topic.")
+	o.remoteLog = p.Accepts("remote-log-metadata-decoder",
+		"If set, log data will be parsed as TopicBasedRemoteLogMetadataManager (RLMM) metadata records. "+
+			"Instead, the value-decoder-class option can be used if a custom RLMM implementation is configured.")
+	o.shareState = p.Accepts("share-group-state-decoder",
+		"If set, log data will be parsed as share group state data from the __share_group_state topic.")
 }
 
 // dumpRequest is a parsed command line of kafka-dump-log.
@@ -80,7 +87,8 @@ func (o *dumpOptions) parse(env *process.Env, args []string) (*dumpRequest, erro
 		verifyOnly:   o.set.Has(o.verifyOnly),
 		sanity:       o.set.Has(o.sanityCheck),
 	}
-	r.contents = joptsimple.CountGiven(o.set, o.printData, o.offsets, o.transactions, o.metadata, o.remoteLog, o.shareState, o.valueDecoder, o.keyDecoder) > 0
+	r.contents = joptsimple.CountGiven(o.set, o.printData, o.offsets, o.transactions, o.metadata, o.remoteLog,
+		o.shareState, o.valueDecoder, o.keyDecoder) > 0
 	r.records = r.contents || o.set.Has(o.deep)
 	return r, nil
 }

@@ -73,7 +73,8 @@ func enumName(id int8, names ...string) string {
 }
 
 // leaderEpochs formats a Java map from epoch to offset.
-func leaderEpochs[E wire.RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry | wire.RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry](entries []E) string {
+func leaderEpochs[E wire.RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry |
+	wire.RemoteLogSegmentMetadataSnapshotRecordSegmentLeaderEpochEntry](entries []E) string {
 	type epoch = wire.RemoteLogSegmentMetadataRecordSegmentLeaderEpochEntry
 	epochs := make([]epoch, len(entries))
 	for i, e := range entries {

@@ -29,7 +29,9 @@ func TestDumpOwnLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	env := &commitlog.Env{FS: vfs.OS, Now: func() int64 { return 1_700_000_000_000 }, FDs: commitlog.NewFDCache(10)}
-	log, err := commitlog.Open(dir, commitlog.Options{Env: env, Config: &conf, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown})
+	log, err := commitlog.Open(dir, commitlog.Options{
+		Env: env, Config: &conf, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +61,8 @@ func TestDumpOwnLog(t *testing.T) {
 		"| offset: 39 CreateTime: 1700000000019 keySize: -1 valueSize: 19 sequence: 39 headerKeys: [] payload: value without a key\n",
 		"| offset: 38 CreateTime: 1700000000019 keySize: 3 valueSize: 5 sequence: 38 headerKeys: [kind] key: key payload: value\n",
 		"offset: 39 position: ", "timestamp: 1700000000019 offset: 39\n",
-		"producerId: 7 producerEpoch: 1 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.empty lastTimestamp: 1700000000019 firstSequence: 38 lastSequence: 39 lastOffset: 39 offsetDelta: 1",
+		"producerId: 7 producerEpoch: 1 coordinatorEpoch: -1 currentTxnFirstOffset: OptionalLong.empty lastTimestamp: " +
+			"1700000000019 firstSequence: 38 lastSequence: 39 lastOffset: 39 offsetDelta: 1",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("missing %q", want)

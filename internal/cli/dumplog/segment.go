@@ -102,7 +102,10 @@ func (p *recordPrinter) batch(b *storedBatch) error {
 }
 
 func corruptRecord(b *storedBatch, err error) error {
-	return &java.Exception{Class: java.ErrorsPackage + "CorruptRecordException", Text: fmt.Sprintf("The batch at position %d is corrupt: %v", b.position, err), Cause: err}
+	return &java.Exception{
+		Class: java.ErrorsPackage + "CorruptRecordException",
+		Text:  fmt.Sprintf("The batch at position %d is corrupt: %v", b.position, err), Cause: err,
+	}
 }
 
 // optionalLong formats a number like Java's OptionalLong.

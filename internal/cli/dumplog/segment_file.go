@@ -86,7 +86,8 @@ func (c *batchScan) next() (*storedBatch, error) {
 	size := int64(int32(binary.BigEndian.Uint32(prefix[8:])))
 	if size < smallestRecordSize {
 		return nil, &java.Exception{Class: java.ErrorsPackage + "CorruptRecordException",
-			Text: fmt.Sprintf("Found record size %d smaller than minimum record overhead (%d) in file %s.", size, smallestRecordSize, c.segment.file.Name())}
+			Text: fmt.Sprintf("Found record size %d smaller than minimum record overhead (%d) in file %s.",
+				size, smallestRecordSize, c.segment.file.Name())}
 	}
 	if c.at > c.end-batchLogOverhead-size {
 		return nil, io.EOF

@@ -81,7 +81,8 @@ func (d *dump) dumpTxnIndex(file string) error {
 		version := int16(binary.BigEndian.Uint16(raw))
 		if version > txnEntryVersion {
 			return &java.Exception{Class: "org.apache.kafka.common.KafkaException",
-				Text: fmt.Sprintf("Unexpected aborted transaction version %d in transaction index %s, supported version range is 0 to %d", version, java.AbsolutePath(file), txnEntryVersion)}
+				Text: fmt.Sprintf("Unexpected aborted transaction version %d in transaction index %s, supported version range is 0 to %d",
+					version, java.AbsolutePath(file), txnEntryVersion)}
 		}
 		var t wire.AbortedTxn
 		t.Decode(wire.NewReader(raw[2:txnEntrySize]), txnEntryVersion)

@@ -35,16 +35,19 @@ func (x *timeIndex) sanityCheck() error {
 		first, _ := x.entry(0)
 		timestamp, offset := x.entry(n - 1)
 		if timestamp < first {
-			return corruptIndex("Corrupt time index found, time index file (%s) has non-zero size but the last timestamp is %d which is less than the first timestamp %d",
+			return corruptIndex("Corrupt time index found, time index file (%s) has non-zero size but the last timestamp "+
+				"is %d which is less than the first timestamp %d",
 				path, timestamp, first)
 		}
 		if offset < x.base {
-			return corruptIndex("Corrupt time index found, time index file (%s) has non-zero size but the last offset is %d which is less than the first offset %d",
+			return corruptIndex("Corrupt time index found, time index file (%s) has non-zero size but the last offset "+
+				"is %d which is less than the first offset %d",
 				path, offset, x.base)
 		}
 	}
 	if len(x.raw)%timeEntrySize != 0 {
-		return corruptIndex("Time index file %s is corrupt, found %d bytes which is neither positive nor a multiple of %d", path, len(x.raw), timeEntrySize)
+		return corruptIndex("Time index file %s is corrupt, found %d bytes which is neither positive nor a multiple of %d",
+			path, len(x.raw), timeEntrySize)
 	}
 	return nil
 }

@@ -27,12 +27,15 @@ func newGroupListingOptions() *groupListingOptions {
 	p := joptsimple.NewParser()
 	o := &groupListingOptions{parser: p}
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The Kafka server to connect to.").WithRequired("server to connect to").Mandatory()
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
 	o.list = p.Accepts("list", "List the groups.")
-	o.groupType = p.Accepts("group-type", "Filter the groups based on group type. Valid types are: 'classic', 'consumer', 'share' and 'streams'.").WithRequired("type")
+	o.groupType = p.Accepts("group-type",
+		"Filter the groups based on group type. Valid types are: 'classic', 'consumer', 'share' and 'streams'.").WithRequired("type")
 	o.protocol = p.Accepts("protocol", "Filter the groups based on protocol type.").WithRequired("protocol")
-	o.consumer = p.Accepts("consumer", "Filter the groups to show all kinds of consumer groups, including classic and simple consumer groups. "+
-		"This matches group type 'consumer', and group type 'classic' where the protocol type is 'consumer' or empty.")
+	o.consumer = p.Accepts("consumer",
+		"Filter the groups to show all kinds of consumer groups, including classic and simple consumer groups. "+
+			"This matches group type 'consumer', and group type 'classic' where the protocol type is 'consumer' or empty.")
 	o.share = p.Accepts("share", "Filter the groups to show share groups.")
 	o.streams = p.Accepts("streams", "Filter the groups to show streams groups.")
 	return o

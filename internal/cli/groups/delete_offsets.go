@@ -30,7 +30,8 @@ func (t *groupsTool) deleteGroupOffsets() error {
 	case java.HasCode(top, wire.InvalidGroupId), java.HasCode(top, wire.GroupIdNotFound),
 		java.HasCode(top, wire.GroupAuthorizationFailed), java.HasCode(top, wire.NonEmptyGroup):
 		printGroupsError(t.Env, top.Error())
-	case java.HasCode(top, wire.GroupSubscribedToTopic), java.HasCode(top, wire.TopicAuthorizationFailed), java.HasCode(top, wire.UnknownTopicOrPartition):
+	case java.HasCode(top, wire.GroupSubscribedToTopic), java.HasCode(top, wire.TopicAuthorizationFailed),
+		java.HasCode(top, wire.UnknownTopicOrPartition):
 		printGroupsError(t.Env, "Encountered some partition-level error, see the follow-up details.")
 	default:
 		printGroupsError(t.Env, "Encountered some unknown error: "+java.ExceptionLine(top))

@@ -22,32 +22,40 @@ type groupsOptions struct {
 func newGroupsOptions() *groupsOptions {
 	p := joptsimple.NewParser()
 	o := &groupsOptions{parser: p}
-	o.bootstrap = p.Accepts("bootstrap-server", "The server(s) to connect to. REQUIRED for all options except for --validate-regex.").WithRequired("server to connect to")
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client and Consumer.").WithRequired("command config property file")
-	o.timeoutMs = p.Accepts("timeout", "The timeout that can be set for some use cases. For example, it can be used when describing the group "+
-		"to specify the maximum amount of time in milliseconds to wait before the group stabilizes (when the group is just created, "+
-		"or is going through some changes).").WithRequired("timeout (ms)").OfType("Long").DefaultsTo("30000")
+	o.bootstrap = p.Accepts("bootstrap-server",
+		"The server(s) to connect to. REQUIRED for all options except for --validate-regex.").WithRequired("server to connect to")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client and Consumer.").WithRequired("command config property file")
+	o.timeoutMs = p.Accepts("timeout",
+		"The timeout that can be set for some use cases. For example, it can be used when describing the group "+
+			"to specify the maximum amount of time in milliseconds to wait before the group stabilizes (when the group is just created, "+
+			"or is going through some changes).").WithRequired("timeout (ms)").OfType("Long").DefaultsTo("30000")
 	o.acceptActions(p)
 	o.acceptScope(p)
 	o.acceptReset(p)
 	o.byDuration = p.Accepts("by-duration", "Reset offsets by duration from current timestamp. Format: 'PnDTnHnMnS'").WithRequired("duration")
-	o.shiftBy = p.Accepts("shift-by", "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative.").WithRequired("number-of-offsets").OfType("Long")
+	o.shiftBy = p.Accepts("shift-by", "Reset offsets shifting current offset by 'n', where 'n' can be positive or negative.").
+		WithRequired("number-of-offsets").OfType("Long")
 	o.acceptDetail(p)
 	return o
 }
 
 func (o *groupsOptions) acceptActions(p *joptsimple.Parser) {
 	o.list = p.Accepts("list", "List all consumer groups.")
-	o.describe = p.Accepts("describe", "Describe consumer group and list offset lag (number of messages not yet processed) related to given group.")
+	o.describe = p.Accepts("describe",
+		"Describe consumer group and list offset lag (number of messages not yet processed) related to given group.")
 	o.delete = p.Accepts("delete", "Delete topic partition offsets and ownership information for one or more consumer groups.")
-	o.reset = p.Accepts("reset-offsets", "Reset offsets of consumer group. Supports one consumer group at a time, and instances should be inactive\n"+
-		"Has 2 execution options: --dry-run (the default) to plan which offsets to reset, and --execute to update the offsets. \n"+
-		"Additionally, the --export option can be used to generate the offsets in CSV format for export to a file.\n"+
-		"You must choose one of the following reset specifications: --to-datetime, --by-duration, --to-earliest, "+
-		"--to-latest, --shift-by, --from-file, --to-current, --to-offset.\n"+
-		"To define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.")
-	o.deleteOffsets = p.Accepts("delete-offsets", "Delete offsets of consumer group. Supports one consumer group at a time, and multiple topics.")
-	o.validateRegex = p.Accepts("validate-regex", "Validate the syntax of the regular expression according to the RE2 format.").WithRequired("regex")
+	o.reset = p.Accepts("reset-offsets",
+		"Reset offsets of consumer group. Supports one consumer group at a time, and instances should be inactive\n"+
+			"Has 2 execution options: --dry-run (the default) to plan which offsets to reset, and --execute to update the offsets. \n"+
+			"Additionally, the --export option can be used to generate the offsets in CSV format for export to a file.\n"+
+			"You must choose one of the following reset specifications: --to-datetime, --by-duration, --to-earliest, "+
+			"--to-latest, --shift-by, --from-file, --to-current, --to-offset.\n"+
+			"To define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.")
+	o.deleteOffsets = p.Accepts("delete-offsets",
+		"Delete offsets of consumer group. Supports one consumer group at a time, and multiple topics.")
+	o.validateRegex = p.Accepts("validate-regex",
+		"Validate the syntax of the regular expression according to the RE2 format.").WithRequired("regex")
 }
 
 func (o *groupsOptions) acceptScope(p *joptsimple.Parser) {
@@ -71,9 +79,10 @@ func (o *groupsOptions) acceptDetail(p *joptsimple.Parser) {
 		"When specified with --list, it displays the states of the groups. It can also be used to list groups with specific states.\n"+
 		"Example: --bootstrap-server localhost:9092 --list --state stable,empty\n"+
 		"This option may be used with --describe and --list options only.").WithOptional("").AvailableIf(o.describe, o.list)
-	o.typeOpt = p.Accepts("type", "When specified with --list, it displays the types of the groups. It can also be used to list groups with specific types.\n"+
-		"Example: --bootstrap-server localhost:9092 --list --type classic,consumer\n"+
-		"This option may be used with the --list option only.").WithOptional("").AvailableIf(o.list)
+	o.typeOpt = p.Accepts("type",
+		"When specified with --list, it displays the types of the groups. It can also be used to list groups with specific types.\n"+
+			"Example: --bootstrap-server localhost:9092 --list --type classic,consumer\n"+
+			"This option may be used with the --list option only.").WithOptional("").AvailableIf(o.list)
 }
 
 const groupsAbout = "This tool helps to list, describe, delete and manage the offsets of consumer groups."
@@ -96,7 +105,8 @@ func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 		return err
 	}
 	if joptsimple.CountGiven(o.set, o.list, o.describe, o.delete, o.reset, o.deleteOffsets, o.validateRegex) != 1 {
-		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --delete, --reset-offsets, --delete-offsets, --validate-regex")
+		return joptsimple.Usage("Command must include exactly one action: " +
+			"--list, --describe, --delete, --reset-offsets, --delete-offsets, --validate-regex")
 	}
 	return nil
 }
@@ -110,7 +120,8 @@ func (o *groupsOptions) checkDescribe() error {
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.describe, o.group, o.allGroups)
 	}
 	if joptsimple.CountGiven(s, o.members, o.offsets, o.state) > 1 {
-		return joptsimple.Usage("Option %s takes at most one of these options: %s", o.describe, joptsimple.JoinOptions([]*joptsimple.Option{o.members, o.offsets, o.state}))
+		return joptsimple.Usage("Option %s takes at most one of these options: %s",
+			o.describe, joptsimple.JoinOptions([]*joptsimple.Option{o.members, o.offsets, o.state}))
 	}
 	if len(s.All(o.state)) > 0 {
 		return joptsimple.Usage("Option %s does not take a value for %s", o.describe, o.state)
@@ -152,7 +163,9 @@ func (o *groupsOptions) checkReset(env *process.Env) error {
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s", o.reset, o.group, o.allGroups)
 	}
 	scenarios := o.scenarios()
-	for _, scenario := range []*joptsimple.Option{o.toOffset, o.toDatetime, o.byDuration, o.toEarliest, o.toLatest, o.toCurrent, o.shiftBy, o.fromFile} {
+	for _, scenario := range []*joptsimple.Option{
+		o.toOffset, o.toDatetime, o.byDuration, o.toEarliest, o.toLatest, o.toCurrent, o.shiftBy, o.fromFile,
+	} {
 		if err := joptsimple.RefuseOptions(s, scenario, scenarios...); err != nil {
 			return err
 		}

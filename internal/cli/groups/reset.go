@@ -177,10 +177,16 @@ func (t *offsetResetter) checkPartitions(partitions []admin.TopicPartition) erro
 		}
 	}
 	if len(missing) > 0 {
-		return &java.Exception{Class: java.ErrorsPackage + "UnknownTopicOrPartitionException", Text: fmt.Sprintf("The partitions \"%s\" do not exist", strings.Join(missing, ","))}
+		return &java.Exception{
+			Class: java.ErrorsPackage + "UnknownTopicOrPartitionException",
+			Text:  fmt.Sprintf("The partitions \"%s\" do not exist", strings.Join(missing, ",")),
+		}
 	}
 	if len(leaderless) > 0 {
-		return &java.Exception{Class: java.ErrorsPackage + "LeaderNotAvailableException", Text: fmt.Sprintf("The partitions \"%s\" have no leader", strings.Join(leaderless, ","))}
+		return &java.Exception{
+			Class: java.ErrorsPackage + "LeaderNotAvailableException",
+			Text:  fmt.Sprintf("The partitions \"%s\" have no leader", strings.Join(leaderless, ",")),
+		}
 	}
 	return nil
 }

@@ -21,7 +21,8 @@ type resetOptions struct {
 	toCurrent, shiftBy               *joptsimple.Option
 }
 
-const verboseHelp = "Provide additional information, if any, when describing the group. This option may be used with the --describe option only."
+const verboseHelp = "Provide additional information, if any, when describing the group. " +
+	"This option may be used with the --describe option only."
 
 // acceptReset defines the options that all tools with --reset-offsets have.
 func (o *resetOptions) acceptReset(p *joptsimple.Parser) {
@@ -30,7 +31,8 @@ func (o *resetOptions) acceptReset(p *joptsimple.Parser) {
 	o.export = p.Accepts("export", "Generate offset reset information in CSV format for export to a file. Supported operation: reset-offsets.")
 	o.toOffset = p.Accepts("to-offset", "Reset offsets to a specific offset.").WithRequired("offset").OfType("Long")
 	o.fromFile = p.Accepts("from-file", "Reset offsets to values defined in CSV file.").WithRequired("path to CSV file")
-	o.toDatetime = p.Accepts("to-datetime", "Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'").WithRequired("datetime")
+	o.toDatetime = p.Accepts("to-datetime",
+		"Reset offsets to offset from datetime. Format: 'YYYY-MM-DDThh:mm:ss.sss'").WithRequired("datetime")
 	o.toEarliest = p.Accepts("to-earliest", "Reset offsets to earliest offset.")
 	o.toLatest = p.Accepts("to-latest", "Reset offsets to latest offset.")
 	o.toCurrent = p.Accepts("to-current", "Reset offsets to current offset.")
@@ -114,10 +116,12 @@ func (t *offsetResetter) clamp(
 		offset := want(tp)
 		switch start, end := starts[tp], ends[tp]; {
 		case offset > end:
-			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is higher than latest offset for topic partition %s. Value will be set to %d.", offset, tp, end), resetterLogger)
+			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is higher than latest offset for topic partition %s. Value will be set to %d.",
+				offset, tp, end), resetterLogger)
 			offset = end
 		case offset < start:
-			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is lower than earliest offset for topic partition %s. Value will be set to %d.", offset, tp, start), resetterLogger)
+			t.Env.Log("WARN", fmt.Sprintf("New offset (%d) is lower than earliest offset for topic partition %s. Value will be set to %d.",
+				offset, tp, start), resetterLogger)
 			offset = start
 		}
 		offsets[tp] = offset

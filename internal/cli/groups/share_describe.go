@@ -150,7 +150,9 @@ func (t *shareGroupsTool) printOffsets(d *shareGroup, offsets map[admin.TopicPar
 		t.Env.Outln("\nShare group '" + d.GroupID + "' has no offset information.")
 		return
 	}
-	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 13}, {"START-OFFSET", 13}, {"LAG", 0}}}
+	tab := &table{
+		columns: []tableColumn{{"GROUP", 15}, {"TOPIC", 15}, {"PARTITION", 10}, {"LEADER-EPOCH", 13}, {"START-OFFSET", 13}, {"LAG", 0}},
+	}
 	for _, tp := range admin.SortedPartitions(offsets) {
 		o := offsets[tp]
 		tab.add(d.GroupID, tp.Topic, strconv.Itoa(int(tp.Partition)), epochText(o.epoch), knownText(o.start), knownText(o.lag))
@@ -181,7 +183,11 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 	if !t.warnOfState(d) || len(d.Members) == 0 {
 		return
 	}
-	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 15}, {"#PARTITIONS", 12}, {"MEMBER-EPOCH", 13}, {"ASSIGNMENT", 0}}}
+	tab := &table{
+		columns: []tableColumn{
+			{"GROUP", 15}, {"CONSUMER-ID", 15}, {"HOST", 15}, {"CLIENT-ID", 15}, {"#PARTITIONS", 12}, {"MEMBER-EPOCH", 13}, {"ASSIGNMENT", 0},
+		},
+	}
 	members := slices.Clone(d.Members)
 	slices.SortFunc(members, func(a, b kmsg.ShareGroupDescribeResponseGroupMember) int {
 		return strings.Compare(a.MemberID, b.MemberID)
@@ -191,7 +197,8 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 		for _, tp := range m.Assignment.TopicPartitions {
 			assigned = appendPartitions(assigned, tp.Topic, tp.Partitions)
 		}
-		tab.add(d.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)), assignmentText(assigned))
+		tab.add(d.GroupID, m.MemberID, m.ClientHost, m.ClientID, strconv.Itoa(len(assigned)), strconv.Itoa(int(m.MemberEpoch)),
+			assignmentText(assigned))
 	}
 	tab.fit(0, 1, 2, 3)
 	if !t.set.Has(t.verbose) {
@@ -202,7 +209,11 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 
 func (t *shareGroupsTool) printState(d *shareGroup) {
 	t.warnOfState(d)
-	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0}}}
+	tab := &table{
+		columns: []tableColumn{
+			{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0},
+		},
+	}
 	tab.add(d.GroupID, fmt.Sprintf("%s:%d  (%d)", d.coordinator.Host, d.coordinator.Port, d.coordinator.NodeID), d.GroupState,
 		strconv.Itoa(int(d.GroupEpoch)), strconv.Itoa(int(d.AssignmentEpoch)), strconv.Itoa(len(d.Members)))
 	tab.fit(0, 1)

@@ -22,9 +22,12 @@ func newShareGroupsOptions() *shareGroupsOptions {
 	p := joptsimple.NewParser()
 	o := &shareGroupsOptions{parser: p}
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to.").WithRequired("server to connect to")
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
-	o.timeoutMs = p.Accepts("timeout", "The timeout that can be set for some use cases. For example, it can be used when describing the group "+
-		"to specify the maximum amount of time in milliseconds to wait before the group stabilizes.").WithRequired("timeout (ms)").OfType("Long").DefaultsTo("30000")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
+	o.timeoutMs = p.Accepts("timeout",
+		"The timeout that can be set for some use cases. For example, it can be used when describing the group "+
+			"to specify the maximum amount of time in milliseconds to wait before the group stabilizes.").WithRequired("timeout (ms)").
+		OfType("Long").DefaultsTo("30000")
 	o.acceptActions(p)
 	o.group = p.Accepts("group", "The share group id.").WithRequired("group id")
 	o.allGroups = p.Accepts("all-groups", "Apply to all share groups.")
@@ -43,14 +46,16 @@ func (o *shareGroupsOptions) acceptActions(p *joptsimple.Parser) {
 	o.reset = p.Accepts("reset-offsets", "Reset offsets of share group. Supports one share group at a time, and instances must be inactive.\n"+
 		"Has 2 execution options: --dry-run to plan which offsets to reset, and --execute to reset the offsets. \n"+
 		"Additionally, the --export option can be used to generate the offsets in CSV format for export to a file.\n"+
-		"You must choose one of the following reset specifications: --to-datetime, --to-earliest, --to-latest, --from-file, --to-current, --to-offset.\n"+
+		"You must choose one of the following reset specifications: "+
+		"--to-datetime, --to-earliest, --to-latest, --from-file, --to-current, --to-offset.\n"+
 		"To define the scope, use --all-topics or --topic. The scope must be specified unless you use --from-file.\n"+
 		"Fails if neither --dry-run nor --execute is specified.")
 	o.deleteOffsets = p.Accepts("delete-offsets", "Delete offsets of share group. Supports one share group at a time, and multiple topics.")
 }
 
 func (o *shareGroupsOptions) acceptDetail(p *joptsimple.Parser) {
-	o.members = p.Accepts("members", "Describe members of the group. This option may be used with the --describe option only.").AvailableIf(o.describe)
+	o.members = p.Accepts("members", "Describe members of the group. This option may be used with the --describe option only.").
+		AvailableIf(o.describe)
 	o.offsets = p.Accepts("offsets", "Describe the group and list all topic partitions in the group along with their offset information. "+
 		"This is the default sub-action and may be used with the --describe option only.").AvailableIf(o.describe)
 	o.state = p.Accepts("state", "When specified with --describe, it displays the state of the group.\n"+
@@ -127,7 +132,8 @@ func (o *shareGroupsOptions) checkReset() error {
 	case joptsimple.CountGiven(s, o.topic, o.allTopics, o.fromFile) == 0:
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s, %s", o.reset, o.allTopics, o.fromFile, o.topic)
 	}
-	if err := cmp.Or(joptsimple.RefuseOptions(s, o.topic, o.allTopics, o.fromFile), joptsimple.RefuseOptions(s, o.allTopics, o.fromFile)); err != nil {
+	if err := cmp.Or(joptsimple.RefuseOptions(s, o.topic, o.allTopics, o.fromFile),
+		joptsimple.RefuseOptions(s, o.allTopics, o.fromFile)); err != nil {
 		return err
 	}
 	if !s.HasAny(scenarios) {

@@ -25,7 +25,9 @@ func (f coordinatorFormatter) write(w io.Writer, r *kgo.Record) error {
 	}
 	object, err := f.toJSON(r.Key, r.Value)
 	if err != nil {
-		return &java.Exception{Class: "java.lang.RuntimeException", Text: fmt.Sprintf("Could not read record at offset %d due to: %v", r.Offset, err), Cause: err}
+		return &java.Exception{
+			Class: "java.lang.RuntimeException", Text: fmt.Sprintf("Could not read record at offset %d due to: %v", r.Offset, err), Cause: err,
+		}
 	}
 	if object != nil {
 		_, _ = w.Write(object.bytes())
@@ -198,7 +200,8 @@ func transactionValueJSON(v *wire.TransactionLogValue) jsonObject {
 	if v.NextProducerEpoch != -1 {
 		o = append(o, jsonField{"nextProducerEpoch", v.NextProducerEpoch})
 	}
-	o = append(o, jsonField{"transactionTimeoutMs", v.TransactionTimeoutMs}, jsonField{"transactionStatus", java.TransactionStatus(v.TransactionStatus)})
+	o = append(o, jsonField{"transactionTimeoutMs", v.TransactionTimeoutMs},
+		jsonField{"transactionStatus", java.TransactionStatus(v.TransactionStatus)})
 	var partitions []jsonObject
 	for _, p := range v.TransactionPartitions {
 		partitions = append(partitions, jsonObject{{"topic", p.Topic}, {"partitionIds", p.PartitionIds}})

@@ -43,7 +43,9 @@ func TestDefaultFormatter(t *testing.T) {
 // As in Kafka, the parts before the invalid one are printed.
 func TestDefaultFormatterStopsAtError(t *testing.T) {
 	env, _, _ := clitest.Env("")
-	f := newDefaultFormatter(env, client.Props{"print.key": "true", "value.deserializer": "org.apache.kafka.common.serialization.LongDeserializer"})
+	f := newDefaultFormatter(env, client.Props{
+		"print.key": "true", "value.deserializer": "org.apache.kafka.common.serialization.LongDeserializer",
+	})
 	var b strings.Builder
 	err := f.write(&b, &kgo.Record{Key: []byte("k"), Value: []byte("abc")})
 	if err == nil || b.String() != "k\t" {
@@ -73,11 +75,13 @@ func TestCoordinatorFormatters(t *testing.T) {
 	groupKey := wire.AppendCoordinatorKey(nil, &wire.GroupMetadataKey{Group: "Pizza"})
 	txnKey := wire.AppendCoordinatorKey(nil, &wire.TransactionLogKey{TransactionalId: "tx"})
 	offset := &wire.OffsetCommitValue{Offset: 3, Metadata: "m<&>", CommitTimestamp: 1600000000000, ExpireTimestamp: 7, TopicId: id}
-	group := &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 1, Protocol: text("range"), Leader: text("a"), CurrentStateTimestamp: 5,
+	group := &wire.GroupMetadataValue{ProtocolType: "consumer", Generation: 1, Protocol: text("range"), Leader: text("a"),
+		CurrentStateTimestamp: 5,
 		Members: []wire.GroupMetadataValueMemberMetadata{{MemberId: "a", ClientId: "c", ClientHost: "/h", RebalanceTimeout: 6, SessionTimeout: 7,
 			Subscription: []byte{0, 1}, Assignment: []byte{2}}}}
-	txn := &wire.TransactionLogValue{ProducerId: 1, PreviousProducerId: -1, NextProducerId: -1, NextProducerEpoch: -1, TransactionTimeoutMs: 60000,
-		TransactionStatus: 1, TransactionLastUpdateTimestampMs: 8, TransactionStartTimestampMs: 9, ClientTransactionVersion: 2,
+	txn := &wire.TransactionLogValue{ProducerId: 1, PreviousProducerId: -1, NextProducerId: -1, NextProducerEpoch: -1,
+		TransactionTimeoutMs: 60000,
+		TransactionStatus:    1, TransactionLastUpdateTimestampMs: 8, TransactionStartTimestampMs: 9, ClientTransactionVersion: 2,
 		TransactionPartitions: []wire.TransactionLogValuePartitionsSchema{{Topic: "t", PartitionIds: []int32{0, 2}}}}
 	for _, c := range []struct {
 		class      string
@@ -85,9 +89,11 @@ func TestCoordinatorFormatters(t *testing.T) {
 		want       string
 	}{
 		{"OffsetsMessageFormatter", offsetKey, wire.AppendCoordinatorValue(nil, offset, 4),
-			`{"key":{"type":1,"data":{"group":"Pizza","topic":"mail","partition":0}},"value":{"version":4,"data":{"offset":3,"leaderEpoch":0,"metadata":"m<&>","commitTimestamp":1600000000000,"topicId":"0AWb2nc8THagq9vCgu2CcQ"}}}`},
+			`{"key":{"type":1,"data":{"group":"Pizza","topic":"mail","partition":0}},"value":{"version":4,"data":{"offset":3,` +
+				`"leaderEpoch":0,"metadata":"m<&>","commitTimestamp":1600000000000,"topicId":"0AWb2nc8THagq9vCgu2CcQ"}}}`},
 		{"OffsetsMessageFormatter", offsetKey, wire.AppendCoordinatorValue(nil, offset, 1),
-			`{"key":{"type":1,"data":{"group":"Pizza","topic":"mail","partition":0}},"value":{"version":1,"data":{"offset":3,"metadata":"m<&>","commitTimestamp":1600000000000,"expireTimestamp":7}}}`},
+			`{"key":{"type":1,"data":{"group":"Pizza","topic":"mail","partition":0}},"value":{"version":1,"data":{"offset":3,` +
+				`"metadata":"m<&>","commitTimestamp":1600000000000,"expireTimestamp":7}}}`},
 		{"OffsetsMessageFormatter", offsetKey, nil, `{"key":{"type":1,"data":{"group":"Pizza","topic":"mail","partition":0}},"value":null}`},
 		{"OffsetsMessageFormatter", groupKey, nil, ``},
 		{"OffsetsMessageFormatter", nil, nil, ``},
@@ -96,9 +102,13 @@ func TestCoordinatorFormatters(t *testing.T) {
 		{"OffsetsMessageFormatter", offsetKey, []byte{0, 3, 1}, `error`},
 		{"GroupMetadataMessageFormatter", offsetKey, nil, ``},
 		{"GroupMetadataMessageFormatter", groupKey, wire.AppendCoordinatorValue(nil, group, 3),
-			`{"key":{"type":2,"data":{"group":"Pizza"}},"value":{"version":3,"data":{"protocolType":"consumer","generation":1,"protocol":"range","leader":"a","currentStateTimestamp":5,"members":[{"memberId":"a","groupInstanceId":null,"clientId":"c","clientHost":"/h","rebalanceTimeout":6,"sessionTimeout":7,"subscription":"AAE=","assignment":"Ag=="}]}}}`},
+			`{"key":{"type":2,"data":{"group":"Pizza"}},"value":{"version":3,"data":{"protocolType":"consumer","generation":1,"protocol":"range",` +
+				`"leader":"a","currentStateTimestamp":5,"members":[{"memberId":"a","groupInstanceId":null,"clientId":"c",` +
+				`"clientHost":"/h","rebalanceTimeout":6,"sessionTimeout":7,"subscription":"AAE=","assignment":"Ag=="}]}}}`},
 		{"TransactionLogMessageFormatter", txnKey, wire.AppendCoordinatorValue(nil, txn, 1),
-			`{"key":{"type":0,"data":{"transactionalId":"tx"}},"value":{"version":1,"data":{"producerId":1,"producerEpoch":0,"transactionTimeoutMs":60000,"transactionStatus":"Ongoing","transactionPartitions":[{"topic":"t","partitionIds":[0,2]}],"transactionLastUpdateTimestampMs":8,"transactionStartTimestampMs":9,"clientTransactionVersion":2}}}`},
+			`{"key":{"type":0,"data":{"transactionalId":"tx"}},"value":{"version":1,"data":{"producerId":1,"producerEpoch":0,` +
+				`"transactionTimeoutMs":60000,"transactionStatus":"Ongoing","transactionPartitions":[{"topic":"t",` +
+				`"partitionIds":[0,2]}],"transactionLastUpdateTimestampMs":8,"transactionStartTimestampMs":9,"clientTransactionVersion":2}}}`},
 		{"TransactionLogMessageFormatter", txnKey, nil, `{"key":{"type":0,"data":{"transactionalId":"tx"}},"value":null}`},
 	} {
 		env, _, _ := clitest.Env("")

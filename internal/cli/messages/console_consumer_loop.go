@@ -47,7 +47,9 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 	}
 	c.client, err = client.New(env, "Consumer", plan.props, append(c.conf.opts, opts...)...)
 	if err != nil {
-		return nil, &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka consumer\n" + err.Error(), Cause: err}
+		return nil, &java.Exception{
+			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka consumer\n" + err.Error(), Cause: err,
+		}
 	}
 	close(c.opened)
 	var ctx context.Context
@@ -99,7 +101,9 @@ func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 
 // startPositions looks up where partitions without a committed offset start, so that this
 // position can be committed before the first record arrives.
-func (c *consoleConsumer) startPositions(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+func (c *consoleConsumer) startPositions(
+	ctx context.Context, offsets map[string]map[int32]kgo.Offset,
+) (map[string]map[int32]kgo.Offset, error) {
 	<-c.opened
 	var unknown []admin.TopicPartition
 	for topic, partitions := range offsets {
@@ -241,7 +245,9 @@ func pollError(fetches kgo.Fetches) error {
 			}
 		case errors.As(e.Err, &session):
 		default:
-			return &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf("%s-%d: %v", e.Topic, e.Partition, e.Err), Cause: e.Err}
+			return &java.Exception{
+				Class: "org.apache.kafka.common.KafkaException", Text: fmt.Sprintf("%s-%d: %v", e.Topic, e.Partition, e.Err), Cause: e.Err,
+			}
 		}
 	}
 	return nil

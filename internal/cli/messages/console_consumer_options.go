@@ -30,27 +30,41 @@ func newConsumerOptions() *consumerOptions {
 	p := joptsimple.NewParser()
 	o := &consumerOptions{parser: p}
 	o.topic = p.Accepts("topic", "The topic to consume from.").WithRequired("topic")
-	o.include = p.Accepts("include", "Regular expression specifying list of topics to include for consumption.").WithRequired("Java regex (String)")
+	o.include = p.Accepts("include", "Regular expression specifying list of topics to include for consumption.").
+		WithRequired("Java regex (String)")
 	o.whitelist = p.AcceptsOld("whitelist").WithRequired("")
-	o.partition = p.Accepts("partition", "The partition to consume from. Consumption starts from the end of the partition unless '--offset' is specified.").WithRequired("partition").OfType("Integer")
-	o.offset = p.Accepts("offset", "The offset to consume from (a non-negative number), or 'earliest' which means from beginning, or 'latest' which means from end").WithRequired("consume offset").DefaultsTo("latest")
-	o.consumerProperty = p.Accepts("consumer-property", "(DEPRECATED) Consumer config properties in the form key=value. This option will be removed in a future version. Use --command-property instead.").WithRequired("consumer_prop")
+	o.partition = p.Accepts("partition", "The partition to consume from. "+
+		"Consumption starts from the end of the partition unless '--offset' is specified.").WithRequired("partition").OfType("Integer")
+	o.offset = p.Accepts("offset", "The offset to consume from (a non-negative number), or 'earliest' which means "+
+		"from beginning, or 'latest' which means from end").WithRequired("consume offset").DefaultsTo("latest")
+	o.consumerProperty = p.Accepts("consumer-property", "(DEPRECATED) Consumer config properties in the form key=value. "+
+		"This option will be removed in a future version. Use --command-property instead.").WithRequired("consumer_prop")
 	o.commandProperty = p.Accepts("command-property", "Consumer config properties in the form key=value.").WithRequired("consumer_prop")
-	o.oldConfig = p.Accepts("consumer.config", "(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
-	o.conf = p.Accepts("command-config", "Consumer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
+	o.oldConfig = p.Accepts("consumer.config",
+		"(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. "+
+			"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
+	o.conf = p.Accepts("command-config",
+		"Consumer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 	o.acceptFormatter(p, "The name of a class to use for formatting kafka messages for display.", formatterPropertyText)
 	o.acceptReading(p)
 	return o
 }
 
 func (o *consumerOptions) acceptReading(p *joptsimple.Parser) {
-	o.fromBeginning = p.Accepts("from-beginning", "If the consumer does not already have an established offset to consume from, start with the earliest message present in the log rather than the latest message.")
-	o.maxMessages = p.Accepts("max-messages", "The maximum number of messages to consume before exiting. If not set, consumption is continual.").WithRequired("num_messages").OfType("Integer")
-	o.timeoutMs = p.Accepts("timeout-ms", "If specified, exit if no message is available for consumption for the specified interval.").WithRequired("timeout_ms").OfType("Long")
+	o.fromBeginning = p.Accepts("from-beginning",
+		"If the consumer does not already have an established offset to consume from, start with the earliest message "+
+			"present in the log rather than the latest message.")
+	o.maxMessages = p.Accepts("max-messages", "The maximum number of messages to consume before exiting. "+
+		"If not set, consumption is continual.").WithRequired("num_messages").OfType("Integer")
+	o.timeoutMs = p.Accepts("timeout-ms",
+		"If specified, exit if no message is available for consumption for the specified interval.").WithRequired("timeout_ms").OfType("Long")
 	o.skipOnError = p.Accepts("skip-message-on-error", "If there is an error when processing a message, skip it instead of halt.")
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to.").WithRequired("server to connect to")
-	o.systestEvents = p.Accepts("enable-systest-events", "Log lifecycle events of the consumer in addition to logging consumed messages. (This is specific for system tests.)")
-	o.isolation = p.Accepts("isolation-level", "Set to read_committed in order to filter out transactional messages which are not committed. Set to read_uncommitted to read all messages.").WithRequired("").DefaultsTo("read_uncommitted")
+	o.systestEvents = p.Accepts("enable-systest-events",
+		"Log lifecycle events of the consumer in addition to logging consumed messages. (This is specific for system tests.)")
+	o.isolation = p.Accepts("isolation-level",
+		"Set to read_committed in order to filter out transactional messages which are not committed. "+
+			"Set to read_uncommitted to read all messages.").WithRequired("").DefaultsTo("read_uncommitted")
 	o.groupOpt = p.Accepts("group", "The consumer group id of the consumer.").WithRequired("consumer group id")
 }
 
@@ -190,7 +204,8 @@ func (o *consumerOptions) startOffset() (int64, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 {
-		return 0, joptsimple.Usage("The provided offset value '%s' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.", text)
+		return 0, joptsimple.Usage("The provided offset value '%s' is incorrect. Valid values are 'earliest', 'latest', or a non-negative long.",
+			text)
 	}
 	return n, nil
 }

@@ -29,15 +29,19 @@ const formatterPropertyText = "The properties to initialize the message formatte
 	" key.deserializer=<key.deserializer>\n" +
 	" value.deserializer=<value.deserializer>\n" +
 	" header.deserializer=<header.deserializer>\n" +
-	"\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers."
+	"\nUsers can also pass in customized properties for their formatter; more specifically, users can pass in " +
+	"properties keyed with 'key.deserializer.', 'value.deserializer.' and 'headers.deserializer.' prefixes to configure their deserializers."
 
 func (o *formatterOptions) acceptFormatter(p *joptsimple.Parser, class, properties string) {
 	o.formatter = p.Accepts("formatter", class).WithRequired("class").DefaultsTo("org.apache.kafka.tools.consumer.DefaultMessageFormatter")
-	o.property = p.Accepts("property", "(DEPRECATED) "+properties+"\nThis option will be removed in a future version. Use --formatter-property instead.").WithRequired("prop")
+	o.property = p.Accepts("property", "(DEPRECATED) "+properties+
+		"\nThis option will be removed in a future version. Use --formatter-property instead.").WithRequired("prop")
 	o.formatterProperty = p.Accepts("formatter-property", properties).WithRequired("prop")
-	o.formatterConfig = p.Accepts("formatter-config", "Config properties file to initialize the message formatter. Note that [formatter-property] takes precedence over this config.").WithRequired("config file")
+	o.formatterConfig = p.Accepts("formatter-config", "Config properties file to initialize the message formatter. "+
+		"Note that [formatter-property] takes precedence over this config.").WithRequired("config file")
 	o.keyDeserial = p.Accepts("key-deserializer", "The name of the class to use for deserializing keys.").WithRequired("deserializer for keys")
-	o.valueDeserial = p.Accepts("value-deserializer", "The name of the class to use for deserializing values.").WithRequired("deserializer for values")
+	o.valueDeserial = p.Accepts("value-deserializer",
+		"The name of the class to use for deserializing values.").WithRequired("deserializer for values")
 }
 
 // read creates the formatter. Any error in its options prints the usage.

@@ -66,7 +66,9 @@ func openConsoleProducer(env *process.Env, o *producerOptions) (*consoleProducer
 	}
 	client, err := client.New(env, "Producer", props, conf.opts...)
 	if err != nil {
-		return nil, &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka producer\n" + err.Error(), Cause: err}
+		return nil, &java.Exception{
+			Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct kafka producer\n" + err.Error(), Cause: err,
+		}
 	}
 	return &consoleProducer{env: env, client: client, reader: reader, topic: topic, sync: o.set.Has(o.sync),
 		maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, waiter: &topicWaiter{Client: client, create: true}}, nil

@@ -25,10 +25,13 @@ func newProducerOptions() *producerOptions {
 	p := joptsimple.NewParser()
 	o := &producerOptions{parser: p}
 	o.topic = p.Accepts("topic", "REQUIRED: The topic name to produce messages to.").WithRequired("topic")
-	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to. The broker list string in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("server to connect to")
+	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to. "+
+		"The broker list string in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("server to connect to")
 	o.brokerList = p.AcceptsOld("broker-list").WithRequired("")
 	o.sync = p.Accepts("sync", "If set message send requests to the brokers are synchronously, one at a time as they arrive.")
-	o.compression = p.Accepts("compression-codec", "The compression codec: either 'none', 'gzip', 'snappy', 'lz4', or 'zstd'.If specified without value, then it defaults to 'gzip'").WithOptional("compression-codec")
+	o.compression = p.Accepts("compression-codec",
+		"The compression codec: either 'none', 'gzip', 'snappy', 'lz4', or 'zstd'.If specified without value, then it defaults to 'gzip'").
+		WithOptional("compression-codec")
 	o.acceptBatching(p)
 	o.acceptLimits(p)
 	o.acceptReader(p)
@@ -37,33 +40,53 @@ func newProducerOptions() *producerOptions {
 }
 
 func (o *producerOptions) acceptBatching(p *joptsimple.Parser) {
-	o.batchSize = p.Accepts("batch-size", "The buffer size in bytes allocated for a partition. When records are received which are smaller than this size the producer "+
-		"will attempt to optimistically group them together until this size is reached. This is the option to control batch.size in producer configs. "+
-		"Please note that this option will be replaced if max-partition-memory-bytes is also set.").WithRequired("size").OfType("Integer").DefaultsTo("16384")
-	o.retries = p.Accepts("message-send-max-retries", "Brokers can fail receiving the message for multiple reasons, and being unavailable transiently is just one of them. "+
-		"This property specifies the number of retries before the producer give up and drop this message. This is the option to control `retries` in producer configs.").WithRequired("").OfType("Integer").DefaultsTo("3")
+	o.batchSize = p.Accepts("batch-size",
+		"The buffer size in bytes allocated for a partition. When records are received which are smaller than this size the producer "+
+			"will attempt to optimistically group them together until this size is reached. "+
+			"This is the option to control batch.size in producer configs. "+
+			"Please note that this option will be replaced if max-partition-memory-bytes is also set.").WithRequired("size").
+		OfType("Integer").DefaultsTo("16384")
+	o.retries = p.Accepts("message-send-max-retries",
+		"Brokers can fail receiving the message for multiple reasons, and being unavailable transiently is just one of them. "+
+			"This property specifies the number of retries before the producer give up and drop this message. "+
+			"This is the option to control `retries` in producer configs.").WithRequired("").OfType("Integer").DefaultsTo("3")
 	o.retryBackoff = p.Accepts("retry-backoff-ms", "Before each retry, the producer refreshes the metadata of relevant topics. "+
-		"Since leader election takes a bit of time, this property specifies the amount of time that the producer waits before refreshing the metadata. "+
+		"Since leader election takes a bit of time, this property specifies the amount of time that the producer "+
+		"waits before refreshing the metadata. "+
 		"This is the option to control `retry.backoff.ms` in producer configs.").WithRequired("").OfType("Long").DefaultsTo("100")
-	o.linger = p.Accepts("timeout", "If set and the producer is running in asynchronous mode, this gives the maximum amount of time a message will queue awaiting sufficient batch size. "+
-		"The value is given in ms. This is the option to control `linger.ms` in producer configs.").WithRequired("timeout_ms").OfType("Long").DefaultsTo("1000")
-	o.acks = p.Accepts("request-required-acks", "The required `acks` of the producer requests").WithRequired("request required acks").DefaultsTo("-1")
+	o.linger = p.Accepts("timeout",
+		"If set and the producer is running in asynchronous mode, this gives the maximum amount of time a message "+
+			"will queue awaiting sufficient batch size. "+
+			"The value is given in ms. This is the option to control `linger.ms` in producer configs.").WithRequired("timeout_ms").
+		OfType("Long").DefaultsTo("1000")
+	o.acks = p.Accepts("request-required-acks",
+		"The required `acks` of the producer requests").WithRequired("request required acks").DefaultsTo("-1")
 }
 
 func (o *producerOptions) acceptLimits(p *joptsimple.Parser) {
-	o.requestTimeout = p.Accepts("request-timeout-ms", "The ack timeout of the producer requests. Value must be non-negative and non-zero.").WithRequired("request timeout ms").OfType("Integer").DefaultsTo("1500")
-	o.metadataExpiry = p.Accepts("metadata-expiry-ms", "The period of time in milliseconds after which we force a refresh of metadata even if we haven't seen any leadership changes. "+
-		"This is the option to control `metadata.max.age.ms` in producer configs.").WithRequired("metadata expiration interval").OfType("Long").DefaultsTo("300000")
-	o.maxBlock = p.Accepts("max-block-ms", "The max time that the producer will block for during a send request.").WithRequired("max block on send").OfType("Long").DefaultsTo("60000")
+	o.requestTimeout = p.Accepts("request-timeout-ms", "The ack timeout of the producer requests. Value must be non-negative and non-zero.").
+		WithRequired("request timeout ms").OfType("Integer").DefaultsTo("1500")
+	o.metadataExpiry = p.Accepts("metadata-expiry-ms",
+		"The period of time in milliseconds after which we force a refresh of metadata even if we haven't seen any leadership changes. "+
+			"This is the option to control `metadata.max.age.ms` in producer configs.").WithRequired("metadata expiration interval").
+		OfType("Long").DefaultsTo("300000")
+	o.maxBlock = p.Accepts("max-block-ms", "The max time that the producer will block for during a send request.").
+		WithRequired("max block on send").OfType("Long").DefaultsTo("60000")
 	o.memory = p.Accepts("max-memory-bytes", "The total memory used by the producer to buffer records waiting to be sent to the server. "+
-		"This is the option to control `buffer.memory` in producer configs.").WithRequired("total memory in bytes").OfType("Long").DefaultsTo("33554432")
+		"This is the option to control `buffer.memory` in producer configs.").WithRequired("total memory in bytes").
+		OfType("Long").DefaultsTo("33554432")
 	o.partitionMemory = p.Accepts("max-partition-memory-bytes", "(Deprecated) The buffer size in bytes allocated for a partition. "+
-		"When records are received which are smaller than this size the producer will attempt to optimistically group them together until this size is reached. "+
-		"This is the option to control batch.size in producer configs. This option will be removed in Apache Kafka 5.0. Use --batch-size instead.").WithRequired("memory in bytes per partition").OfType("Integer").DefaultsTo("16384")
-	o.socketBuffer = p.Accepts("socket-buffer-size", "The size of the tcp RECV size. This is the option to control `send.buffer.bytes` in producer configs.").WithRequired("size").OfType("Integer").DefaultsTo("102400")
+		"When records are received which are smaller than this size the producer will attempt to optimistically "+
+		"group them together until this size is reached. "+
+		"This is the option to control batch.size in producer configs. This option will be removed in Apache Kafka 5.0. "+
+		"Use --batch-size instead.").WithRequired("memory in bytes per partition").OfType("Integer").DefaultsTo("16384")
+	o.socketBuffer = p.Accepts("socket-buffer-size",
+		"The size of the tcp RECV size. This is the option to control `send.buffer.bytes` in producer configs.").
+		WithRequired("size").OfType("Integer").DefaultsTo("102400")
 }
 
-const readerPropertyText = "A mechanism to pass user-defined properties in the form key=value to the message reader. This allows custom configuration for a user-defined message reader." +
+const readerPropertyText = "A mechanism to pass user-defined properties in the form key=value to the message reader. " +
+	"This allows custom configuration for a user-defined message reader." +
 	"\nDefault properties include:" +
 	"\n parse.key=false" +
 	"\n parse.headers=false" +
@@ -82,18 +105,25 @@ const readerPropertyText = "A mechanism to pass user-defined properties in the f
 	"\n  \"h1:v1,h2:v2...\\tvalue\""
 
 func (o *producerOptions) acceptReader(p *joptsimple.Parser) {
-	o.lineReader = p.Accepts("line-reader", "The class name of the class to use for reading lines from standard in. By default each line is read as a separate message.").
+	o.lineReader = p.Accepts("line-reader",
+		"The class name of the class to use for reading lines from standard in. By default each line is read as a separate message.").
 		WithRequired("reader_class").DefaultsTo("org.apache.kafka.tools.LineMessageReader")
-	o.property = p.Accepts("property", "(DEPRECATED) "+readerPropertyText+"\n This option will be removed in a future version. Use --reader-property instead.").WithRequired("prop")
+	o.property = p.Accepts("property", "(DEPRECATED) "+readerPropertyText+
+		"\n This option will be removed in a future version. Use --reader-property instead.").WithRequired("prop")
 	o.readerProperty = p.Accepts("reader-property", readerPropertyText).WithRequired("prop")
-	o.readerConfig = p.Accepts("reader-config", "Config properties file for the message reader. Note that [reader-property] takes precedence over this config.").WithRequired("config file")
+	o.readerConfig = p.Accepts("reader-config", "Config properties file for the message reader. "+
+		"Note that [reader-property] takes precedence over this config.").WithRequired("config file")
 }
 
 func (o *producerOptions) acceptConfig(p *joptsimple.Parser) {
-	o.producerProperty = p.Accepts("producer-property", "(DEPRECATED) Producer config properties in the form key=value. This option will be removed in a future version. Use --command-property instead.").WithRequired("producer_prop")
+	o.producerProperty = p.Accepts("producer-property", "(DEPRECATED) Producer config properties in the form key=value. "+
+		"This option will be removed in a future version. Use --command-property instead.").WithRequired("producer_prop")
 	o.commandProperty = p.Accepts("command-property", "Producer config properties in the form key=value.").WithRequired("producer_prop")
-	o.oldConfig = p.Accepts("producer.config", "(DEPRECATED) Producer config properties file. Note that [command-property] takes precedence over this config. This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
-	o.conf = p.Accepts("command-config", "Producer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
+	o.oldConfig = p.Accepts("producer.config",
+		"(DEPRECATED) Producer config properties file. Note that [command-property] takes precedence over this config. "+
+			"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
+	o.conf = p.Accepts("command-config",
+		"Producer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 }
 
 // parse parses a command line and finds the same errors as Kafka's tool. Where the new name of an option was used, it

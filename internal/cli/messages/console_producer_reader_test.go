@@ -147,7 +147,8 @@ func TestLineReaderSeparators(t *testing.T) {
 			t.Errorf("%s: %v, want %s", props, err, want)
 		}
 	}
-	if _, err := newLineReader("t", client.Props{"headers.separator": "["}); java.ExceptionClass(err) != "java.util.regex.PatternSyntaxException" {
+	if _, err := newLineReader("t",
+		client.Props{"headers.separator": "["}); java.ExceptionClass(err) != "java.util.regex.PatternSyntaxException" {
 		t.Errorf("bad pattern: %v", err)
 	}
 }

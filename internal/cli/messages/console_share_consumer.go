@@ -48,7 +48,9 @@ type consoleShareConsumer struct {
 }
 
 func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consoleShareConsumer, error) {
-	c := &consoleShareConsumer{env: env, outcome: kgo.AckAccept, rejectOnError: o.set.Has(o.rejectOnError), systest: o.set.Has(o.systestEvents)}
+	c := &consoleShareConsumer{
+		env: env, outcome: kgo.AckAccept, rejectOnError: o.set.Has(o.rejectOnError), systest: o.set.Has(o.systestEvents),
+	}
 	switch {
 	case o.set.Has(o.reject):
 		c.outcome = kgo.AckReject

@@ -30,19 +30,24 @@ func newShareConsumerOptions() *shareConsumerOptions {
 	o.consumerProperty = p.Accepts("consumer-property", "(DEPRECATED) Consumer config properties in the form key=value. "+
 		"This option will be removed in a future version. Use --command-property instead.").WithRequired("consumer_prop")
 	o.commandProperty = p.Accepts("command-property", "Consumer config properties in the form key=value.").WithRequired("consumer_prop")
-	o.consumerConfig = p.Accepts("consumer-config", "(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. "+
-		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
-	o.commandConfig = p.Accepts("command-config", "Consumer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
+	o.consumerConfig = p.Accepts("consumer-config",
+		"(DEPRECATED) Consumer config properties file. Note that [command-property] takes precedence over this config. "+
+			"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
+	o.commandConfig = p.Accepts("command-config",
+		"Consumer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 	o.acceptFormatter(p, "The name of a class to use for formatting Kafka messages for display.",
 		strings.Replace(formatterPropertyText, " print.epoch=", " print.delivery=true|false\n print.epoch=", 1))
-	o.maxMessages = p.Accepts("max-messages", "The maximum number of messages to consume before exiting. If not set, consumption is continual.").WithRequired("num_messages").OfType("Integer")
-	o.timeoutMs = p.Accepts("timeout-ms", "If specified, exit if no message is available for consumption for the specified interval.").WithRequired("timeout_ms").OfType("Integer")
+	o.maxMessages = p.Accepts("max-messages", "The maximum number of messages to consume before exiting. "+
+		"If not set, consumption is continual.").WithRequired("num_messages").OfType("Integer")
+	o.timeoutMs = p.Accepts("timeout-ms",
+		"If specified, exit if no message is available for consumption for the specified interval.").WithRequired("timeout_ms").OfType("Integer")
 	o.reject = p.Accepts("reject", "If specified, messages are rejected as they are consumed.")
 	o.release = p.Accepts("release", "If specified, messages are released as they are consumed.")
 	o.rejectOnError = p.Accepts("reject-message-on-error", "If there is an error when processing a message, reject it instead of halting.")
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to.").WithRequired("server to connect to")
 	o.group = p.Accepts("group", "The share group id of the consumer.").WithRequired("share group id")
-	o.systestEvents = p.Accepts("enable-systest-events", "Log lifecycle events of the share consumer in addition to logging consumed messages. (This is specific for system tests.)")
+	o.systestEvents = p.Accepts("enable-systest-events",
+		"Log lifecycle events of the share consumer in addition to logging consumed messages. (This is specific for system tests.)")
 	return o
 }
 

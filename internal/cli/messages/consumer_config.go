@@ -88,7 +88,8 @@ func resetOffset(env *process.Env, policy string) (kgo.Offset, error) {
 		}
 	}
 	return kgo.Offset{}, client.ConfigError("Invalid value " + policy + " for configuration auto.offset.reset: Invalid value `" + policy +
-		"` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the format 'by_duration:<PnDTnHnMn.nS.>'.")
+		"` for configuration auto.offset.reset. The value must be either 'earliest', 'latest', 'none' or of the " +
+		"format 'by_duration:<PnDTnHnMn.nS.>'.")
 }
 
 // groupOptions returns the client options for members of a group.
@@ -148,7 +149,8 @@ func balancers(classes string) ([]kgo.GroupBalancer, error) {
 		case "CooperativeStickyAssignor", "cooperative-sticky":
 			list = append(list, kgo.CooperativeStickyBalancer())
 		default:
-			return nil, client.ConfigError("Invalid value " + class + " for configuration partition.assignment.strategy: Class " + class + " could not be found.")
+			return nil, client.ConfigError("Invalid value " + class + " for configuration partition.assignment.strategy: Class " +
+				class + " could not be found.")
 		}
 	}
 	return list, nil

@@ -41,7 +41,8 @@ func printConsumerPerfHeader(env *process.Env, details bool) {
 	if details {
 		first = "time, threadId"
 	}
-	env.Outln(first + ", data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec")
+	env.Outln(first +
+		", data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec")
 }
 
 // consumerPerf is one run of kafka-consumer-perf-test.
@@ -65,7 +66,10 @@ func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, 
 	if err != nil {
 		return nil, err
 	}
-	c := &consumerPerf{env: env, clientID: client.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env), printMetrics: o.set.Has(o.printMetrics)}
+	c := &consumerPerf{
+		env: env, clientID: client.ClientLabel("Consumer", props), positions: newPositions(), joining: newJoinClock(env),
+		printMetrics: o.set.Has(o.printMetrics),
+	}
 	c.metrics = newClientMetrics("consumer", props["client.id"])
 	opts, err := c.options(o, props)
 	if err != nil {

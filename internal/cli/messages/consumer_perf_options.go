@@ -29,15 +29,18 @@ func newConsumerPerfOptions(env *process.Env) *consumerPerfOptions {
 	o := &consumerPerfOptions{parser: p}
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The server(s) to connect to.").WithRequired("server to connect to")
 	o.topic = p.Accepts("topic", "The topic to consume from.").WithRequired("topic")
-	o.include = p.Accepts("include", "Regular expression specifying list of topics to include for consumption.").WithRequired("Java regex (String)")
-	o.group = p.Accepts("group", "The group id to consume on.").WithRequired("gid").DefaultsTo("perf-consumer-" + strconv.Itoa(env.Random(100_000)))
+	o.include = p.Accepts("include", "Regular expression specifying list of topics to include for consumption.").
+		WithRequired("Java regex (String)")
+	o.group = p.Accepts("group", "The group id to consume on.").WithRequired("gid").
+		DefaultsTo("perf-consumer-" + strconv.Itoa(env.Random(100_000)))
 	o.fetchSize = p.Accepts("fetch-size", "The maximum amount of data to fetch from a single partition per request.").
 		WithRequired("size").OfType("Integer").DefaultsTo("1048576")
 	o.property = p.Accepts("command-property", "Kafka consumer related configuration properties like client.id. "+
 		"These configs take precedence over those passed via --command-config or --consumer.config.").WithRequired("prop1=val1")
 	o.fromLatest = p.Accepts("from-latest", "If the consumer does not already have an established offset to consume from, "+
 		"start with the latest record present in the log rather than the earliest record.")
-	o.socketBuffer = p.Accepts("socket-buffer-size", "The size of the tcp RECV size.").WithRequired("size").OfType("Integer").DefaultsTo("2097152")
+	o.socketBuffer = p.Accepts("socket-buffer-size",
+		"The size of the tcp RECV size.").WithRequired("size").OfType("Integer").DefaultsTo("2097152")
 	o.consumerConfig = p.Accepts("consumer.config", "(DEPRECATED) Consumer config properties file. "+
 		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
 	o.commandConfig = p.Accepts("command-config", "Config properties file.").WithRequired("config file")
@@ -59,7 +62,8 @@ func (o *consumerPerfOptions) addReports(p *joptsimple.Parser) {
 	o.records = p.Accepts("num-records", "REQUIRED: The number of records to consume.").WithRequired("count").OfType("Long")
 	o.intervalMs = p.Accepts("reporting-interval", "Interval in milliseconds at which to print progress info.").
 		WithRequired("interval_ms").OfType("Long").DefaultsTo("5000")
-	o.dateFormat = p.Accepts("date-format", "The date format to use for formatting the time field. See java.text.SimpleDateFormat for options.").
+	o.dateFormat = p.Accepts("date-format",
+		"The date format to use for formatting the time field. See java.text.SimpleDateFormat for options.").
 		WithRequired("date format").DefaultsTo("yyyy-MM-dd HH:mm:ss:SSS")
 	o.hideHeader = p.Accepts("hide-header", "If set, skips printing the header for the stats.")
 }

@@ -54,7 +54,8 @@ func (r *consumerPerfReport) printWindow(now time.Time, joinMs int64) {
 		fetchMBPerSecond, fetchPerSecond = 1000*mb/float64(fetchMs), 1000*records/float64(fetchMs)
 	}
 	r.env.Outf("%s, 0, %s, %s, %d, %s, %d, %d, %s, %s\n", r.dates.Format(now),
-		java.Fixed(float64(r.bytes)/bytesPerMB, 4), java.Fixed(1000*mb/float64(elapsedMs), 4), r.records, java.Fixed(1000*records/float64(elapsedMs), 4),
+		java.Fixed(float64(r.bytes)/bytesPerMB, 4), java.Fixed(1000*mb/float64(elapsedMs), 4), r.records,
+		java.Fixed(1000*records/float64(elapsedMs), 4),
 		joinMs, fetchMs, java.Fixed(fetchMBPerSecond, 4), java.Fixed(fetchPerSecond, 4))
 	_ = r.env.Flush()
 }

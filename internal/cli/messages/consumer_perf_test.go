@@ -21,7 +21,9 @@ func TestConsumerPerfReport(t *testing.T) {
 	joining := newJoinClock(env)
 	now = now.Add(time.Second)
 	joining.assigned(map[string][]int32{"t": {0, 1}})
-	report := newConsumerPerfReport(env, &consumerPerfPlan{numRecords: 4, timeoutMs: 10, intervalMs: 1000, details: true, dates: dates}, joining)
+	report := newConsumerPerfReport(env, &consumerPerfPlan{
+		numRecords: 4, timeoutMs: 10, intervalMs: 1000, details: true, dates: dates,
+	}, joining)
 	report.lastReport = joining.start
 	for range 4 {
 		now = now.Add(time.Second)
@@ -34,7 +36,8 @@ func TestConsumerPerfReport(t *testing.T) {
 01:00:04, 0, 3.0000, 1.0000, 3, 1.0000, 0, 1000, 1.0000, 1.0000
 01:00:05, 0, 4.0000, 1.0000, 4, 1.0000, 0, 1000, 1.0000, 1.0000
 01:00:00, 01:00:05, 4.0000, 0.8000, 4, 0.8000, 1000, 4000, 1.0000, 1.0000
-WARNING: Exiting before consuming the expected number of records: timeout (10 ms) exceeded. You can use the --timeout option to increase the timeout.
+WARNING: Exiting before consuming the expected number of records: timeout (10 ms) exceeded. You can use the --timeout ` +
+		`option to increase the timeout.
 `
 	if got := out.String(); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)

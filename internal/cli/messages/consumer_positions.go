@@ -73,18 +73,20 @@ func (p *positions) commit(ctx context.Context, cl *kgo.Client, env *process.Env
 	if len(offsets) == 0 {
 		return
 	}
-	cl.CommitOffsetsSync(kgo.PreCommitFnContext(ctx, withoutMetadata), offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
-		if err == nil && resp != nil {
-			for _, t := range resp.Topics {
-				for _, part := range t.Partitions {
-					err = cmp.Or(err, java.BrokerError(part.ErrorCode, nil))
+	cl.CommitOffsetsSync(kgo.PreCommitFnContext(ctx, withoutMetadata),
+		offsets, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, resp *kmsg.OffsetCommitResponse, err error) {
+			if err == nil && resp != nil {
+				for _, t := range resp.Topics {
+					for _, part := range t.Partitions {
+						err = cmp.Or(err, java.BrokerError(part.ErrorCode, nil))
+					}
 				}
 			}
-		}
-		if err != nil && ctx.Err() == nil {
-			env.Log("WARN", fmt.Sprintf("%s Auto-commit of offsets failed: %s", name, err), "org.apache.kafka.clients.consumer.internals.ConsumerCoordinator")
-		}
-	})
+			if err != nil && ctx.Err() == nil {
+				env.Log("WARN", fmt.Sprintf("%s Auto-commit of offsets failed: %s", name, err),
+					"org.apache.kafka.clients.consumer.internals.ConsumerCoordinator")
+			}
+		})
 }
 
 // withoutMetadata clears the metadata of commits. The library would set it to the member id,

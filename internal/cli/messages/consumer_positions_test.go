@@ -44,7 +44,8 @@ func TestSignalExit(t *testing.T) {
 func TestConsumerConfigMistakes(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	for key, c := range map[string]struct{ value, want string }{
-		"isolation.level":    {"foo", "Invalid value foo for configuration isolation.level: String must be one of: read_committed, read_uncommitted"},
+		"isolation.level": {"foo",
+			"Invalid value foo for configuration isolation.level: String must be one of: read_committed, read_uncommitted"},
 		"fetch.min.bytes":    {"x", "Invalid value x for configuration fetch.min.bytes: Not a number of type INT"},
 		"enable.auto.commit": {"x", "Invalid value x for configuration enable.auto.commit: Expected value to be either true or false"},
 	} {

@@ -23,14 +23,16 @@ type e2eOptions struct {
 func newE2EOptions() *e2eOptions {
 	p := joptsimple.NewParser()
 	o := &e2eOptions{parser: p}
-	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The Kafka broker list string in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("bootstrap-server")
+	o.bootstrap = p.Accepts("bootstrap-server",
+		"REQUIRED: The Kafka broker list string in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("bootstrap-server")
 	o.topic = p.Accepts("topic", "REQUIRED: The topic to use for the test.").WithRequired("topic-name")
 	o.records = p.Accepts("num-records", "REQUIRED: The number of messages to send.").WithRequired("count").OfType("Integer")
 	o.acks = p.Accepts("producer-acks", "REQUIRED: Producer acknowledgements. Must be '1' or 'all'.").WithRequired("producer-acks")
 	o.recordSize = p.Accepts("record-size", "REQUIRED: The size of each message payload in bytes.").WithRequired("bytes").OfType("Integer")
 	o.keySize = p.Accepts("record-key-size", "Optional: The size of the message key in bytes. If not set, messages are sent without a key.").
 		WithOptional("bytes").OfType("Integer").DefaultsTo("0")
-	o.headerKeySize = p.Accepts("record-header-key-size", "Optional: The size of the message header key in bytes. Used together with record-header-size.").
+	o.headerKeySize = p.Accepts("record-header-key-size",
+		"Optional: The size of the message header key in bytes. Used together with record-header-size.").
 		WithOptional("bytes").OfType("Integer").DefaultsTo("0")
 	o.headerSize = p.Accepts("record-header-size", "Optional: The size of message header value in bytes. Use -1 for null header value.").
 		WithOptional("bytes").OfType("Integer").DefaultsTo("0")
@@ -65,7 +67,8 @@ func namedArgs(env *process.Env, args []string) ([]string, error) {
 		return nil, process.Terse(fmt.Sprintf("Invalid number of arguments. Expected 5 or 6 positional arguments, but got %d. "+
 			"Usage: bootstrap-server topic num-records producer-acks record-size [optional] command-config", len(args)))
 	}
-	env.Outln("WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. Please use named arguments instead: " +
+	env.Outln("WARNING: Positional argument usage is deprecated and will be removed in Apache Kafka 5.0. " +
+		"Please use named arguments instead: " +
 		"--bootstrap-server, --topic, --num-records, --producer-acks, --record-size, --command-config")
 	var named []string
 	for i, arg := range args {
@@ -86,7 +89,8 @@ func (o *e2eOptions) plan(env *process.Env, args []string) (*e2ePlan, error) {
 		return nil, err
 	}
 	if p.acks != "1" && p.acks != "all" {
-		return nil, joptsimple.Usage("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. Please use '1' or 'all'.")
+		return nil, joptsimple.Usage("Invalid value for --producer-acks. Latency testing requires synchronous acknowledgement. " +
+			"Please use '1' or 'all'.")
 	}
 	for _, n := range []struct {
 		opt    *joptsimple.Option

@@ -20,14 +20,24 @@ func TestCheckArrived(t *testing.T) {
 	}
 	for want, read := range map[string][]*kgo.Record{
 		"": {sent},
-		"The message value read [w] did not match the message value sent [v]":                 {same(func(r *kgo.Record) { r.Value = []byte("w") })},
-		"Expected message key but received null":                                              {same(func(r *kgo.Record) { r.Key = nil })},
-		"The message key read [l] did not match the message key sent [k]":                     {same(func(r *kgo.Record) { r.Key = []byte("l") })},
-		"Expected message headers but received none":                                          {same(func(r *kgo.Record) { r.Headers = nil })},
-		"Header count mismatch between sent and received messages":                            {same(func(r *kgo.Record) { r.Headers = append(r.Headers, r.Headers[0]) })},
-		"The message header read [g:[120]] did not match the message header sent [h:[120]]":   {same(func(r *kgo.Record) { r.Headers[0].Key = "g" })},
-		"The message header read [h:[120 1]] did not match the message header sent [h:[120]]": {same(func(r *kgo.Record) { r.Headers[0].Value = []byte("x\x01") })},
-		"Only one result was expected during this test. We found [2]":                         {sent, sent},
+		"The message value read [w] did not match the message value sent [v]": {same(func(r *kgo.Record) {
+			r.Value = []byte("w")
+		})},
+		"Expected message key but received null": {same(func(r *kgo.Record) { r.Key = nil })},
+		"The message key read [l] did not match the message key sent [k]": {same(func(r *kgo.Record) {
+			r.Key = []byte("l")
+		})},
+		"Expected message headers but received none": {same(func(r *kgo.Record) { r.Headers = nil })},
+		"Header count mismatch between sent and received messages": {same(func(r *kgo.Record) {
+			r.Headers = append(r.Headers, r.Headers[0])
+		})},
+		"The message header read [g:[120]] did not match the message header sent [h:[120]]": {same(func(r *kgo.Record) {
+			r.Headers[0].Key = "g"
+		})},
+		"The message header read [h:[120 1]] did not match the message header sent [h:[120]]": {same(func(r *kgo.Record) {
+			r.Headers[0].Value = []byte("x\x01")
+		})},
+		"Only one result was expected during this test. We found [2]": {sent, sent},
 	} {
 		got := ""
 		if err := checkArrived(sent, read); err != nil {

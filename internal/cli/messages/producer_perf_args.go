@@ -17,15 +17,20 @@ type producerPerfArgs struct {
 func newProducerPerfArgs() *producerPerfArgs {
 	p := &producerPerfArgs{
 		bootstrap: &argparse.Argument{Names: []string{"--bootstrap-server"}, Meta: "BOOTSTRAP-SERVER",
-			Help: "The server(s) to connect to. This config takes precedence over bootstrap.servers specified via --command-property or --command-config."},
-		topic:      &argparse.Argument{Names: []string{"--topic"}, Required: true, Help: "Produce records to this topic."},
-		numRecords: &argparse.Argument{Names: []string{"--num-records"}, Required: true, Meta: "NUM-RECORDS", JavaType: "Long", Help: "Number of records to produce."},
+			Help: "The server(s) to connect to. This config takes precedence over bootstrap.servers specified via " +
+				"--command-property or --command-config."},
+		topic: &argparse.Argument{Names: []string{"--topic"}, Required: true, Help: "Produce records to this topic."},
+		numRecords: &argparse.Argument{
+			Names: []string{"--num-records"}, Required: true, Meta: "NUM-RECORDS", JavaType: "Long", Help: "Number of records to produce.",
+		},
 		delimiter: &argparse.Argument{Names: []string{"--payload-delimiter"}, Meta: "PAYLOAD-DELIMITER", Def: `\n`,
 			Help: "Provides the delimiter to be used when --payload-file is provided. Defaults to new line. " +
 				"Note that this parameter will be ignored if --payload-file is not provided."},
 		throughput: &argparse.Argument{Names: []string{"--throughput"}, Required: true, JavaType: "Double",
 			Help: "Throttle maximum record throughput to *approximately* THROUGHPUT records/sec. Set this to -1 to disable throttling."},
-		printMetrics: &argparse.Argument{Names: []string{"--print-metrics"}, Flag: true, Def: "false", Help: "Print out metrics at the end of the test."},
+		printMetrics: &argparse.Argument{
+			Names: []string{"--print-metrics"}, Flag: true, Def: "false", Help: "Print out metrics at the end of the test.",
+		},
 		warmupRecords: &argparse.Argument{Names: []string{"--warmup-records"}, Meta: "WARMUP-RECORDS", JavaType: "Long", Def: "0",
 			Help: "The number of records to treat as warmup. These initial records will not be included in steady-state statistics. " +
 				"An additional summary line will be printed describing the steady-state statistics."},
@@ -56,10 +61,12 @@ func (p *producerPerfArgs) addProperties() {
 	p.oldProps = &argparse.Argument{Names: []string{"--producer-props"}, Many: true, Meta: pair,
 		Help: "(DEPRECATED) Kafka producer related configuration properties like client.id. " +
 			"These configs take precedence over those passed via --command-config or --producer.config. " +
-			"This option will be removed in a future version. Use --command-property instead. Example: --command-property linger.ms=10 batch.size=32768"}
+			"This option will be removed in a future version. Use --command-property instead. Example: " +
+			"--command-property linger.ms=10 batch.size=32768"}
 	p.properties = &argparse.Argument{Names: []string{"--command-property"}, Many: true, Meta: pair,
 		Help: "Kafka producer related configuration properties like client.id. " +
-			"These configs take precedence over those passed via --command-config or --producer.config. Example: --command-property linger.ms=10 batch.size=32768"}
+			"These configs take precedence over those passed via --command-config or --producer.config. Example: " +
+			"--command-property linger.ms=10 batch.size=32768"}
 	p.oldConfig = &argparse.Argument{Names: []string{"--producer.config"}, Meta: file,
 		Help: "(DEPRECATED) Producer config properties file. This option will be removed in a future version. Use --command-config instead."}
 	p.commandConfig = &argparse.Argument{Names: []string{"--command-config"}, Meta: file, Help: "Producer config properties file."}
@@ -94,10 +101,12 @@ func (p *producerPerfArgs) addKeys() {
 	p.keyRange = &argparse.Argument{Names: []string{"--record-key-range"}, Meta: "KEY-RANGE", JavaType: "Integer",
 		Help: "The range of keys to use when --key-distribution is 'range' or 'random'. Keys will be integers in [0, KEY-RANGE). " +
 			"Required for range and random distributions."}
-	p.keyDistribution = &argparse.Argument{Names: []string{"--key-distribution"}, Meta: "KEY-DISTRIBUTION", Choices: "none,range,random", Def: "none",
+	p.keyDistribution = &argparse.Argument{Names: []string{"--key-distribution"}, Meta: "KEY-DISTRIBUTION",
+		Choices: "none,range,random", Def: "none",
 		Help: "The key distribution to use: 'none' for null keys, 'range' for round-robin keys in [0, KEY-RANGE), " +
 			"or 'random' for random keys in [0, KEY-RANGE). Requires --record-key-range when set to 'range' or 'random'."}
 	p.randomSeed = &argparse.Argument{Names: []string{"--random-seed"}, Meta: "RANDOM-SEED", JavaType: "Long", Def: "0",
 		Help: "Seed for the pseudo-random number generator used by --key-distribution random and random payload generation. " +
-			"The default value of 0 ensures deterministic, reproducible benchmark runs. Set to a different value when non-repeating sequences are required."}
+			"The default value of 0 ensures deterministic, reproducible benchmark runs. " +
+			"Set to a different value when non-repeating sequences are required."}
 }

@@ -61,8 +61,10 @@ func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan,
 		return p.Wrong("The value for --warmup-records must be strictly fewer than the number of records in the test, --num-records.")
 	case given.Has(p.recordSize) && number(p.recordSize) <= 0:
 		return p.Wrong("--record-size should be greater than zero.")
-	case !given.Has(p.bootstrap) && !given.Has(p.properties) && !given.Has(p.oldProps) && !given.Has(p.oldConfig) && !given.Has(p.commandConfig):
-		return p.Wrong("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config or --command-config must be specified.")
+	case !given.Has(p.bootstrap) && !given.Has(p.properties) && !given.Has(p.oldProps) && !given.Has(p.oldConfig) &&
+		!given.Has(p.commandConfig):
+		return p.Wrong("At least one of --bootstrap-server, --command-property, --producer-props, --producer.config " +
+			"or --command-config must be specified.")
 	case given.Has(p.properties) && given.Has(p.oldProps):
 		return p.Wrong("--command-property and --producer-props cannot be specified together.")
 	case given.Has(p.commandConfig) && given.Has(p.oldConfig):

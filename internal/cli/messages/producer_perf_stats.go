@@ -100,8 +100,10 @@ func (s *perfStats) printTotal() {
 		steady = " steady state"
 	}
 	slices.Sort(s.latenciesMs)
-	s.env.Outf("%d%s records sent, %s records/sec (%s MB/sec), %s ms avg latency, %s ms max latency, %d ms 50th, %d ms 95th, %d ms 99th, %d ms 99.9th.\n",
-		s.total.count, steady, java.Fixed(perSecond, 6), java.Fixed(mbPerSecond, 2), java.Fixed(s.total.averageMs(), 2), java.Fixed(float64(s.total.maxMs), 2),
+	s.env.Outf("%d%s records sent, %s records/sec (%s MB/sec), %s ms avg latency, %s ms max latency, %d ms 50th, "+
+		"%d ms 95th, %d ms 99th, %d ms 99.9th.\n",
+		s.total.count, steady, java.Fixed(perSecond, 6), java.Fixed(mbPerSecond, 2), java.Fixed(s.total.averageMs(), 2),
+		java.Fixed(float64(s.total.maxMs), 2),
 		s.percentileLocked(0.5), s.percentileLocked(0.95), s.percentileLocked(0.99), s.percentileLocked(0.999))
 }
 

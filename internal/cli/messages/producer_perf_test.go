@@ -57,7 +57,8 @@ func TestRandomLetters(t *testing.T) {
 func TestCheckRecordSize(t *testing.T) {
 	r := &kgo.Record{Value: make([]byte, 2_000_000)}
 	err := checkRecordSize(r, 1<<20)
-	if want := "The message is 2000088 bytes when serialized which is larger than 1048576, which is the value of the max.request.size configuration."; err == nil || err.Error() != want {
+	if want := "The message is 2000088 bytes when serialized which is larger than 1048576, which is the value of " +
+		"the max.request.size configuration."; err == nil || err.Error() != want {
 		t.Errorf("%v, want %s", err, want)
 	}
 	if err := checkRecordSize(r, 2_000_088); err != nil {
@@ -91,8 +92,10 @@ func TestPerfStats(t *testing.T) {
 In steady state.
 1 records sent, 0.3 records/sec (0.33 MB/sec), 30.0 ms avg latency, 30.0 ms max latency.
 2 records sent, 1.0 records/sec (1.00 MB/sec), 35.0 ms avg latency, 40.0 ms max latency.
-4 records sent, 1.000000 records/sec (1.00 MB/sec), 25.00 ms avg latency, 40.00 ms max latency, 30 ms 50th, 40 ms 95th, 40 ms 99th, 40 ms 99.9th.
-2 steady state records sent, 0.500000 records/sec (0.50 MB/sec), 35.00 ms avg latency, 40.00 ms max latency, 40 ms 50th, 40 ms 95th, 40 ms 99th, 40 ms 99.9th.
+4 records sent, 1.000000 records/sec (1.00 MB/sec), 25.00 ms avg latency, 40.00 ms max latency, 30 ms 50th, 40 ms ` +
+		`95th, 40 ms 99th, 40 ms 99.9th.
+2 steady state records sent, 0.500000 records/sec (0.50 MB/sec), 35.00 ms avg latency, 40.00 ms max latency, 40 ms ` +
+		`50th, 40 ms 95th, 40 ms 99th, 40 ms 99.9th.
 `
 	if got := out.String(); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)

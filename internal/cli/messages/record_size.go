@@ -24,7 +24,8 @@ func checkRecordSize(r *kgo.Record, maxRequestBytes int64) error {
 		return nil
 	}
 	return &java.Exception{Class: java.ErrorsPackage + "RecordTooLargeException", Text: fmt.Sprintf(
-		"The message is %d bytes when serialized which is larger than %d, which is the value of the max.request.size configuration.", size, maxRequestBytes)}
+		"The message is %d bytes when serialized which is larger than %d, which is the value of the max.request.size configuration.",
+		size, maxRequestBytes)}
 }
 
 func sizeWithLength(b []byte) int {

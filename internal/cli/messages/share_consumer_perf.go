@@ -95,7 +95,9 @@ func openSharePerf(env *process.Env, o *sharePerfOptions) (*sharePerf, error) {
 }
 
 func (s *sharePerf) add(props client.Props, topic string) error {
-	c := &sharePerfConsumer{sharePerf: s, number: len(s.consumers) + 1, id: props["client.id"], metrics: newClientMetrics("consumer", props["client.id"])}
+	c := &sharePerfConsumer{
+		sharePerf: s, number: len(s.consumers) + 1, id: props["client.id"], metrics: newClientMetrics("consumer", props["client.id"]),
+	}
 	opts, err := shareOptions(props)
 	if err == nil {
 		c.client, err = client.New(s.env, "ShareConsumer", props, append(opts, kgo.ConsumeTopics(topic), kgo.WithHooks(c.metrics))...)

@@ -24,15 +24,18 @@ func newSharePerfOptions() *sharePerfOptions {
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED. The server(s) to connect to.").WithRequired("server to connect to")
 	o.topic = p.Accepts("topic", "REQUIRED: The topic to consume from.").WithRequired("topic")
 	o.group = p.Accepts("group", "The group id to consume on.").WithRequired("gid").DefaultsTo("perf-share-consumer")
-	o.fetchSize = p.Accepts("fetch-size", "The amount of data to fetch in a single request.").WithRequired("size").OfType("Integer").DefaultsTo("1048576")
+	o.fetchSize = p.Accepts("fetch-size",
+		"The amount of data to fetch in a single request.").WithRequired("size").OfType("Integer").DefaultsTo("1048576")
 	o.property = p.Accepts("command-property", "Kafka share consumer related configuration properties like client.id. "+
 		"These configs take precedence over those passed via --command-config or --consumer.config.").WithRequired("prop1=val1")
-	o.socketBuffer = p.Accepts("socket-buffer-size", "The size of the tcp RECV size.").WithRequired("size").OfType("Integer").DefaultsTo("2097152")
+	o.socketBuffer = p.Accepts("socket-buffer-size",
+		"The size of the tcp RECV size.").WithRequired("size").OfType("Integer").DefaultsTo("2097152")
 	o.consumerConfig = p.Accepts("consumer.config", "(DEPRECATED) Share consumer config properties file. "+
 		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
 	o.commandConfig = p.Accepts("command-config", "Config properties file.").WithRequired("config file")
 	o.addReports(p)
-	o.threads = p.Accepts("threads", "The number of share consumers to use for sharing the load.").WithRequired("count").OfType("Integer").DefaultsTo("1")
+	o.threads = p.Accepts("threads", "The number of share consumers to use for sharing the load.").WithRequired("count").
+		OfType("Integer").DefaultsTo("1")
 	o.consumerStats = p.Accepts("show-consumer-stats", "If set, stats are reported for each share consumer depending on the no. of threads.")
 	return o
 }

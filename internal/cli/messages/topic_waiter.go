@@ -27,7 +27,8 @@ type topicWaiter struct {
 func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
 		err := w.ask(ctx, topic)
-		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) || java.HasCode(err, wire.None) {
+		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) ||
+			java.HasCode(err, wire.None) {
 			return err
 		}
 		if process.Sleep(ctx, backoff) != nil {

@@ -39,7 +39,10 @@ func produceVerifiably(env *process.Env, plan *verifiableProducerPlan) error {
 	if err != nil {
 		return err
 	}
-	p := &verifiableProducer{verifiableProducerPlan: plan, env: env, events: &eventWriter{env: env}, maxBlock: conf.maxBlock, maxRequest: conf.maxRequest, start: env.Now()}
+	p := &verifiableProducer{
+		verifiableProducerPlan: plan, env: env, events: &eventWriter{env: env}, maxBlock: conf.maxBlock,
+		maxRequest: conf.maxRequest, start: env.Now(),
+	}
 	opts := conf.opts
 	if !plan.createTime.IsZero() {
 		// Disable the delivery timeout: the library measures it from the record's timestamp, which

@@ -41,7 +41,8 @@ func newVerifiableProducerArgs() *verifiableProducerArgs {
 		valuePrefix: &argparse.Argument{Names: []string{"--value-prefix"}, Meta: "VALUE-PREFIX", JavaType: "Integer",
 			Help: "If specified, each produced value will have this prefix with a dot separator"},
 		repeatingKeys: &argparse.Argument{Names: []string{"--repeating-keys"}, Meta: "REPEATING-KEYS", JavaType: "Integer",
-			Help: "If specified, each produced record will have a key starting at 0 increment by 1 up to the number specified (exclusive), then the key is set to 0 again"},
+			Help: "If specified, each produced record will have a key starting at 0 increment by 1 up to the number " +
+				"specified (exclusive), then the key is set to 0 again"},
 		config: &argparse.Argument{Names: []string{"--command-config"}, Meta: "CONFIG-FILE", Help: sharedConfigHelp},
 		bootstrap: &argparse.Argument{Names: []string{"--bootstrap-server"}, Old: "--broker-list", Meta: hostPortMeta,
 			Help: "REQUIRED: The server(s) to connect to. Comma-separated list of Kafka brokers in the form HOST1:PORT1,HOST2:PORT2,..."},
@@ -50,7 +51,9 @@ func newVerifiableProducerArgs() *verifiableProducerArgs {
 		Prog: "verifiable-producer", ShowDefault: true,
 		About: `This tool produces increasing integers to the specified topic and prints JSON metadata to stdout on each "send" request, ` +
 			"making externally visible which messages have been acked and which have not.",
-		Args:   []*argparse.Argument{p.topic, p.maxMessages, p.throughput, p.acks, p.oldConfig, p.createTime, p.valuePrefix, p.repeatingKeys, p.config},
+		Args: []*argparse.Argument{
+			p.topic, p.maxMessages, p.throughput, p.acks, p.oldConfig, p.createTime, p.valuePrefix, p.repeatingKeys, p.config,
+		},
 		Titled: &argparse.Group{Title: connectionGroup, About: connectionGroupAbout, NeedsOne: true, Args: []*argparse.Argument{p.bootstrap}},
 	}
 	return p

@@ -47,7 +47,10 @@ type recordPlace struct {
 
 func shareVerifiably(env *process.Env, plan *verifiableShareConsumerPlan) error {
 	env.UntilStopped()
-	c := &verifiableShareConsumer{verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPlace]int{}, refused: map[partitionEvent]error{}}
+	c := &verifiableShareConsumer{
+		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPlace]int{},
+		refused: map[partitionEvent]error{},
+	}
 	opts, err := shareOptions(plan.props)
 	if err != nil {
 		return shareNotConstructed(err)
@@ -77,7 +80,8 @@ func (c *verifiableShareConsumer) end(err error) error {
 	case interrupted:
 		c.events.write("shutdown_requested", nil)
 	case err != nil:
-		c.env.LogException("ERROR", "Error during processing, terminating share consumer process: ", "org.apache.kafka.tools.VerifiableShareConsumer", err)
+		c.env.LogException("ERROR", "Error during processing, terminating share consumer process: ",
+			"org.apache.kafka.tools.VerifiableShareConsumer", err)
 	}
 	if c.client != nil {
 		c.client.Close()
@@ -242,7 +246,9 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 			err = known
 		}
 		if taken := offsets[p]; len(taken) > 0 {
-			c.events.write("offsets_acknowledged", event{Count: len(taken), Partitions: sharedEvents(map[partitionEvent][]int64{p: taken}), Error: err.Error()})
+			c.events.write("offsets_acknowledged", event{
+				Count: len(taken), Partitions: sharedEvents(map[partitionEvent][]int64{p: taken}), Error: err.Error(),
+			})
 			delete(offsets, p)
 		}
 	}
@@ -256,7 +262,8 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 	for p, taken := range offsets {
 		e.Count += len(taken)
 		if n := counts[p]; e.Types != nil {
-			e.Types.Accept, e.Types.Reject, e.Types.Renew, e.Types.Release = e.Types.Accept+n.Accept, e.Types.Reject+n.Reject, e.Types.Renew+n.Renew, e.Types.Release+n.Release
+			e.Types.Accept, e.Types.Reject, e.Types.Renew, e.Types.Release = e.Types.Accept+n.Accept, e.Types.Reject+n.Reject,
+				e.Types.Renew+n.Renew, e.Types.Release+n.Release
 		}
 	}
 	c.events.write("offsets_acknowledged", e)

@@ -60,7 +60,8 @@ func TestVerifiableConsumerPlan(t *testing.T) {
 func TestVerifiableProducerPlan(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	p := newVerifiableProducerArgs()
-	given, err := p.Parse(strings.Fields("--bootstrap-server a:1 --topic t --max-messages 9 --value-prefix 3 --repeating-keys 2 --message-create-time 5 --acks 0"))
+	given, err := p.Parse(strings.Fields(
+		"--bootstrap-server a:1 --topic t --max-messages 9 --value-prefix 3 --repeating-keys 2 --message-create-time 5 --acks 0"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -77,7 +78,8 @@ func TestVerifiableProducerPlan(t *testing.T) {
 func TestCommitFailure(t *testing.T) {
 	resp := kmsg.NewPtrOffsetCommitResponse()
 	topic := kmsg.NewOffsetCommitResponseTopic()
-	topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{}, kmsg.OffsetCommitResponseTopicPartition{ErrorCode: 22})
+	topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitResponseTopicPartition{},
+		kmsg.OffsetCommitResponseTopicPartition{ErrorCode: 22})
 	resp.Topics = append(resp.Topics, topic)
 	if err := commitFailure(resp, nil); java.ExceptionClass(err) != java.ErrorsPackage+"IllegalGenerationException" {
 		t.Errorf("%v", err)

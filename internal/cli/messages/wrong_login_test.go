@@ -42,7 +42,8 @@ func TestConsumersEndAfterWrongPassword(t *testing.T) {
 		said := &clitest.Buffer{}
 		env.Stdout, env.Stderr = said, said
 		run(env, []string{"--topic", "t", "--group", "g", "--bootstrap-server", c.ListenAddrs()[0], "--command-config", conf})
-		if text := said.String(); !strings.Contains(text, "failed authentication due to: ") || !strings.Contains(text, "errors.SaslAuthenticationException") {
+		if text := said.String(); !strings.Contains(text, "failed authentication due to: ") ||
+			!strings.Contains(text, "errors.SaslAuthenticationException") {
 			t.Errorf("%s: %s", name, text)
 		}
 	}

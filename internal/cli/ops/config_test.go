@@ -74,7 +74,8 @@ func (s setting) is(t *testing.T, value, source, from string) {
 
 func TestConfigOfAFile(t *testing.T) {
 	file := writeFile(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
-		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\nbroker.rack=${env:BROLGA_TEST_RACK}\n"+
+		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+
+		"broker.rack=${env:BROLGA_TEST_RACK}\n"+
 		"ssl.key.password=geheim\nsome.plugin.secret=geheim\nlog.dirs=/data\n")
 	t.Setenv("BROLGA_TEST_RACK", "r7")
 	all := jsonSettings(t, nil, file, "--override", "num.partitions=9")

@@ -73,24 +73,31 @@ func (d *doctor) checkDisk(of []int32, dir string, total, usable int64, fix []st
 	if percent < tooLittle {
 		level = serious
 	}
-	d.addFinding(level, of, fmt.Sprintf("The disk of %s has %s left, %d %%; when it is full, the directory goes offline", dir, bytesText(usable), percent), fix...)
+	d.addFinding(level, of, fmt.Sprintf("The disk of %s has %s left, %d %%; when it is full, the directory goes offline",
+		dir, bytesText(usable), percent), fix...)
 }
 
 // checkProcess compares the resources that a broker's process uses with its limits.
 func (d *doctor) checkProcess(broker int32, p *localProcess) {
 	const nearly = 80 // percent
 	if p.maxFiles > 0 && 100*p.files/p.maxFiles >= nearly {
-		d.addFinding(serious, []int32{broker}, fmt.Sprintf("%d of %d file descriptors are in use: without any left the broker takes no connections and opens no logs", p.files, p.maxFiles),
+		d.addFinding(serious, []int32{broker},
+			fmt.Sprintf("%d of %d file descriptors are in use: without any left the broker takes no connections and opens no logs",
+				p.files, p.maxFiles),
 			fmt.Sprintf("sudo prlimit --pid %d --nofile=%d", p.pid, max(100_000, 2*p.maxFiles)))
 	}
 	if p.memoryLimit > 0 && 100*p.memory/p.memoryLimit >= nearly {
-		d.addFinding(serious, []int32{broker}, fmt.Sprintf("The process uses %s of the %s of memory that it may: the system kills it when they are used up", bytesText(p.memory), bytesText(p.memoryLimit)),
+		d.addFinding(serious, []int32{broker},
+			fmt.Sprintf("The process uses %s of the %s of memory that it may: the system kills it when they are used up",
+				bytesText(p.memory), bytesText(p.memoryLimit)),
 			p.memoryFix()...)
 	}
 	const fewFiles = 4096
 	if p.maxFiles > 0 && p.maxFiles < fewFiles {
-		d.addFinding(warning, []int32{broker}, fmt.Sprintf("The broker may have %d files and connections open at once, which does not last long", p.maxFiles),
-			fmt.Sprintf("sudo prlimit --pid %d --nofile=100000", p.pid), "# and for the next start: ulimit -n 100000, or LimitNOFILE=100000 in its unit")
+		d.addFinding(warning, []int32{broker},
+			fmt.Sprintf("The broker may have %d files and connections open at once, which does not last long", p.maxFiles),
+			fmt.Sprintf("sudo prlimit --pid %d --nofile=100000", p.pid),
+			"# and for the next start: ulimit -n 100000, or LimitNOFILE=100000 in its unit")
 	}
 }
 
@@ -128,8 +135,10 @@ func (d *doctor) examineProducers(t *clusterView) error {
 		for _, topic := range resp.Topics {
 			for _, p := range topic.Partitions {
 				if n := len(p.ActiveProducers); n > many {
-					d.addFinding(warning, nil, fmt.Sprintf("%s-%d remembers %d producer ids, which take memory: a program opens new producers again and again", topic.Topic, p.Partition, n),
-						"# mend the program; meanwhile have them forgotten after an hour:", d.tool("configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
+					d.addFinding(warning, nil, fmt.Sprintf(
+						"%s-%d remembers %d producer ids, which take memory: a program opens new producers again and again", topic.Topic, p.Partition, n),
+						"# mend the program; meanwhile have them forgotten after an hour:",
+						d.tool("configs")+" --alter --entity-type brokers --entity-default --add-config producer.id.expiration.ms=3600000")
 				}
 			}
 		}

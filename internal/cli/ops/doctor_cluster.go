@@ -190,7 +190,9 @@ func (d *doctor) checkRoute(r *clientRoute, here int32) {
 	}
 	host, port, _ := net.SplitHostPort(r.Address)
 	advertise := func(host string) []string {
-		return []string{fmt.Sprintf("# on broker %d, then restart it:", r.Broker), setInFile("", "advertised.listeners", r.Listener+"://"+host+":"+port)}
+		return []string{
+			fmt.Sprintf("# on broker %d, then restart it:", r.Broker), setInFile("", "advertised.listeners", r.Listener+"://"+host+":"+port),
+		}
 	}
 	fix := advertise("<address that clients reach>")
 	if reached, _, err := net.SplitHostPort(strings.Split(d.connection.servers, ",")[0]); err == nil {
@@ -203,7 +205,8 @@ func (d *doctor) checkRoute(r *clientRoute, here int32) {
 			fix = advertise(reached)
 		}
 	}
-	d.addFinding(serious, []int32{r.Broker}, fmt.Sprintf("Clients that come through %s are sent to %s, which %s", d.connection.servers, r.Address, r.Result), fix...)
+	d.addFinding(serious, []int32{r.Broker},
+		fmt.Sprintf("Clients that come through %s are sent to %s, which %s", d.connection.servers, r.Address, r.Result), fix...)
 }
 
 // examineQuorum examines the controllers. The leader's clock is the only one in the cluster
@@ -222,7 +225,8 @@ func (d *doctor) examineQuorum(t *clusterView) error {
 		const tooLate = 10 * time.Second
 		late := time.Duration(q.Leader.LastCaughtUpTimestamp-v.LastCaughtUpTimestamp) * time.Millisecond
 		if v.ReplicaID != q.LeaderID && q.Leader.LastCaughtUpTimestamp > 0 && late > tooLate {
-			d.addFinding(serious, nil, fmt.Sprintf("Controller %d is away or behind: without a majority of them no leader is elected and no topic created", v.ReplicaID),
+			d.addFinding(serious, nil,
+				fmt.Sprintf("Controller %d is away or behind: without a majority of them no leader is elected and no topic created", v.ReplicaID),
 				d.tool("metadata-quorum")+" describe --replication --human-readable", "# then start controller "+fmt.Sprint(v.ReplicaID)+" again")
 		}
 	}
@@ -239,7 +243,8 @@ func (d *doctor) checkClock(q *admin.QuorumState, asked, answered time.Time) {
 		if off > time.Hour { // message.timestamp.after.max.ms
 			level = serious
 		}
-		d.addFinding(level, nil, fmt.Sprintf("The clocks of controller %d and of this machine differ by %v: retention and timestamps go by them", q.LeaderID, off.Round(time.Second)),
+		d.addFinding(level, nil, fmt.Sprintf("The clocks of controller %d and of this machine differ by %v: retention and timestamps go by them",
+			q.LeaderID, off.Round(time.Second)),
 			"sudo timedatectl set-ntp true")
 	}
 }

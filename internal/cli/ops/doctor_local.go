@@ -48,7 +48,8 @@ func (d *doctor) examineLocal() error {
 	d.checkIdentities(cfg)
 	const fewFiles = 4096
 	if n := procField("/proc/self/limits", "Max open files"); n > 0 && n < fewFiles {
-		d.addFinding(warning, nil, fmt.Sprintf("A program started here may have %d files and connections open at once, which does not last long", n), "ulimit -n 100000")
+		d.addFinding(warning, nil, fmt.Sprintf("A program started here may have %d files and connections open at once, which does not last long",
+			n), "ulimit -n 100000")
 	}
 	return nil
 }
@@ -78,7 +79,8 @@ func (d *doctor) examineRoutes(cfg *localConfig) (running bool) {
 		case p.resolved == nil:
 			r.Result = p.trouble
 			name, _, _ := net.SplitHostPort(r.Address)
-			d.addFinding(serious, nil, fmt.Sprintf("Clients of listener %s will be sent to %s, a name that this machine does not know", r.Listener, r.Address),
+			d.addFinding(serious, nil, fmt.Sprintf("Clients of listener %s will be sent to %s, a name that this machine does not know",
+				r.Listener, r.Address),
 				"echo '127.0.0.1 "+name+"' | sudo tee -a /etc/hosts")
 		case p.speaksKafka && p.node == cfg.NodeID():
 			running, r.Reached = true, true
@@ -139,7 +141,8 @@ func (d *doctor) checkDirectory(dir string) {
 	}
 	probe, err := os.CreateTemp(place, ".doctor-*")
 	if err != nil {
-		d.addFinding(serious, nil, fmt.Sprintf("Nothing can be written in %s: %s", place, client.RootCause(err)), fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), place))
+		d.addFinding(serious, nil, fmt.Sprintf("Nothing can be written in %s: %s", place, client.RootCause(err)),
+			fmt.Sprintf("sudo chown -R %d %s", os.Getuid(), place))
 		return
 	}
 	probe.Close()
@@ -161,7 +164,8 @@ func (d *doctor) checkIdentities(cfg *localConfig) {
 			d.addFinding(serious, nil, fmt.Sprintf("The data directory %s belongs to node %d, but this node is %d", dir, meta.NodeID, cfg.NodeID()),
 				d.setLocally(cfg, "node.id", fmt.Sprint(meta.NodeID))...)
 		case cluster != "" && meta.ClusterID != cluster:
-			d.addFinding(serious, nil, fmt.Sprintf("The data directories %s and %s belong to two clusters, %s and %s", first, dir, cluster, meta.ClusterID), look)
+			d.addFinding(serious, nil, fmt.Sprintf("The data directories %s and %s belong to two clusters, %s and %s",
+				first, dir, cluster, meta.ClusterID), look)
 		default:
 			cluster, first = meta.ClusterID, dir
 		}
@@ -170,7 +174,8 @@ func (d *doctor) checkIdentities(cfg *localConfig) {
 
 func (d *doctor) checkVolume(dir, place string) {
 	if vfs.Ephemeral(place) {
-		d.addFinding(serious, nil, fmt.Sprintf("The data directory %s is on a file system that goes with the container or the next start of the system", dir),
+		d.addFinding(serious, nil,
+			fmt.Sprintf("The data directory %s is on a file system that goes with the container or the next start of the system", dir),
 			"# for a container, behind docker run:", "-v kafka-data:"+dir)
 	}
 }

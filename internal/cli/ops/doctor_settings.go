@@ -34,7 +34,8 @@ func (j *nodeSettings) number(key string) int {
 // checkSettings reports unsafe settings.
 func (d *doctor) checkSettings(j *nodeSettings) {
 	if j.get("unclean.leader.election.enable") == "true" {
-		d.addFinding(serious, j.brokerIDs, "unclean.leader.election.enable=true: a broker that lacks records may lead, and they are lost for good",
+		d.addFinding(serious, j.brokerIDs,
+			"unclean.leader.election.enable=true: a broker that lacks records may lead, and they are lost for good",
 			j.set("unclean.leader.election.enable", "false")...)
 	}
 	d.checkReplication(j)
@@ -50,7 +51,9 @@ func (d *doctor) checkTemporaryDirs(j *nodeSettings) {
 	}
 	var emptied, moves, kept []string
 	for i, dir := range config.SplitList(dirs) {
-		if !j.inContainer(dir) && slices.ContainsFunc([]string{"/tmp/", "/var/tmp/", "/dev/shm/", "/run/"}, func(t string) bool { return strings.HasPrefix(dir+"/", t) }) {
+		if !j.inContainer(dir) && slices.ContainsFunc([]string{"/tmp/", "/var/tmp/", "/dev/shm/", "/run/"}, func(t string) bool {
+			return strings.HasPrefix(dir+"/", t)
+		}) {
 			safe := fmt.Sprintf("/var/lib/kafka-%s-%d", j.get("node.id"), i)
 			emptied, moves = append(emptied, dir), append(moves, fmt.Sprintf("sudo mv %s %s", dir, safe))
 			dir = safe
@@ -59,7 +62,8 @@ func (d *doctor) checkTemporaryDirs(j *nodeSettings) {
 	}
 	if len(emptied) > 0 {
 		fix := append([]string{"# stop the broker, then:"}, moves...)
-		d.addFinding(serious, j.brokerIDs, fmt.Sprintf("The data is in %s, which the system empties, at the latest when it starts anew", strings.Join(emptied, ", ")),
+		d.addFinding(serious, j.brokerIDs, fmt.Sprintf("The data is in %s, which the system empties, at the latest when it starts anew",
+			strings.Join(emptied, ", ")),
 			append(fix, j.setAtStart("log.dirs", strings.Join(kept, ","), false)...)...)
 	}
 }
@@ -67,7 +71,8 @@ func (d *doctor) checkTemporaryDirs(j *nodeSettings) {
 // checkReplication checks the number of replicas that new topics get.
 func (d *doctor) checkReplication(j *nodeSettings) {
 	if key := "offsets.topic.replication.factor"; j.brokerCount == 1 && !j.hasOffsetsTopic && j.number(key) > 1 {
-		d.addFinding(serious, j.brokerIDs, key+"="+j.get(key)+", but there is one broker: until __consumer_offsets exists no consumer group works",
+		d.addFinding(serious, j.brokerIDs, key+"="+j.get(key)+
+			", but there is one broker: until __consumer_offsets exists no consumer group works",
 			withRestart(j.setAtStart(key, "1", true)...)...)
 	}
 	if j.brokerCount == 1 {
@@ -86,10 +91,13 @@ func (d *doctor) checkReplication(j *nodeSettings) {
 	if j.brokerCount > 0 {
 		want = min(want, j.brokerCount)
 	}
-	for _, key := range []string{"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor"} {
+	for _, key := range []string{
+		"default.replication.factor", "offsets.topic.replication.factor", "transaction.state.log.replication.factor",
+	} {
 		switch n := j.number(key); {
 		case j.brokerCount > 0 && n > j.brokerCount && !j.hasOffsetsTopic && key == "offsets.topic.replication.factor":
-			d.addFinding(serious, j.brokerIDs, fmt.Sprintf("%s=%d, but there are %d brokers: until __consumer_offsets exists no consumer group works", key, n, j.brokerCount),
+			d.addFinding(serious, j.brokerIDs,
+				fmt.Sprintf("%s=%d, but there are %d brokers: until __consumer_offsets exists no consumer group works", key, n, j.brokerCount),
 				withRestart(j.setAtStart(key, fmt.Sprint(j.brokerCount), true)...)...)
 		case n == 1 && want > 1:
 			d.addFinding(warning, j.brokerIDs, key+"=1: topics made by it are on one broker only, and lost with it",
@@ -125,9 +133,11 @@ func (d *doctor) checkVoters(voters int) {
 	fix := []string{add, d.tool("metadata-quorum") + " --command-config controller.properties add-controller"}
 	switch {
 	case voters == 1:
-		d.addFinding(warning, nil, "There is one controller: while it is away no leader is elected and no topic created, and with its disk the metadata is lost", fix...)
+		d.addFinding(warning, nil,
+			"There is one controller: while it is away no leader is elected and no topic created, and with its disk the metadata is lost", fix...)
 	case voters == 2:
-		d.addFinding(warning, nil, "There are two controllers: when either is away no leader is elected and no topic created; one more lets any of them be away", fix...)
+		d.addFinding(warning, nil,
+			"There are two controllers: when either is away no leader is elected and no topic created; one more lets any of them be away", fix...)
 	}
 }
 
@@ -141,9 +151,12 @@ func (d *doctor) checkSecurity(of []int32, open []string) {
 	fix := []string{"# let only your own network in, for example:",
 		fmt.Sprintf("sudo ufw deny %[1]s/tcp && sudo ufw insert 1 allow from 10.0.0.0/8 to any port %[1]s proto tcp", port)}
 	if d.env.ContainerConfig != nil { // because Docker's published ports bypass such a firewall
-		fix = []string{"# publish the port to the container's own machine only, behind docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port)}
+		fix = []string{
+			"# publish the port to the container's own machine only, behind docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port),
+		}
 	}
-	d.addFinding(warning, of, "Whoever reaches "+strings.Join(open, ", ")+" may read, write and delete everything: the listener has no security", fix...)
+	d.addFinding(warning, of, "Whoever reaches "+strings.Join(open, ", ")+
+		" may read, write and delete everything: the listener has no security", fix...)
 }
 
 // checkEntrances reports a console that is open to other machines, and certificates that cannot be
@@ -154,7 +167,9 @@ func (d *doctor) checkEntrances(of []int32, n *nodeAccess, set func(key, value s
 			_, port, _ := net.SplitHostPort(e.hostPort)
 			fix := set("console.listener", "http://localhost:"+port)
 			if d.env.ContainerConfig != nil {
-				fix = []string{"# publish the port to the container's own machine only, behind docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port)}
+				fix = []string{
+					"# publish the port to the container's own machine only, behind docker run:", fmt.Sprintf("-p 127.0.0.1:%[1]s:%[1]s", port),
+				}
 			}
 			d.addFinding(warning, of, fmt.Sprintf("The console at %s: %s", e.address, e.open), fix...)
 		}

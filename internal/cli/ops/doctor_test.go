@@ -72,7 +72,8 @@ func TestDoctorOfAFile(t *testing.T) {
 	}()
 	free := clitest.ClosedPort(t)
 	file := writeFile(t, "process.roles=broker\nnode.id=4\ncontroller.listener.names=C\ncontroller.quorum.voters=1@a:1,2@b:1\n"+
-		"listeners=IN://"+taken.Addr().String()+",OUT://127.0.0.1:"+free+"\nadvertised.listeners=IN://"+taken.Addr().String()+",OUT://no.such.host.invalid:9092\n"+
+		"listeners=IN://"+taken.Addr().String()+",OUT://127.0.0.1:"+free+"\nadvertised.listeners=IN://"+taken.Addr().String()+
+		",OUT://no.such.host.invalid:9092\n"+
 		"listener.security.protocol.map=IN:PLAINTEXT,OUT:PLAINTEXT,C:PLAINTEXT\ninter.broker.listener.name=IN\n"+
 		"unclean.leader.election.enable=true\nlog.dirs=/tmp/no-such-dir/data") // and the last line has no line end
 	code, r := examine(t, file)
@@ -97,7 +98,10 @@ func TestDoctorOfAFile(t *testing.T) {
 // A server does not start with the data of another node or cluster.
 func TestDoctorFindsForeignData(t *testing.T) {
 	var dirs []string
-	for _, identity := range []string{"version=1\nnode.id=1\ncluster.id=one\n", "version=1\nnode.id=5\ncluster.id=one\n", "version=1\nnode.id=1\ncluster.id=two\n", "nonsense", ""} {
+	for _, identity := range []string{
+		"version=1\nnode.id=1\ncluster.id=one\n", "version=1\nnode.id=5\ncluster.id=one\n",
+		"version=1\nnode.id=1\ncluster.id=two\n", "nonsense", "",
+	} {
 		dir := t.TempDir()
 		if identity != "" {
 			if err := os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(identity), 0o600); err != nil {
@@ -106,8 +110,9 @@ func TestDoctorFindsForeignData(t *testing.T) {
 		}
 		dirs = append(dirs, dir)
 	}
-	_, r := examine(t, writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:1\n"+
-		"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0\nlog.dirs="+strings.Join(dirs, ",")+"\n"))
+	_, r := examine(t,
+		writeFile(t, "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\ncontroller.quorum.voters=1@localhost:1\n"+
+			"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0\nlog.dirs="+strings.Join(dirs, ",")+"\n"))
 	r.finding(t, serious, dirs[1]+" belongs to node 5, but this node is 1")
 	r.finding(t, serious, dirs[0]+" and "+dirs[2]+" belong to two clusters, one and two")
 	r.finding(t, serious, "It cannot be read whose the data directory is: "+dirs[3])
@@ -228,7 +233,8 @@ func TestDoctorInAContainer(t *testing.T) {
 		for _, f := range d.report.Findings {
 			all = append(all, f.What+strings.Join(f.Fix, " "))
 		}
-		if text := strings.Join(all, "\n"); !strings.Contains(text, want) || strings.Contains(text, "ufw") == inside || strings.Contains(text, "/tmp/") == inside {
+		if text := strings.Join(all, "\n"); !strings.Contains(text, want) || strings.Contains(text, "ufw") == inside ||
+			strings.Contains(text, "/tmp/") == inside {
 			t.Errorf("inside %v:\n%s", inside, text)
 		}
 	}

@@ -41,7 +41,9 @@ func (d *doctor) readTopics(t *clusterView) error {
 		}
 		d.names = append(d.names, *topic.Topic)
 		for _, p := range topic.Partitions {
-			d.topics = append(d.topics, &partitionView{Topic: *topic.Topic, Partition: p.Partition, Replicas: p.Replicas, leader: p.Leader, isr: len(p.ISR)})
+			d.topics = append(d.topics, &partitionView{
+				Topic: *topic.Topic, Partition: p.Partition, Replicas: p.Replicas, leader: p.Leader, isr: len(p.ISR),
+			})
 		}
 	}
 	return nil
@@ -64,7 +66,8 @@ func (d *doctor) examineTopics(t *clusterView) error {
 	}
 	slices.Sort(unclean)
 	for _, name := range unclean {
-		d.addFinding(serious, nil, fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: a broker that lacks records may lead, and they are lost for good", name),
+		d.addFinding(serious, nil,
+			fmt.Sprintf("Topic %s has unclean.leader.election.enable=true: a broker that lacks records may lead, and they are lost for good", name),
 			d.tool("configs")+" --alter --entity-type topics --entity-name "+name+" --delete-config unclean.leader.election.enable")
 	}
 	if len(t.cluster.Nodes) > 1 {
@@ -124,19 +127,24 @@ func (d *doctor) checkPartitions(all []*partitionView, settings map[string]topic
 		}
 	}
 	if len(offline) > 0 {
-		d.addFinding(serious, nil, "No broker leads "+partitionsText(offline)+": nobody can write or read there", describe+"--unavailable-partitions", "# then start the brokers that it names as Replicas")
+		d.addFinding(serious, nil, "No broker leads "+partitionsText(offline)+": nobody can write or read there",
+			describe+"--unavailable-partitions", "# then start the brokers that it names as Replicas")
 	}
 	if len(never) > 0 {
 		topic := never[0].Topic
-		d.addFinding(serious, nil, "min.insync.replicas is more than the replicas of "+partitionsText(never)+": nobody can write there with acks=all",
-			fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config min.insync.replicas=%d", d.tool("configs"), topic, max(1, len(never[0].Replicas)-1)))
+		d.addFinding(serious, nil, "min.insync.replicas is more than the replicas of "+partitionsText(never)+
+			": nobody can write there with acks=all",
+			fmt.Sprintf("%s --alter --entity-type topics --entity-name %s --add-config min.insync.replicas=%d",
+				d.tool("configs"), topic, max(1, len(never[0].Replicas)-1)))
 	}
 	if len(refusing) > 0 {
-		d.addFinding(serious, nil, "Fewer replicas than min.insync.replicas are in sync of "+partitionsText(refusing)+": nobody can write there with acks=all",
+		d.addFinding(serious, nil, "Fewer replicas than min.insync.replicas are in sync of "+partitionsText(refusing)+
+			": nobody can write there with acks=all",
 			describe+"--under-min-isr-partitions", "# then start the brokers that are in Replicas and not in Isr")
 	}
 	if len(behind) > 0 {
-		d.addFinding(warning, nil, "Replicas are away or behind of "+partitionsText(behind), describe+"--under-replicated-partitions", "# then start the brokers that are in Replicas and not in Isr")
+		d.addFinding(warning, nil, "Replicas are away or behind of "+partitionsText(behind), describe+"--under-replicated-partitions",
+			"# then start the brokers that are in Replicas and not in Isr")
 	}
 }
 
@@ -182,11 +190,15 @@ func (d *doctor) checkSingleReplicas(t *clusterView, all []*partitionView) {
 		moves.Partitions = append(moves.Partitions, &spread)
 	}
 	plan, _ := json.Marshal(moves) // names and numbers
-	fix := []string{"echo '" + string(plan) + "' > more-replicas.json", d.tool("reassign-partitions") + " --execute --reassignment-json-file more-replicas.json"}
+	fix := []string{
+		"echo '" + string(plan) + "' > more-replicas.json",
+		d.tool("reassign-partitions") + " --execute --reassignment-json-file more-replicas.json",
+	}
 	if len(single) > most {
 		fix = append(fix, fmt.Sprintf("# these are the first %d; then look again", most))
 	}
-	d.addFinding(warning, nil, "There is one replica only of "+partitionsText(single)+": with its broker they are away, and with its disk lost", fix...)
+	d.addFinding(warning, nil, "There is one replica only of "+partitionsText(single)+
+		": with its broker they are away, and with its disk lost", fix...)
 }
 
 // checkPartitionCount reports a broker with too many partitions.
@@ -201,7 +213,9 @@ func (d *doctor) checkPartitionCount(t *clusterView, all []*partitionView) {
 	ids := t.cluster.IDs()
 	slices.SortFunc(ids, func(a, b int32) int { return cmp.Compare(count[b], count[a]) })
 	if len(ids) > 0 && count[ids[0]] > many {
-		d.addFinding(warning, []int32{ids[0]}, fmt.Sprintf("There are %d replicas on a broker; with more than %d a failover takes long and memory and descriptors run out", count[ids[0]], many),
+		d.addFinding(warning, []int32{ids[0]},
+			fmt.Sprintf("There are %d replicas on a broker; with more than %d a failover takes long and memory and descriptors run out",
+				count[ids[0]], many),
 			"# add a broker and move partitions to it, or delete topics that nobody uses:", d.tool("topics")+" --list")
 	}
 }

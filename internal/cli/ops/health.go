@@ -120,7 +120,9 @@ func consoleAddress(env *process.Env) string {
 
 // healthClient accepts any certificate: that of a node here is seldom for localhost, and nothing
 // secret is asked.
-var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}} //nolint:gosec // see above
+//
+//nolint:gosec // see above
+var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
 func checkReady(ctx context.Context, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)

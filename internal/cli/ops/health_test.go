@@ -38,7 +38,9 @@ func TestHealth(t *testing.T) {
 		t.Errorf("of a node that is not ready: %d %q", code, out)
 	}
 	srv.Close()
-	for what, args := range map[string][]string{"no node": {srv.URL}, "no address": {"::"}, "an option": {"--x"}, "too much": {"a", "b"}, "no time": {"--watch", "x"}} {
+	for what, args := range map[string][]string{
+		"no node": {srv.URL}, "no address": {"::"}, "an option": {"--x"}, "too much": {"a", "b"}, "no time": {"--watch", "x"},
+	} {
 		if code, out := health("", args...); code != 1 || strings.Count(out, "\n") != 1 {
 			t.Errorf("%s: %d %q", what, code, out)
 		}

@@ -71,7 +71,9 @@ func describeProcess(pid int) *localProcess {
 	p.memoryLimit = procField("/proc/meminfo", "MemTotal:") * kib
 	group, _ := os.ReadFile(dir + "cgroup")
 	_, path, _ := strings.Cut(strings.TrimSpace(string(group)), "0::")
-	for _, file := range []string{"/sys/fs/cgroup" + path + "/memory.max", "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
+	for _, file := range []string{
+		"/sys/fs/cgroup" + path + "/memory.max", "/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes",
+	} {
 		text, err := os.ReadFile(file)
 		if limit, bad := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && bad == nil && limit < p.memoryLimit {
 			p.memoryLimit, p.group = limit, true

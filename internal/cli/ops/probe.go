@@ -57,7 +57,8 @@ func probe(ctx context.Context, address string, props client.Props) *probeResult
 		return p
 	}
 	if err := p.askMetadata(ctx, props); err != nil {
-		p.trouble = "accepts connections, but does not answer as a Kafka broker does (" + client.RootCause(err) + "): another program is there, or security.protocol is another one"
+		p.trouble = "accepts connections, but does not answer as a Kafka broker does (" + client.RootCause(err) +
+			"): another program is there, or security.protocol is another one"
 	}
 	return p
 }

@@ -84,7 +84,8 @@ func (a *secureArgs) make(env *process.Env) error {
 		return err
 	}
 	if d.Renewed {
-		env.Outf("The certificate in %s is new, and valid until %s. Running nodes use it within ten seconds.\nAll else is as it was.\n", a.dir, d.Until.Format(time.DateOnly))
+		env.Outf("The certificate in %s is new, and valid until %s. Running nodes use it within ten seconds.\nAll else is as it was.\n",
+			a.dir, d.Until.Format(time.DateOnly))
 		return nil
 	}
 	at := func(name string) string { return filepath.Join(a.dir, name) }

@@ -242,7 +242,8 @@ func (n *nodeAccess) web(key, where string, logins bool) entrance {
 	case n.value("", "console.users.file") != "":
 		e.who = "people in console.users.file"
 	case !local:
-		e.who, e.open = "everybody", "whoever reaches it sees and changes the cluster; set console.users.file, or "+key+" to an address on localhost"
+		e.who, e.open = "everybody", "whoever reaches it sees and changes the cluster; set console.users.file, or "+key+
+			" to an address on localhost"
 		return e
 	default:
 		return e

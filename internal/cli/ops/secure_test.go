@@ -14,13 +14,16 @@ func TestSecureCheck(t *testing.T) {
 		code int
 		want []string
 	}{
-		{roles + "listeners=PLAINTEXT://localhost:9092\n", 0, []string{"everybody on this machine", "Whoever gets in may do everything", "Nothing is open"}},
+		{roles + "listeners=PLAINTEXT://localhost:9092\n", 0,
+			[]string{"everybody on this machine", "Whoever gets in may do everything", "Nothing is open"}},
 		{roles + "listeners=PLAINTEXT://:9092\n", 1, []string{"OPEN     PLAINTEXT: whoever reaches it gets in"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092,OUT://:9093\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:SASL_PLAINTEXT\n" +
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:a;User:b\n", 1,
 			[]string{"OPEN     OUT: whoever is between can read", "User:a, User:b may do everything, others what ACLs allow them"}},
-		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1, []string{"OPEN     console: whoever reaches it sees and changes the cluster"}},
-		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\nconsole.listener=http://0.0.0.0:8080\n", 1,
+		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1,
+			[]string{"OPEN     console: whoever reaches it sees and changes the cluster"}},
+		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +
+			"console.listener=http://0.0.0.0:8080\n", 1,
 			[]string{"users of the cluster, with a password", "OPEN     console: passwords cross the network in the clear"}},
 		{roles + "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.keystore.location=/none\n", 0,
 			[]string{"those with a certificate", "WARNING  SSL: its certificate cannot be used"}},
@@ -40,7 +43,8 @@ func TestSecureCheck(t *testing.T) {
 func TestSecureRefuses(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	for _, args := range [][]string{{"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
-		if code, _, errs := runOwnCommand(t, nil, append([]string{"secure", "--dir", dir}, args...)...); code != 1 || strings.Count(errs, "\n") != 1 {
+		if code, _, errs := runOwnCommand(t, nil, append([]string{"secure", "--dir", dir}, args...)...); code != 1 ||
+			strings.Count(errs, "\n") != 1 {
 			t.Errorf("%v: exit %d, %q", args, code, errs)
 		}
 	}

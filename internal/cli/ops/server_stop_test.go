@@ -131,7 +131,8 @@ func TestStartAndStop(t *testing.T) {
 		_ = cmd.Run()
 		return cmd.ProcessState.ExitCode(), out.String()
 	}
-	if code, out := run("kafka-server-start", "-daemon", props, "--override", "console.listener=none", "--override", "metrics.listener=none"); code != 0 {
+	if code, out := run("kafka-server-start", "-daemon", props, "--override", "console.listener=none",
+		"--override", "metrics.listener=none"); code != 0 {
 		t.Fatalf("start: exit %d, %s", code, out)
 	}
 	awaitLine(t, filepath.Join(dir, "logs", "kafkaServer.out"), "started (kafka.server.KafkaServer)")
@@ -143,7 +144,8 @@ func TestStartAndStop(t *testing.T) {
 	if code, out := run("kafka-server-stop"); code != 0 || out != "" {
 		t.Errorf("stop: exit %d, %s", code, out)
 	}
-	for deadline := time.Now().Add(20 * time.Second); len(serverProcesses("/proc", binary, os.Getpid())) > 0; <-time.After(20 * time.Millisecond) {
+	for deadline := time.Now().Add(20 * time.Second); len(serverProcesses("/proc", binary, os.Getpid())) > 0; <-time.After(
+		20 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatal("the server does not end")
 		}

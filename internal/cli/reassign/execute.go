@@ -38,7 +38,8 @@ func (t *reassignTool) runExecute() error {
 	if err != nil {
 		return err
 	}
-	if err := t.printCurrent("Current partition replica assignment\n\n%s\n\nSave this to use as the --reassignment-json-file option during rollback\n", replicas); err != nil {
+	if err := t.printCurrent("Current partition replica assignment\n\n%s\n\n"+
+		"Save this to use as the --reassignment-json-file option during rollback\n", replicas); err != nil {
 		return err
 	}
 	if err := t.setThrottles(m, current, replicas); err != nil {
@@ -51,7 +52,8 @@ func (t *reassignTool) runExecute() error {
 	if len(errs) > 0 {
 		return process.Terse("Error reassigning partition(s):\n" + partitionErrors(errs))
 	}
-	t.env.Outf("Successfully started partition reassignment%s for %s\n", plural(len(m.partitions)), joinPartitions(slices.Clone(m.partitions), ","))
+	t.env.Outf("Successfully started partition reassignment%s for %s\n",
+		plural(len(m.partitions)), joinPartitions(slices.Clone(m.partitions), ","))
 	return t.startDirMoves(m.dirs)
 }
 
@@ -137,7 +139,8 @@ func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 			delete(pending, r)
 		}
 		if len(pending) > 0 && !t.env.Now().Before(giveUp) {
-			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s", plural(len(pending)), joinReplicas(pending)))
+			return process.Terse(fmt.Sprintf("Timed out before log directory move%s could be started for: %s",
+				plural(len(pending)), joinReplicas(pending)))
 		}
 		if len(pending) > 0 {
 			_ = process.Sleep(context.Background(), retryDirMove)

@@ -137,7 +137,8 @@ func (m *moves) checkExecutable() error {
 		}
 	}
 	if len(m.duplicates) > 0 {
-		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " + strings.Join(slices.Compact(m.duplicates), ","))
+		return adminCommandFailed("Partition reassignment contains duplicate topic partitions: " +
+			strings.Join(slices.Compact(m.duplicates), ","))
 	}
 	if len(twice) > 0 {
 		return adminCommandFailed("Partition replica lists may not contain duplicate entries: " + strings.Join(twice, ". "))

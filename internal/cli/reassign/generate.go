@@ -127,7 +127,8 @@ func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) 
 		racks = append(racks, b)
 	}
 	if without != 0 && without != len(racks) {
-		return nil, adminOperationFailed("Not all brokers have rack information. Add --disable-rack-aware in command line to make replica assignment without rack information.")
+		return nil, adminOperationFailed("Not all brokers have rack information. " +
+			"Add --disable-rack-aware in command line to make replica assignment without rack information.")
 	}
 	return racks, nil
 }

@@ -32,7 +32,8 @@ func newLeaderElectionOptions() *leaderElectionOptions {
 		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
 	o.commandConfig = p.Accepts("command-config", "Config properties file to pass to the admin client.").WithRequired("Config file")
 	o.file = p.Accepts("path-to-json-file", "The JSON file with the list  of partition for which leader elections should be performed. "+
-		"This is an example format. \n{\"partitions\":\n\t[{\"topic\": \"foo\", \"partition\": 1},\n\t {\"topic\": \"foobar\", \"partition\": 2}]\n}\n"+
+		"This is an example format. \n{\"partitions\":\n\t[{\"topic\": \"foo\", \"partition\": 1},\n"+
+		"\t {\"topic\": \"foobar\", \"partition\": 2}]\n}\n"+
 		"Not allowed if --all-topic-partitions or --topic flags are specified.").WithRequired("Path to JSON file")
 	o.topic = p.Accepts("topic", "Name of topic for which to perform an election. Not allowed if --path-to-json-file or "+
 		"--all-topic-partitions is specified.").WithRequired("topic name")
@@ -40,10 +41,11 @@ func newLeaderElectionOptions() *leaderElectionOptions {
 		WithRequired("partition id").OfType("Integer")
 	o.all = p.Accepts("all-topic-partitions", "Perform election on all of the eligible topic partitions based on the type of election "+
 		"(see the --election-type flag). Not allowed if --topic or --path-to-json-file is specified.")
-	o.electionType = p.Accepts("election-type", "Type of election to attempt. Possible values are \"preferred\" for preferred leader election "+
-		"or \"unclean\" for unclean leader election. If preferred election is selection, the election is only performed if the current leader "+
-		"is not the preferred leader for the topic partition. If unclean election is selected, the election is only performed if there are no "+
-		"leader for the topic partition. REQUIRED.").WithRequired("election type").OfType("[PREFERRED,UNCLEAN]")
+	o.electionType = p.Accepts("election-type",
+		"Type of election to attempt. Possible values are \"preferred\" for preferred leader election "+
+			"or \"unclean\" for unclean leader election. If preferred election is selection, the election is only performed if the current leader "+
+			"is not the preferred leader for the topic partition. If unclean election is selected, the election is only performed if there are no "+
+			"leader for the topic partition. REQUIRED.").WithRequired("election type").OfType("[PREFERRED,UNCLEAN]")
 	return o
 }
 
@@ -92,7 +94,9 @@ func (o *leaderElectionOptions) kind() (int8, error) {
 	case strings.EqualFold(text, "unclean"):
 		return electUnclean, nil
 	}
-	return 0, &joptsimple.OptionError{Class: "joptsimple.OptionArgumentConversionException", Text: "Cannot parse argument '" + text + "' of option election-type"}
+	return 0, &joptsimple.OptionError{
+		Class: "joptsimple.OptionArgumentConversionException", Text: "Cannot parse argument '" + text + "' of option election-type",
+	}
 }
 
 // partitions returns the given partitions. nil means all partitions of the cluster.
@@ -154,7 +158,8 @@ func readElectionFile(path string) ([]admin.TopicPartition, error) {
 	}
 	if len(twice) > 0 {
 		slices.Sort(twice)
-		return nil, adminOperationFailed("Replica election data contains duplicate partitions: [" + strings.Join(slices.Compact(twice), ", ") + "]")
+		return nil, adminOperationFailed("Replica election data contains duplicate partitions: [" +
+			strings.Join(slices.Compact(twice), ", ") + "]")
 	}
 	return partitions, nil
 }

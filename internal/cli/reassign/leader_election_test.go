@@ -23,8 +23,10 @@ func TestPrintElection(t *testing.T) {
 	})
 	want := `Successfully completed leader election (PREFERRED) for partitions a-0, t-9, t-10
 Valid replica already elected for partitions b-0
-Error completing leader election (PREFERRED) for partition: c-1: org.apache.kafka.common.errors.PreferredLeaderNotAvailableException: The preferred leader was not available.
-Error completing leader election (PREFERRED) for partition: z-1: org.apache.kafka.common.errors.PreferredLeaderNotAvailableException: The preferred leader was not available.
+Error completing leader election (PREFERRED) for partition: c-1: ` +
+		`org.apache.kafka.common.errors.PreferredLeaderNotAvailableException: The preferred leader was not available.
+Error completing leader election (PREFERRED) for partition: z-1: ` +
+		`org.apache.kafka.common.errors.PreferredLeaderNotAvailableException: The preferred leader was not available.
 `
 	if got := stdout.String(); got != want {
 		t.Errorf("got:\n%swant:\n%s", got, want)

@@ -34,15 +34,20 @@ func newReassignOptions() *reassignOptions {
 	o.cancel = p.Accepts("cancel", "Cancel an active reassignment.")
 	o.list = p.Accepts("list", "List all active partition reassignments.")
 	o.bootstrap = p.Accepts("bootstrap-server", "the server(s) to use for bootstrapping.").WithOptional("Server(s) to use for bootstrapping")
-	o.controller = p.Accepts("bootstrap-controller", "The controller to use for reassignment. By default, the tool will get the quorum controller. "+
-		"This option supports the actions --cancel and --list.").WithOptional("bootstrap controller to connect to")
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("Admin client property file")
+	o.controller = p.Accepts("bootstrap-controller",
+		"The controller to use for reassignment. By default, the tool will get the quorum controller. "+
+			"This option supports the actions --cancel and --list.").WithOptional("bootstrap controller to connect to")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client.").WithRequired("Admin client property file")
 	o.addFiles(p)
 	o.noRacks = p.Accepts("disable-rack-aware", "Disable rack aware replica assignment")
 	const limit = "will be throttled to this value (bytes/sec). This option can be included with --execute when a reassignment is started, " +
-		"and it can be altered by resubmitting the current reassignment along with the --additional flag. The throttle rate should be at least 1 KB/s."
-	o.throttle = p.Accepts("throttle", "The movement of partitions between brokers "+limit).WithRequired("throttle").OfType("Long").DefaultsTo("-1")
-	o.dirsThrottle = p.Accepts("replica-alter-log-dirs-throttle", "The movement of replicas between log directories on the same broker "+limit).
+		"and it can be altered by resubmitting the current reassignment along with the --additional flag. " +
+		"The throttle rate should be at least 1 KB/s."
+	o.throttle = p.Accepts("throttle", "The movement of partitions between brokers "+limit).WithRequired("throttle").
+		OfType("Long").DefaultsTo("-1")
+	o.dirsThrottle = p.Accepts("replica-alter-log-dirs-throttle",
+		"The movement of replicas between log directories on the same broker "+limit).
 		WithRequired("replicaAlterLogDirsThrottle").OfType("Long").DefaultsTo("-1")
 	o.timeout = p.Accepts("timeout", "The maximum time in ms to wait for log directory replica assignment to begin.").
 		WithRequired("timeout").OfType("Long").DefaultsTo("10000")
@@ -62,9 +67,10 @@ func (o *reassignOptions) addFiles(p *joptsimple.Parser) {
 		"The value in this list can be either \"any\" or the absolution path of the log directory on the broker. "+
 		"If absolute log directory path is specified, the replica will be moved to the specified log directory on the broker.").
 		WithRequired("manual assignment json file path")
-	o.topicsFile = p.Accepts("topics-to-move-json-file", "Generate a reassignment configuration to move the partitions of the specified topics "+
-		"to the list of brokers specified by the --broker-list option. The format to use is - \n"+
-		"{\"topics\":\n\t[{\"topic\": \"foo\"},{\"topic\": \"foo1\"}],\n\"version\":1\n}").WithRequired("topics to reassign json file path")
+	o.topicsFile = p.Accepts("topics-to-move-json-file",
+		"Generate a reassignment configuration to move the partitions of the specified topics "+
+			"to the list of brokers specified by the --broker-list option. The format to use is - \n"+
+			"{\"topics\":\n\t[{\"topic\": \"foo\"},{\"topic\": \"foo1\"}],\n\"version\":1\n}").WithRequired("topics to reassign json file path")
 	o.brokers = p.Accepts("broker-list", "The list of brokers to which the partitions need to be reassigned in the form \"0,1,2\". "+
 		"This is required if --topics-to-move-json-file is used to generate reassignment configuration").WithRequired("brokerlist")
 }
@@ -85,7 +91,9 @@ func (o *reassignOptions) check(env *process.Env, args []string) error {
 	case !servers && !controllers:
 		return joptsimple.Usage("Please specify either --bootstrap-server or --bootstrap-controller")
 	}
-	required := map[*joptsimple.Option][]*joptsimple.Option{o.verify: {o.file}, o.generate: {o.topicsFile, o.brokers}, o.execute: {o.file}, o.cancel: {o.file}}[o.action]
+	required := map[*joptsimple.Option][]*joptsimple.Option{
+		o.verify: {o.file}, o.generate: {o.topicsFile, o.brokers}, o.execute: {o.file}, o.cancel: {o.file},
+	}[o.action]
 	if err := joptsimple.RequireOptions(o.set, required...); err != nil {
 		return err
 	}

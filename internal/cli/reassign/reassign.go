@@ -192,8 +192,9 @@ func dirStates(m *moves, dirs map[partitionReplica]replicaDir) (text string, mov
 		at, known := dirs[r]
 		switch {
 		case !known || at.current == "":
-			lines = append(lines, fmt.Sprintf("Partition %s is not found in any live log dir on broker %d. There is likely an offline log directory on the broker.",
-				r.TopicPartition, r.broker))
+			lines = append(lines,
+				fmt.Sprintf("Partition %s is not found in any live log dir on broker %d. There is likely an offline log directory on the broker.",
+					r.TopicPartition, r.broker))
 		case at.future == target:
 			moving = true
 			lines = append(lines, fmt.Sprintf("Reassignment of replica %s is still in progress.", r))

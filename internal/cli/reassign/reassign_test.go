@@ -12,20 +12,28 @@ import (
 
 func TestParseMoves(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"version":1,"partitions":[{"topic":"t","partition":1,"replicas":[2,1],"log_dirs":["any","/d"]},{"topic":"t","partition":0,"replicas":[1]}]}`: "",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`:                                                                                  "",
+		`{"version":1,"partitions":[{"topic":"t","partition":1,"replicas":[2,1],"log_dirs":["any","/d"]},{"topic":"t",` +
+			`"partition":0,"replicas":[1]}]}`: "",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[1]}]}`: "",
 		`{}`:              "Partition reassignment list cannot be empty",
 		`nonsense`:        "The input string is not a valid JSON",
 		`[1]`:             "Expected JSON object, received [1]",
 		`{"version":"1"}`: "Expected `Integer` value, received \"1\"",
 		`{"version":2}`:   "Not supported version field value 2",
-		`{"partitions":[{"topic":"t","partition":0}]}`:                                                           "No such field exists: `replicas`",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[]}]}`:                                             "Partition replica list cannot be empty",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":["1"]}]}`:                                          "Expected `Integer` value, received \"1\"",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any"]}]}`:                       "Size of replicas list [1, 2] is different from size of log dirs list [any] for partition t-0",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[1]}]}`:                             "Expected `String` value, received 1",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[1,2,1,2]}]}`:                                      "Partition replica lists may not contain duplicate entries: t-0 contains multiple entries for 1,2",
-		`{"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]}`: "Partition reassignment contains duplicate topic partitions: t-0",
+		`{"partitions":[{"topic":"t","partition":0}]}`: "No such field " +
+			"exists: `replicas`",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[]}]}`: "Partition replica " +
+			"list cannot be empty",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":["1"]}]}`: "Expected `Integer` " +
+			"value, received \"1\"",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[1,2],"log_dirs":["any"]}]}`: "Size of replicas " +
+			"list [1, 2] is different from size of log dirs list [any] for partition t-0",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[1],"log_dirs":[1]}]}`: "Expected `String` " +
+			"value, received 1",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[1,2,1,2]}]}`: "Partition replica " +
+			"lists may not contain duplicate entries: t-0 contains multiple entries for 1,2",
+		`{"partitions":[{"topic":"t","partition":0,"replicas":[1]},{"topic":"t","partition":0,"replicas":[2]}]}`: "Partition reassignment " +
+			"contains duplicate topic partitions: t-0",
 	} {
 		m, err := parseMoves(text)
 		if err == nil {
@@ -44,7 +52,8 @@ func TestParseMoves(t *testing.T) {
 func TestAssignmentJSON(t *testing.T) {
 	got := assignmentJSON(map[admin.TopicPartition][]int32{{Topic: "t", Partition: 10}: {1, 2}, {Topic: "t", Partition: 9}: {3}},
 		map[partitionReplica]string{{admin.TopicPartition{Topic: "t", Partition: 10}, 2}: "/d<"})
-	want := `{"version":1,"partitions":[{"topic":"t","partition":9,"replicas":[3],"log_dirs":["any"]},{"topic":"t","partition":10,"replicas":[1,2],"log_dirs":["any","/d<"]}]}`
+	want := `{"version":1,"partitions":[{"topic":"t","partition":9,"replicas":[3],"log_dirs":["any"]},{"topic":"t",` +
+		`"partition":10,"replicas":[1,2],"log_dirs":["any","/d<"]}]}`
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -55,7 +64,8 @@ func TestAssignmentJSON(t *testing.T) {
 }
 
 func TestPartitionStates(t *testing.T) {
-	m, err := parseMoves(`{"partitions":[{"topic":"t","partition":10,"replicas":[1,2]},{"topic":"t","partition":2,"replicas":[3]},{"topic":"t","partition":1,"replicas":[3]},{"topic":"gone","partition":0,"replicas":[1]}]}`)
+	m, err := parseMoves(`{"partitions":[{"topic":"t","partition":10,"replicas":[1,2]},{"topic":"t","partition":2,` +
+		`"replicas":[3]},{"topic":"t","partition":1,"replicas":[3]},{"topic":"gone","partition":0,"replicas":[1]}]}`)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,11 +130,14 @@ func TestCheckFactor(t *testing.T) {
 func TestReassignOptions(t *testing.T) {
 	for args, want := range map[string]string{
 		"--bootstrap-server a:1 --list": "",
-		"--bootstrap-controller a:1 --cancel --reassignment-json-file f --timeout 5 --preserve-throttles":                                                                            "",
-		"--bootstrap-server a:1 --execute --reassignment-json-file f --additional --throttle 5 --replica-alter-log-dirs-throttle 6 --timeout 1 --disallow-replication-factor-change": "",
-		"--bootstrap-server a:1 --generate --topics-to-move-json-file f --broker-list 1,2 --disable-rack-aware":                                                                      "",
-		"--bootstrap-server a:1 --list --timeout 4":                       `Option "[timeout]" can't be used with action "[list]"`,
-		"--bootstrap-controller a:1 --execute --reassignment-json-file f": `Option "[bootstrap-controller]" can't be used with action "[execute]"`,
+		"--bootstrap-controller a:1 --cancel --reassignment-json-file f --timeout 5 --preserve-throttles": "",
+		"--bootstrap-server a:1 --execute --reassignment-json-file f --additional --throttle 5 --replica-alter-log-dirs-throttle " +
+			"6 --timeout 1 --disallow-replication-factor-change": "",
+		"--bootstrap-server a:1 --generate --topics-to-move-json-file f --broker-list 1,2 --disable-rack-aware": "",
+		"--bootstrap-server a:1 --list --timeout 4": `Option "[timeout]" ` +
+			`can't be used with action "[list]"`,
+		"--bootstrap-controller a:1 --execute --reassignment-json-file f": `Option "[bootstrap-controller]" can't ` +
+			`be used with action "[execute]"`,
 	} {
 		o := newReassignOptions()
 		env, _, _ := clitest.Env("")

@@ -33,11 +33,15 @@ type replicaVerificationOptions struct {
 func newReplicaVerificationOptions() *replicaVerificationOptions {
 	p := joptsimple.NewParser()
 	o := &replicaVerificationOptions{parser: p}
-	o.brokers = p.Accepts("broker-list", "REQUIRED: The list of hostname and port of the server to connect to.").WithRequired("hostname:port,...,hostname:port")
+	o.brokers = p.Accepts("broker-list",
+		"REQUIRED: The list of hostname and port of the server to connect to.").WithRequired("hostname:port,...,hostname:port")
 	o.fetchSize = p.Accepts("fetch-size", "The fetch size of each request.").WithRequired("bytes").OfType("Integer").DefaultsTo("1048576")
-	o.maxWait = p.Accepts("max-wait-ms", "The max amount of time each fetch request waits.").WithRequired("ms").OfType("Integer").DefaultsTo("1000")
-	o.topics = p.Accepts("topics-include", "List of topics to verify replica consistency.").WithRequired("Java regex (String)").DefaultsTo(".*")
-	o.time = p.Accepts("time", "Timestamp for getting the initial offsets.").WithRequired("timestamp/-1(latest)/-2(earliest)").OfType("Long").DefaultsTo("-1")
+	o.maxWait = p.Accepts("max-wait-ms",
+		"The max amount of time each fetch request waits.").WithRequired("ms").OfType("Integer").DefaultsTo("1000")
+	o.topics = p.Accepts("topics-include",
+		"List of topics to verify replica consistency.").WithRequired("Java regex (String)").DefaultsTo(".*")
+	o.time = p.Accepts("time", "Timestamp for getting the initial offsets.").WithRequired("timestamp/-1(latest)/-2(earliest)").
+		OfType("Long").DefaultsTo("-1")
 	o.interval = p.Accepts("report-interval-ms", "The reporting interval.").WithRequired("ms").OfType("Long").DefaultsTo("30000")
 	return o
 }
@@ -121,7 +125,8 @@ func (o *replicaVerificationOptions) choose(v *replicaVerifier) error {
 		}
 	}
 	if len(partitions) == 0 {
-		v.env.Log("ERROR", "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.", replicaVerificationLogger)
+		v.env.Log("ERROR", "No topics found. [topics-include] if specified, is either filtering out all topics or there is no topic.",
+			replicaVerificationLogger)
 		return &process.ExitError{Code: 1}
 	}
 	timestamp, err := o.set.Number(o.time)
@@ -260,7 +265,8 @@ func (v *replicaVerifier) compare(fetched map[admin.TopicPartition][]fetchedRepl
 	}
 	now := v.env.Now()
 	if now.Sub(v.lastReport).Milliseconds() > v.intervalMs {
-		v.env.Outf("%s: max lag is %d for partition %s at offset %d among %d partitions\n", v.clock(now), worstLag, worst, v.offsets[worst], len(v.offsets))
+		v.env.Outf("%s: max lag is %d for partition %s at offset %d among %d partitions\n",
+			v.clock(now), worstLag, worst, v.offsets[worst], len(v.offsets))
 		_ = v.env.Flush()
 		v.lastReport = now
 	}

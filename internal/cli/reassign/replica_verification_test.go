@@ -66,13 +66,16 @@ func TestAgree(t *testing.T) {
 		{"one behind", []fetchedReplica{{1, 3, nil, three}, {2, 2, nil, three}}, 2, "", false},
 		{"cut short", []fetchedReplica{{1, 3, nil, three}, {2, 3, nil, three[:len(three)-5]}}, 2, "", false},
 		{"nothing", []fetchedReplica{{1, 0, nil, nil}, {2, 0, nil, nil}}, 0, "", false},
-		{"another value", []fetchedReplica{{1, 3, nil, three}, {2, 3, nil, changed}}, 3, "t-0 has unmatched checksum at offset 1; replica 1's checksum ", false},
-		{"another offset", []fetchedReplica{{1, 3, nil, three}, {2, 3, nil, three[len(three)/3:]}}, 0, "t-0: replica 1's offset 0 doesn't match replica 2's offset 1", true},
+		{"another value", []fetchedReplica{{1, 3, nil, three}, {2, 3, nil, changed}}, 3,
+			"t-0 has unmatched checksum at offset 1; replica 1's checksum ", false},
+		{"another offset", []fetchedReplica{{1, 3, nil, three}, {2, 3, nil, three[len(three)/3:]}}, 0,
+			"t-0: replica 1's offset 0 doesn't match replica 2's offset 1", true},
 	} {
 		env, stdout, _ := clitest.Env("")
 		next, err := (&replicaVerifier{env: env}).agree(admin.TopicPartition{Topic: "t", Partition: 0}, c.replicas, 0)
 		var exit *process.ExitError
-		if next != c.next || errors.As(err, &exit) != c.exit || !strings.Contains(stdout.String(), c.prints) || (c.prints == "") != (stdout.Len() == 0) {
+		if next != c.next || errors.As(err, &exit) != c.exit || !strings.Contains(stdout.String(), c.prints) ||
+			(c.prints == "") != (stdout.Len() == 0) {
 			t.Errorf("%s: next %d, %v, printed %q", c.name, next, err, stdout)
 		}
 	}

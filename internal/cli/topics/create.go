@@ -64,7 +64,9 @@ func (t *topicsTool) newTopic() (kmsg.CreateTopicsRequestTopic, error) {
 		topic.NumPartitions = partitions
 	}
 	if name == "" {
-		return topic, &java.Exception{Class: java.ErrorsPackage + "InvalidTopicException", Text: "The given topic name '' cannot be represented in a request."}
+		return topic, &java.Exception{
+			Class: java.ErrorsPackage + "InvalidTopicException", Text: "The given topic name '' cannot be represented in a request.",
+		}
 	}
 	for i, replicas := range assignment {
 		ra := kmsg.NewCreateTopicsRequestTopicReplicaAssignment()

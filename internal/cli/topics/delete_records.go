@@ -30,7 +30,8 @@ func newDeleteRecordsOptions() *deleteRecordsOptions {
 		bootstrap: p.Accepts("bootstrap-server", "REQUIRED: The server to connect to.").WithRequired("server(s) to use for bootstrapping"),
 		file: p.Accepts("offset-json-file", "REQUIRED: The JSON file with offset per partition. The format to use is:\n"+
 			"{\"partitions\":\n  [{\"topic\": \"foo\", \"partition\": 1, \"offset\": 1}],\n \"version\":1\n}").WithRequired("Offset json file path"),
-		commandConfig: p.Accepts("command-config", "A property file containing configs to be passed to Admin Client.").WithRequired("command config property file path"),
+		commandConfig: p.Accepts("command-config",
+			"A property file containing configs to be passed to Admin Client.").WithRequired("command config property file path"),
 	}
 }
 
@@ -120,7 +121,8 @@ func deleteRecords(a *admin.Client, file *recordsFile) map[admin.TopicPartition]
 
 func logDeleteError(a *admin.Client, tp admin.TopicPartition, code wire.ErrorCode) {
 	if code != wire.None {
-		a.Env.Log("ERROR", fmt.Sprintf("%s DeleteRecords request for topic partition %s failed due to an unexpected error %s", a.Name, tp, code.Name()),
+		a.Env.Log("ERROR", fmt.Sprintf("%s DeleteRecords request for topic partition %s failed due to an unexpected error %s",
+			a.Name, tp, code.Name()),
 			"org.apache.kafka.clients.admin.internals.DeleteRecordsHandler")
 	}
 }

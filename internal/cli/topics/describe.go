@@ -90,7 +90,8 @@ func (t *topicsTool) wantedID() (wire.UUID, error) {
 		return wire.UUID{}, java.IllegalArgument("Input string `" + text + "` is not a base64-encoded UUID")
 	}
 	if len(raw) != 16 {
-		return wire.UUID{}, java.IllegalArgument(fmt.Sprintf("Input string `%s` decoded as %d bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID", text, len(raw)))
+		return wire.UUID{}, java.IllegalArgument(fmt.Sprintf(
+			"Input string `%s` decoded as %d bytes, which is not equal to the expected 16 bytes of a base64-encoded UUID", text, len(raw)))
 	}
 	return wire.UUID(raw), nil
 }

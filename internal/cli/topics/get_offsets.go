@@ -28,17 +28,27 @@ type getOffsetsOptions struct {
 func newGetOffsetsOptions() *getOffsetsOptions {
 	p := joptsimple.NewParser()
 	o := &getOffsetsOptions{parser: p}
-	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("HOST1:PORT1,...,HOST3:PORT3")
-	o.topicPartitions = p.Accepts("topic-partitions", "Comma separated list of topic-partition patterns to get the offsets for, with the format of '"+partitionRule+"'."+
-		" The first group is an optional regex for the topic name, if omitted, it matches any topic name."+
-		" The section after ':' describes a 'partition' pattern, which can be: a number, a range in the format of 'NUMBER-NUMBER' (lower inclusive, upper exclusive), an inclusive lower bound in the format of 'NUMBER-', an exclusive upper bound in the format of '-NUMBER' or may be omitted to accept all partitions.").
+	o.bootstrap = p.Accepts("bootstrap-server",
+		"REQUIRED. The server(s) to connect to in the form HOST1:PORT1,HOST2:PORT2.").WithRequired("HOST1:PORT1,...,HOST3:PORT3")
+	o.topicPartitions = p.Accepts("topic-partitions",
+		"Comma separated list of topic-partition patterns to get the offsets for, with the format of '"+partitionRule+"'."+
+			" The first group is an optional regex for the topic name, if omitted, it matches any topic name."+
+			" The section after ':' describes a 'partition' pattern, which can be: a number, a range in the format of 'NUMBER-NUMBER' (lower "+
+			"inclusive, upper exclusive), an inclusive lower bound in the format of 'NUMBER-', an exclusive upper bound "+
+			"in the format of '-NUMBER' or may be omitted to accept all partitions.").
 		WithRequired("topic1:1,topic2:0-3,topic3,topic4:5-,topic5:-3")
-	o.topic = p.Accepts("topic", "The topic to get the offsets for. It also accepts a regular expression. If not present, all authorized topics are queried. Cannot be used if --topic-partitions is present.").WithRequired("topic")
-	o.partitions = p.Accepts("partitions", "Comma separated list of partition ids to get the offsets for. If not present, all partitions of the authorized topics are queried. Cannot be used if --topic-partitions is present.").WithRequired("partition ids")
-	o.time = p.Accepts("time", "timestamp of the offsets before that. [Note: No offset is returned, if the timestamp greater than recently committed record timestamp is given.]").
-		WithRequired("<timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 or latest-tiered / -6 or earliest-pending-upload").DefaultsTo("latest")
+	o.topic = p.Accepts("topic", "The topic to get the offsets for. It also accepts a regular expression. "+
+		"If not present, all authorized topics are queried. Cannot be used if --topic-partitions is present.").WithRequired("topic")
+	o.partitions = p.Accepts("partitions",
+		"Comma separated list of partition ids to get the offsets for. If not present, all partitions of the authorized topics are queried. "+
+			"Cannot be used if --topic-partitions is present.").WithRequired("partition ids")
+	o.time = p.Accepts("time", "timestamp of the offsets before that. [Note: "+
+		"No offset is returned, if the timestamp greater than recently committed record timestamp is given.]").
+		WithRequired("<timestamp> / -1 or latest / -2 or earliest / -3 or max-timestamp / -4 or earliest-local / -5 " +
+			"or latest-tiered / -6 or earliest-pending-upload").DefaultsTo("latest")
 	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("config file")
-	o.noInternal = p.Accepts("exclude-internal-topics", "By default, internal topics are included. If specified, internal topics are excluded.")
+	o.noInternal = p.Accepts("exclude-internal-topics",
+		"By default, internal topics are included. If specified, internal topics are excluded.")
 	o.brokerList = p.AcceptsOld("broker-list").WithRequired("")
 	p.AcceptsOld("max-wait-ms").WithRequired("")
 	p.AcceptsOld("offsets").WithRequired("")

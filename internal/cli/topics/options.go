@@ -33,17 +33,20 @@ func newTopicsOptions() *topicsOptions {
 	p := joptsimple.NewParser()
 	o := &topicsOptions{parser: p}
 	o.bootstrap = p.Accepts("bootstrap-server", "REQUIRED: The Kafka server to connect to.").WithRequired("server to connect to")
-	o.commandConfig = p.Accepts("command-config", "Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
+	o.commandConfig = p.Accepts("command-config",
+		"Property file containing configs to be passed to Admin Client.").WithRequired("command config property file")
 	o.list = p.Accepts("list", "List all available topics.")
 	o.create = p.Accepts("create", "Create a new topic.")
 	o.delete = p.Accepts("delete", "Delete a topic.")
 	o.alter = p.Accepts("alter", "Alter the number of partitions and replica assignment."+configsToolHint)
 	o.describe = p.Accepts("describe", "List details for the given topics.")
-	o.topic = p.Accepts("topic", "The topic to create, alter, describe or delete. It also accepts a regular expression, except for --create option.").WithRequired("topic")
+	o.topic = p.Accepts("topic", "The topic to create, alter, describe or delete. "+
+		"It also accepts a regular expression, except for --create option.").WithRequired("topic")
 	o.topicID = p.Accepts("topic-id", "The topic-id to describe.").WithRequired("topic-id")
-	o.config = p.Accepts("config", "A topic configuration override for the topic being created. The following is a list of valid configurations: \n"+
-		admin.TopicConfigNames()+"\nSee the Kafka documentation for full details on the topic configs."+
-		" It is supported only in combination with --create."+configsToolHint).WithRequired("name=value")
+	o.config = p.Accepts("config",
+		"A topic configuration override for the topic being created. The following is a list of valid configurations: \n"+
+			admin.TopicConfigNames()+"\nSee the Kafka documentation for full details on the topic configs."+
+			" It is supported only in combination with --create."+configsToolHint).WithRequired("name=value")
 	o.deleteConfig = p.Accepts("delete-config", "This option is no longer supported and has been deprecated since 4.0").WithRequired("name")
 	o.acceptSizes(p)
 	o.acceptReports(p)
@@ -53,24 +56,35 @@ func newTopicsOptions() *topicsOptions {
 }
 
 func (o *topicsOptions) acceptSizes(p *joptsimple.Parser) {
-	o.partitions = p.Accepts("partitions", "The number of partitions for the topic being created or altered. If not supplied with --create, the topic uses the cluster default. "+
-		"(WARNING: If partitions are increased for a topic that has a key, the partition logic or ordering of the messages will be affected).").WithRequired("# of partitions").OfType("Integer")
-	o.replicationFactor = p.Accepts("replication-factor", "The replication factor for each partition in the topic being created. If not supplied, the topic uses the cluster default.").WithRequired("replication factor").OfType("Integer")
+	o.partitions = p.Accepts("partitions",
+		"The number of partitions for the topic being created or altered. If not supplied with --create, the topic uses the cluster default. "+
+			"(WARNING: If partitions are increased for a topic that has a key, the partition logic or ordering of the messages will be affected).").
+		WithRequired("# of partitions").OfType("Integer")
+	o.replicationFactor = p.Accepts("replication-factor",
+		"The replication factor for each partition in the topic being created. If not supplied, the topic uses the cluster default.").
+		WithRequired("replication factor").OfType("Integer")
 	o.assignment = p.Accepts("replica-assignment", "A list of manual partition-to-broker assignments for the topic being created or altered.").
-		WithRequired("broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , broker_id_for_part2_replica1 : broker_id_for_part2_replica2 , ...")
-	o.perPage = p.Accepts("partition-size-limit-per-response", "The maximum partition size to be included in one DescribeTopicPartitions response.").
+		WithRequired("broker_id_for_part1_replica1 : broker_id_for_part1_replica2 , broker_id_for_part2_replica1 : " +
+			"broker_id_for_part2_replica2 , ...")
+	o.perPage = p.Accepts("partition-size-limit-per-response",
+		"The maximum partition size to be included in one DescribeTopicPartitions response.").
 		WithRequired("maximum number of partitions per response").OfType("Integer")
 }
 
 func (o *topicsOptions) acceptReports(p *joptsimple.Parser) {
 	o.underReplicated = p.Accepts("under-replicated-partitions", "If set when describing topics, only show under-replicated partitions.")
 	o.unavailable = p.Accepts("unavailable-partitions", "If set when describing topics, only show partitions whose leader is not available.")
-	o.underMinISR = p.Accepts("under-min-isr-partitions", "If set when describing topics, only show partitions whose isr count is less than the configured minimum.")
-	o.atMinISR = p.Accepts("at-min-isr-partitions", "If set when describing topics, only show partitions whose isr count is equal to the configured minimum.")
+	o.underMinISR = p.Accepts("under-min-isr-partitions",
+		"If set when describing topics, only show partitions whose isr count is less than the configured minimum.")
+	o.atMinISR = p.Accepts("at-min-isr-partitions",
+		"If set when describing topics, only show partitions whose isr count is equal to the configured minimum.")
 	o.overrides = p.Accepts("topics-with-overrides", "If set when describing topics, only show topics that have overridden configs.")
-	o.ifExists = p.Accepts("if-exists", "If set when altering or deleting or describing topics, the action will only execute if the topic exists.")
-	o.ifNotExists = p.Accepts("if-not-exists", "If set when creating topics, the create request will not fail if the topic already exists, but the request will still be sent.")
-	o.excludeInternal = p.Accepts("exclude-internal", "Exclude internal topics when listing or describing topics. By default, the internal topics are included.")
+	o.ifExists = p.Accepts("if-exists",
+		"If set when altering or deleting or describing topics, the action will only execute if the topic exists.")
+	o.ifNotExists = p.Accepts("if-not-exists",
+		"If set when creating topics, the create request will not fail if the topic already exists, but the request will still be sent.")
+	o.excludeInternal = p.Accepts("exclude-internal",
+		"Exclude internal topics when listing or describing topics. By default, the internal topics are included.")
 }
 
 // parse parses a command line and finds the same errors as Kafka's tool, in the same order.
@@ -85,7 +99,8 @@ func (o *topicsOptions) parse(env *process.Env, args []string) (err error) {
 		return joptsimple.Usage("Command must include exactly one action: --list, --describe, --create, --alter or --delete")
 	}
 	if o.set.Has(o.deleteConfig) {
-		env.Errln("delete-config option is no longer supported and deprecated since version 4.0. The config will be fully removed in future releases.")
+		env.Errln("delete-config option is no longer supported and deprecated since version 4.0. " +
+			"The config will be fully removed in future releases.")
 	}
 	if err := o.checkRequired(env); err != nil {
 		return err
@@ -115,7 +130,8 @@ func (o *topicsOptions) checkRequired(env *process.Env) error {
 		return nil
 	}
 	if s.Has(o.config) {
-		return joptsimple.Usage("Option combination \"[%s, %s]\" can't be used with option \"%s\"%s", o.bootstrap, o.config, o.alter, configsToolHint)
+		return joptsimple.Usage("Option combination \"[%s, %s]\" can't be used with option \"%s\"%s",
+			o.bootstrap, o.config, o.alter, configsToolHint)
 	}
 	return joptsimple.RequireOptions(s, o.partitions)
 }

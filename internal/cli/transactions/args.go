@@ -17,13 +17,17 @@ type transactionArgs struct {
 func newTransactionArgs() *transactionArgs {
 	p := &transactionArgs{
 		version: &argparse.Argument{Names: []string{"-v", "--version"}, Flag: true, Help: "show the version of this Kafka distribution and exit"},
-		config:  &argparse.Argument{Names: []string{"--command-config"}, Meta: "FILE", Help: "property file containing configs to be passed to admin client"},
+		config: &argparse.Argument{
+			Names: []string{"--command-config"}, Meta: "FILE", Help: "property file containing configs to be passed to admin client",
+		},
 		server: &argparse.Argument{Names: []string{"--bootstrap-server"}, Meta: "host:port", Required: true,
 			Help: "hostname and port for the broker to connect to, in the form `host:port`  (multiple comma-separated entries can be given)"},
 		duration: &argparse.Argument{Names: []string{"--duration-filter"}, JavaType: "Long", Def: "-1",
 			Help: "Duration (in millis) to filter by: if < 0, all transactions will be returned; " +
 				"otherwise, only transactions running longer than this duration will be returned"},
-		pattern:      &argparse.Argument{Names: []string{"--transactional-id-pattern"}, Help: "Transactional id regular expression pattern to filter by"},
+		pattern: &argparse.Argument{
+			Names: []string{"--transactional-id-pattern"}, Help: "Transactional id regular expression pattern to filter by",
+		},
 		id:           &argparse.Argument{Names: []string{"--transactional-id"}, Required: true, Help: "transactional id"},
 		terminatedID: &argparse.Argument{Names: []string{"--transactionalId"}, Required: true, Help: "transactional id"},
 		topic:        &argparse.Argument{Names: []string{"--topic"}, Required: true, Help: "topic name"},
@@ -34,14 +38,17 @@ func newTransactionArgs() *transactionArgs {
 		producer:      &argparse.Argument{Names: []string{"--producer-id"}, JavaType: "Long", Help: "producer id"},
 		producerEpoch: &argparse.Argument{Names: []string{"--producer-epoch"}, JavaType: "Short", Help: "producer epoch"},
 		coordinator:   &argparse.Argument{Names: []string{"--coordinator-epoch"}, JavaType: "Integer", Help: "coordinator epoch"},
-		searchedTopic: &argparse.Argument{Names: []string{"--topic"}, Help: "topic name to limit search to (required if --partition is specified)"},
+		searchedTopic: &argparse.Argument{
+			Names: []string{"--topic"}, Help: "topic name to limit search to (required if --partition is specified)",
+		},
 		maxTimeoutMinute: &argparse.Argument{Names: []string{"--max-transaction-timeout"}, JavaType: "Integer", Def: "15",
 			Help: "maximum transaction timeout in minutes to limit the scope of the search (15 minutes by default)"},
 	}
 	p.searchedPartition = &argparse.Argument{Names: p.partition.Names, JavaType: "Integer", Help: p.partition.Help}
 	p.Parser = &argparse.Parser{Prog: "kafka-transactions.sh", CommandsTitle: "commands", CommandsMeta: "COMMAND",
-		About: "This tool is used to analyze the transactional state of producers in the cluster. It can be used to detect and recover from hanging transactions.",
-		Args:  []*argparse.Argument{p.version, p.config, p.server}}
+		About: "This tool is used to analyze the transactional state of producers in the cluster. " +
+			"It can be used to detect and recover from hanging transactions.",
+		Args: []*argparse.Argument{p.version, p.config, p.server}}
 	p.list = p.sub("list", "list transactions", p.duration, p.pattern)
 	p.describe = p.sub("describe", "describe the state of an active transactional-id", p.id)
 	p.describe.Intro = "Describe the state of an active transactional-id."

@@ -63,7 +63,8 @@ func describeProducers(
 // user chose the broker, NOT_LEADER_OR_FOLLOWER means that it has no replica, which is an
 // error.
 func producersOn(
-	ctx context.Context, a *admin.Client, node int32, partitions []admin.TopicPartition, found map[admin.TopicPartition][]activeProducer, named bool,
+	ctx context.Context, a *admin.Client, node int32, partitions []admin.TopicPartition,
+	found map[admin.TopicPartition][]activeProducer, named bool,
 ) error {
 	req := kmsg.NewPtrDescribeProducersRequest()
 	for name, ids := range admin.ByTopic(partitions) {
@@ -114,7 +115,9 @@ func (t *transactionTool) describeProducers() error {
 	if err != nil {
 		return failedTo("describe producers for partition "+tp.String()+" on "+on, err)
 	}
-	rows := [][]string{{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence", "LastTimestamp", "CurrentTransactionStartOffset"}}
+	rows := [][]string{
+		{"ProducerId", "ProducerEpoch", "LatestCoordinatorEpoch", "LastSequence", "LastTimestamp", "CurrentTransactionStartOffset"},
+	}
 	for _, p := range found[tp] {
 		start := "None"
 		if p.CurrentTxnStartOffset >= 0 {
@@ -168,7 +171,9 @@ func (t *transactionTool) findHanging() error {
 	if open, err = t.unknownToCoordinators(open); err != nil {
 		return err
 	}
-	rows := [][]string{{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset", "LastTimestamp", "Duration(min)"}}
+	rows := [][]string{
+		{"Topic", "Partition", "ProducerId", "ProducerEpoch", "CoordinatorEpoch", "StartOffset", "LastTimestamp", "Duration(min)"},
+	}
 	for _, o := range open {
 		rows = append(rows, []string{o.Topic, fmt.Sprint(o.Partition), fmt.Sprint(o.ProducerID), fmt.Sprint(o.ProducerEpoch),
 			fmt.Sprint(o.CoordinatorEpoch),

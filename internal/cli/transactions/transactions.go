@@ -130,9 +130,13 @@ func listTransactions(a *admin.Client, req *kmsg.ListTransactionsRequest) ([]tra
 		}
 		if code := wire.ErrorCode(resp.ErrorCode); code != wire.None {
 			request := fmt.Sprintf("request sent to broker %d failed ", node.ID)
-			a.Env.Log("ERROR", fmt.Sprintf("[AdminClient clientId=adminclient-1] The `ListTransactions` %sbecause of an unexpected error %s", request, code.Name()),
+			a.Env.Log("ERROR", fmt.Sprintf("[AdminClient clientId=adminclient-1] The `ListTransactions` %sbecause of an unexpected error %s",
+				request, code.Name()),
 				"org.apache.kafka.clients.admin.internals.ListTransactionsHandler")
-			return nil, &java.Exception{Class: java.ErrorsPackage + java.ExceptionOfCode(code), Text: "ListTransactions " + request + "with an unexpected exception", Code: code}
+			return nil, &java.Exception{
+				Class: java.ErrorsPackage + java.ExceptionOfCode(code),
+				Text:  "ListTransactions " + request + "with an unexpected exception", Code: code,
+			}
 		}
 		for _, s := range resp.TransactionStates {
 			all = append(all, transactionListing{s, node.ID})
@@ -256,7 +260,8 @@ func (t *transactionTool) abort() error {
 		if err != nil {
 			return err
 		}
-		marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch), max(0, open.CoordinatorEpoch)
+		marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch = open.ProducerID, int16(open.ProducerEpoch),
+			max(0, open.CoordinatorEpoch)
 	}
 	spec := fmt.Sprintf("AbortTransactionSpec(topicPartition=%s, producerId=%d, producerEpoch=%d, coordinatorEpoch=%d)",
 		tp, marker.ProducerID, marker.ProducerEpoch, marker.CoordinatorEpoch)
@@ -277,7 +282,8 @@ func (t *transactionTool) openAt(tp admin.TopicPartition, offset int64) (activeP
 			return p, nil
 		}
 	}
-	return activeProducer{}, errors.New("Could not find any open transactions starting at offset " + strconv.FormatInt(offset, 10) + " on partition " + tp.String())
+	return activeProducer{}, errors.New("Could not find any open transactions starting at offset " +
+		strconv.FormatInt(offset, 10) + " on partition " + tp.String())
 }
 
 func writeAbort(a *admin.Client, tp admin.TopicPartition, marker kmsg.WriteTxnMarkersRequestMarker, spec string) error {
@@ -317,5 +323,7 @@ func markerError(code wire.ErrorCode, coordinatorEpoch int32, spec string) error
 	if code.Retriable() {
 		return kerr.ErrorForCode(int16(code))
 	}
-	return &java.Exception{Class: java.ErrorsPackage + java.ExceptionOfCode(code), Text: "WriteTxnMarkers request with " + spec + " failed " + reason, Code: code}
+	return &java.Exception{
+		Class: java.ErrorsPackage + java.ExceptionOfCode(code), Text: "WriteTxnMarkers request with " + spec + " failed " + reason, Code: code,
+	}
 }

@@ -108,7 +108,9 @@ type Request struct{ Method, Path string }
 
 // Restart restarts a connector and its tasks, or only what has failed.
 func Restart(connector string, onlyFailed bool) Request {
-	return Request{http.MethodPost, "/connectors/" + url.PathEscape(connector) + "/restart?includeTasks=true&onlyFailed=" + strconv.FormatBool(onlyFailed)}
+	return Request{
+		http.MethodPost, "/connectors/" + url.PathEscape(connector) + "/restart?includeTasks=true&onlyFailed=" + strconv.FormatBool(onlyFailed),
+	}
 }
 
 // RestartTask restarts one task.
@@ -175,7 +177,10 @@ func HideSecrets(config map[string]string) map[string]string {
 	shown := make(map[string]string, len(config))
 	for key, value := range config {
 		lower := strings.ToLower(key)
-		for _, word := range []string{"password", "passwd", "secret", "token", "credential", "jaas", "api.key", "access.key", "private.key", "keystore.key", "userinfo", "user.info"} {
+		for _, word := range []string{
+			"password", "passwd", "secret", "token", "credential", "jaas", "api.key", "access.key", "private.key",
+			"keystore.key", "userinfo", "user.info",
+		} {
 			if strings.Contains(lower, word) && value != "" && !strings.HasPrefix(value, "${") {
 				value = Hidden
 			}

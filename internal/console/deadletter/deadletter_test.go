@@ -17,8 +17,10 @@ func TestOrigin(t *testing.T) {
 	for by, headers := range map[string][]kgo.RecordHeader{
 		"connect": header("trace", "t", "__connect.errors.topic", "orders", "__connect.errors.partition", "3", "__connect.errors.offset", "42",
 			"__connect.errors.connector.name", "sink", "__connect.errors.exception.class.name", "E", "__connect.errors.exception.message", "no"),
-		"spring": header("kafka_dlt-exception-fqcn", "E", "trace", "t", "kafka_dlt-original-topic", "orders", "kafka_dlt-original-partition", "\x00\x00\x00\x03",
-			"kafka_dlt-original-offset", "\x00\x00\x00\x00\x00\x00\x00\x2a", "kafka_dlt-original-consumer-group", "sink", "kafka_dlt-exception-message", "no", "retry_topic-attempts", "\x00\x00\x00\x04"),
+		"spring": header("kafka_dlt-exception-fqcn", "E", "trace", "t", "kafka_dlt-original-topic", "orders",
+			"kafka_dlt-original-partition", "\x00\x00\x00\x03",
+			"kafka_dlt-original-offset", "\x00\x00\x00\x00\x00\x00\x00\x2a", "kafka_dlt-original-consumer-group", "sink",
+			"kafka_dlt-exception-message", "no", "retry_topic-attempts", "\x00\x00\x00\x04"),
 		"share": header("__dlq.errors.topic", "orders", "__dlq.errors.partition", "3", "__dlq.errors.offset", "42", "__dlq.errors.group", "sink",
 			"__dlq.errors.delivery.count", "5", "__dlq.errors.message", "no", "trace", "t"),
 		"streams": header("__streams.errors.exception", "E", "__streams.errors.message", "no", "__streams.errors.topic", "orders",
@@ -26,7 +28,8 @@ func TestOrigin(t *testing.T) {
 	} {
 		o := Of(headers)
 		if o == nil || o.By != by || o.Topic != "orders" || o.Partition != 3 || o.Offset != 42 || o.Message != "no" ||
-			o.Error != map[bool]string{true: "", false: "E"}[by == "share"] || o.Reader != map[bool]string{true: "", false: "sink"}[by == "streams"] {
+			o.Error != map[bool]string{true: "", false: "E"}[by == "share"] ||
+			o.Reader != map[bool]string{true: "", false: "sink"}[by == "streams"] {
 			t.Errorf("%s: %+v", by, o)
 		}
 		if kept := Without(headers); len(kept) != 1 || kept[0].Key != "trace" {

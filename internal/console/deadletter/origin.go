@@ -33,9 +33,11 @@ func families() []family {
 	return []family{
 		{by: "connect", prefix: "__connect.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "connector.name",
 			class: "exception.class.name", message: "exception.message", trace: "exception.stacktrace"},
-		{by: "spring", prefix: "kafka_dlt-", topic: "original-topic", partition: "original-partition", offset: "original-offset", reader: "original-consumer-group",
-			class: "exception-cause-fqcn", message: "exception-message", trace: "exception-stacktrace", more: "retry_topic-"},
-		{by: "share", prefix: "__dlq.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "group", message: "message", at: "delivery.count"},
+		{by: "spring", prefix: "kafka_dlt-", topic: "original-topic", partition: "original-partition", offset: "original-offset",
+			reader: "original-consumer-group",
+			class:  "exception-cause-fqcn", message: "exception-message", trace: "exception-stacktrace", more: "retry_topic-"},
+		{by: "share", prefix: "__dlq.errors.", topic: "topic", partition: "partition", offset: "offset", reader: "group",
+			message: "message", at: "delivery.count"},
 		{by: "streams", prefix: "__streams.errors.", topic: "topic", partition: "partition", offset: "offset",
 			class: "exception", message: "message", trace: "stacktrace"},
 	}

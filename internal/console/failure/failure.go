@@ -96,7 +96,8 @@ func ofKafka(e *kerr.Error) *Error {
 		status = http.StatusNotFound
 	case kerr.TopicAlreadyExists, kerr.NonEmptyGroup, kerr.GroupSubscribedToTopic, kerr.ReassignmentInProgress:
 		status = http.StatusConflict
-	case kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed, kerr.TransactionalIDAuthorizationFailed:
+	case kerr.TopicAuthorizationFailed, kerr.GroupAuthorizationFailed, kerr.ClusterAuthorizationFailed,
+		kerr.TransactionalIDAuthorizationFailed:
 		status = http.StatusForbidden
 	case kerr.UnsupportedVersion:
 		status = http.StatusNotImplemented

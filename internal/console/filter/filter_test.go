@@ -17,7 +17,9 @@ const document = `{"user":{"id":9007199254740993,"name":"Ada \"L\"","tags":["a",
 func record() *filter.Record {
 	return &filter.Record{Topic: "t", Partition: 3, Offset: 100, Timestamp: 1_795_392_000_000, // 2026-11-23T00:00:00Z
 		Key: []byte("my key"), Value: []byte(document),
-		Headers: []filter.Header{{Name: "trace", Value: []byte("x")}, {Name: "trace", Value: []byte("abc")}, {Name: "h-2", Value: []byte(`{"n":1}`)}, {Name: "nil"}}}
+		Headers: []filter.Header{
+			{Name: "trace", Value: []byte("x")}, {Name: "trace", Value: []byte("abc")}, {Name: "h-2", Value: []byte(`{"n":1}`)}, {Name: "nil"},
+		}}
 }
 
 func TestMatch(t *testing.T) {
@@ -169,7 +171,10 @@ func TestNotJSON(t *testing.T) {
 
 // Any input is compiled or rejected, and the printed form of a program has the same meaning.
 func FuzzCompile(f *testing.F) {
-	for _, s := range []string{`key == "x" && value.a[0]["b"] > 1e5 or not has(headers.h)`, `"text"`, `timestamp in ["2026-01-01", 5]`, `size(lower(value.x[*])) <= 3`, `!!(value.ok)`} {
+	for _, s := range []string{
+		`key == "x" && value.a[0]["b"] > 1e5 or not has(headers.h)`, `"text"`, `timestamp in ["2026-01-01", 5]`,
+		`size(lower(value.x[*])) <= 3`, `!!(value.ok)`,
+	} {
 		f.Add(s, document)
 	}
 	fuzzing := flag.Lookup("test.fuzz").Value.String() != "" // a run of the seeds alone must not depend on the load
@@ -227,7 +232,10 @@ func BenchmarkMatch(b *testing.B) {
 }
 
 func TestFields(t *testing.T) {
-	r := &filter.Record{Key: []byte("k"), Value: []byte(`{"a":{"b":9007199254740993},"l":[{"x":"one"},{"x":"two"}],"n":null}`), Headers: []filter.Header{{Name: "trace", Value: []byte("t")}}}
+	r := &filter.Record{
+		Key: []byte("k"), Value: []byte(`{"a":{"b":9007199254740993},"l":[{"x":"one"},{"x":"two"}],"n":null}`),
+		Headers: []filter.Header{{Name: "trace", Value: []byte("t")}},
+	}
 	for src, want := range map[string]string{
 		"value.a.b": "9007199254740993", "value.l[1].x": "two", "value.l[*].x": "one", "value.n": "null", "value.a": `{"b":9007199254740993}`,
 		"headers.trace": "t", "key": "k", "value.none": "-", "headers.none": "-", "key.a": "-",

@@ -111,7 +111,8 @@ func lexText(r []rune, from int) (token, error) {
 
 func lexNumber(r []rune, from int) (token, error) {
 	i := from + 1
-	for i < len(r) && (unicode.IsDigit(r[i]) || strings.ContainsRune(".eE_", r[i]) || strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1])) {
+	for i < len(r) &&
+		(unicode.IsDigit(r[i]) || strings.ContainsRune(".eE_", r[i]) || strings.ContainsRune("+-", r[i]) && strings.ContainsRune("eE", r[i-1])) {
 		i++
 	}
 	text := strings.ReplaceAll(string(r[from:i]), "_", "")

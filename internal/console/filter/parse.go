@@ -232,7 +232,9 @@ func (p *parser) parseTime(o, with operand, at token) (operand, error) {
 	if !isText || c.kind != textual || !isField || f.name != "timestamp" {
 		return o, nil
 	}
-	for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02"} {
+	for _, layout := range []string{
+		time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "2006-01-02",
+	} {
 		if t, err := time.ParseInLocation(layout, c.text, time.UTC); err == nil {
 			c.value = value{kind: numeric, num: number{whole: t.UnixMilli()}}
 			return c, nil
@@ -325,7 +327,8 @@ func (p *parser) operand() (operand, error) {
 	case "key", "value", "headers", "header":
 		return p.path(t)
 	}
-	return nil, p.errorAt(t, fmt.Sprintf("%q is not known here. Fields are key, value, headers, partition, offset, timestamp, topic; texts stand in quotes.", t.text))
+	return nil, p.errorAt(t,
+		fmt.Sprintf("%q is not known here. Fields are key, value, headers, partition, offset, timestamp, topic; texts stand in quotes.", t.text))
 }
 
 // path parses the steps after key, value or headers.

@@ -46,7 +46,10 @@ type metricsSource struct {
 
 func newMetricsSource(secure *tls.Config) *metricsSource {
 	return &metricsSource{urls: map[int32]string{}, http: http.Client{Timeout: dialTimeout,
-		Transport:     &http.Transport{DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute, MaxIdleConnsPerHost: 1},
+		Transport: &http.Transport{
+			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSClientConfig: secure, IdleConnTimeout: 2 * time.Minute,
+			MaxIdleConnsPerHost: 1,
+		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 }
 

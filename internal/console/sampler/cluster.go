@@ -128,7 +128,9 @@ const maxResponseBytes = 128 << 20
 func (k *Cluster) Start() {
 	k.running.Go(func() { k.awaitVersion(k.ctx) })
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
-	for _, run := range []func(context.Context, func() time.Time, func() bool){k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run} {
+	for _, run := range []func(context.Context, func() time.Time, func() bool){
+		k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run,
+	} {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}
 	k.running.Go(func() { k.Producers.run(k.ctx) })

@@ -40,10 +40,13 @@ time{request="Produce",quantile="0.99"} 1.5
 odd{note="a } b"} 1e+03
 none NaN
 `))
-	if err != nil || len(samples) != 4 || samples["bytes_total"] != 5 || samples[`time{request="Produce",quantile="0.99"}`] != 1.5 || samples[`odd{note="a } b"}`] != 1000 {
+	if err != nil || len(samples) != 4 || samples["bytes_total"] != 5 || samples[`time{request="Produce",quantile="0.99"}`] != 1.5 ||
+		samples[`odd{note="a } b"}`] != 1000 {
 		t.Errorf("%v %v", samples, err)
 	}
-	now := &BrokerMetrics{At: time.Unix(10, 0), Brokers: map[int32]Samples{1: samples, 2: {"bytes_total": 1}, 3: {"bytes_total": 100, "none": math.NaN()}}}
+	now := &BrokerMetrics{
+		At: time.Unix(10, 0), Brokers: map[int32]Samples{1: samples, 2: {"bytes_total": 1}, 3: {"bytes_total": 100, "none": math.NaN()}},
+	}
 	was := &BrokerMetrics{At: time.Unix(8, 0), Brokers: map[int32]Samples{1: {"bytes_total": 1}, 2: {"bytes_total": 9}}}
 	if rate := now.rate(was, "bytes_total"); rate != 2 {
 		t.Errorf("%v bytes/s: a broker that began anew or is new counts", rate)

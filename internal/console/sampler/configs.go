@@ -10,7 +10,9 @@ import (
 
 // DescribeConfigs returns configs of several resources of the same type. Without names it
 // returns all of them, with documentation.
-func (k *Cluster) DescribeConfigs(ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
+func (k *Cluster) DescribeConfigs(
+	ctx context.Context, kind kmsg.ConfigResourceType, resources, names []string,
+) (map[string][]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.IncludeSynonyms, req.IncludeDocumentation = len(names) == 0, len(names) == 0
 	for _, name := range resources {

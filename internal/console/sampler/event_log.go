@@ -166,7 +166,11 @@ func (l *EventLog) addAll(n *eventBatch) {
 		}
 	}
 	if n.omitted > 0 {
-		l.add(&loggedEvent{Event: view.Event{At: n.atMilli, Kind: view.EventTopic, Status: view.LevelInfo, Sentence: fmt.Sprintf("%d more changes at the same time.", n.omitted)}})
+		l.add(&loggedEvent{
+			Event: view.Event{
+				At: n.atMilli, Kind: view.EventTopic, Status: view.LevelInfo, Sentence: fmt.Sprintf("%d more changes at the same time.", n.omitted),
+			},
+		})
 	}
 }
 

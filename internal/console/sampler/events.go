@@ -21,9 +21,13 @@ func (k *Cluster) onMetadata(was, now *Metadata) {
 		before := was.Topics[name]
 		switch {
 		case before == nil:
-			n.effect(effect{kind: created, topic: name, sentence: fmt.Sprintf("Topic %s was created with %s.", name, wording.Count(len(t.Partitions), "partition"))})
+			n.effect(effect{
+				kind: created, topic: name, sentence: fmt.Sprintf("Topic %s was created with %s.", name, wording.Count(len(t.Partitions), "partition")),
+			})
 		case before.ID != t.ID:
-			n.add(view.Event{Kind: view.EventTopic, Status: view.LevelInfo, Topic: name, Sentence: fmt.Sprintf("Topic %s was deleted and created again.", name)})
+			n.add(view.Event{
+				Kind: view.EventTopic, Status: view.LevelInfo, Topic: name, Sentence: fmt.Sprintf("Topic %s was deleted and created again.", name),
+			})
 		default:
 			addPartitionEvents(n, before, t)
 		}
@@ -42,11 +46,18 @@ func addBrokerEvents(n *eventBatch, was, now *Metadata) {
 		id := b.ID
 		switch {
 		case b.Online && (!known || !before.Online):
-			n.addCause(cause{kind: brokerHere, broker: id}, view.Event{Kind: view.EventBroker, Status: view.LevelGood, Broker: &id, Sentence: fmt.Sprintf("Broker %d is here (%s:%d).", b.ID, b.Host, b.Port)})
+			n.addCause(cause{kind: brokerHere, broker: id}, view.Event{
+				Kind: view.EventBroker, Status: view.LevelGood, Broker: &id, Sentence: fmt.Sprintf("Broker %d is here (%s:%d).", b.ID, b.Host, b.Port),
+			})
 		case !b.Online && known && before.Online:
-			n.addCause(cause{kind: brokerGone, broker: id}, view.Event{Kind: view.EventBroker, Status: view.LevelBad, Broker: &id, Sentence: fmt.Sprintf("Broker %d is gone.", b.ID)})
+			n.addCause(cause{kind: brokerGone, broker: id}, view.Event{
+				Kind: view.EventBroker, Status: view.LevelBad, Broker: &id, Sentence: fmt.Sprintf("Broker %d is gone.", b.ID),
+			})
 		case b.Online && (b.Host != before.Host || b.Port != before.Port):
-			n.add(view.Event{Kind: view.EventBroker, Status: view.LevelInfo, Broker: &id, Sentence: fmt.Sprintf("Broker %d now tells clients to connect to %s:%d.", b.ID, b.Host, b.Port)})
+			n.add(view.Event{
+				Kind: view.EventBroker, Status: view.LevelInfo, Broker: &id,
+				Sentence: fmt.Sprintf("Broker %d now tells clients to connect to %s:%d.", b.ID, b.Host, b.Port),
+			})
 		}
 	}
 	if was.Controller != now.Controller && now.Controller >= 0 {
@@ -58,7 +69,8 @@ func addBrokerEvents(n *eventBatch, was, now *Metadata) {
 func addPartitionEvents(n *eventBatch, was, now *Topic) {
 	if len(now.Partitions) > len(was.Partitions) {
 		n.add(view.Event{Kind: view.EventTopic, Status: view.LevelInfo, Topic: now.Name,
-			Sentence: fmt.Sprintf("Topic %s has %s now; before it had %d.", now.Name, wording.Count(len(now.Partitions), "partition"), len(was.Partitions))})
+			Sentence: fmt.Sprintf("Topic %s has %s now; before it had %d.",
+				now.Name, wording.Count(len(now.Partitions), "partition"), len(was.Partitions))})
 	}
 	for i := range min(len(was.Partitions), len(now.Partitions)) {
 		before, p, number := was.Partitions[i], now.Partitions[i], int32(i)

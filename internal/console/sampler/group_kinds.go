@@ -21,7 +21,10 @@ func (k *Cluster) addShareMembers(ctx context.Context, g *Groups, names []string
 		s.State, s.Assignor, s.Epoch = d.GroupState, d.Assignor, &d.GroupEpoch
 		s.Members = make([]Member, 0, len(d.Members))
 		for _, m := range d.Members {
-			member := Member{ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames, Assigned: sortedPartitions(m.Assignment)}
+			member := Member{
+				ID: m.MemberID, ClientID: m.ClientID, Host: m.ClientHost, Epoch: &m.MemberEpoch, Subscribed: m.SubscribedTopicNames,
+				Assigned: sortedPartitions(m.Assignment),
+			}
 			if m.RackID != nil {
 				member.Rack = *m.RackID
 			}
@@ -49,7 +52,9 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 				return
 			}
 			at := TopicPartition{o.Topic, o.Partition}
-			s.Commits[at] = nextCommit(was, at, kadm.OffsetResponse{Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset}}, now)
+			s.Commits[at] = nextCommit(was, at, kadm.OffsetResponse{
+				Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset},
+			}, now)
 		})
 	}
 }

@@ -41,7 +41,10 @@ const (
 )
 
 func newHistory() *History {
-	h := &History{byGroup: map[string]*groupHistory{}, hour: clusterSeries{step: historyStep, points: historyPoints}, day: clusterSeries{step: time.Minute, points: 24 * 60}}
+	h := &History{
+		byGroup: map[string]*groupHistory{}, hour: clusterSeries{step: historyStep, points: historyPoints},
+		day: clusterSeries{step: time.Minute, points: 24 * 60},
+	}
 	for i := range h.now {
 		h.now[i] = unknownValue
 	}

@@ -64,7 +64,9 @@ func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 		return prev, nil
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
-	d := &LogDirs{at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[TopicPartition]map[int32]ReplicaSize{}, in: map[TopicPartition]float64{}}
+	d := &LogDirs{
+		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[TopicPartition]map[int32]ReplicaSize{}, in: map[TopicPartition]float64{},
+	}
 	var failed error
 	for _, shard := range k.Client.RequestSharded(ctx, req) {
 		id := shard.Meta.NodeID

@@ -170,7 +170,9 @@ func (m *Metadata) Online() int {
 func (m *Metadata) Topic(name string) (*Topic, error) {
 	t := m.Topics[name]
 	if t == nil {
-		return nil, &failure.Error{Status: 404, Code: kerr.UnknownTopicOrPartition.Message, Message: "There is no topic " + wording.Clip(name, 249) + "."}
+		return nil, &failure.Error{
+			Status: 404, Code: kerr.UnknownTopicOrPartition.Message, Message: "There is no topic " + wording.Clip(name, 249) + ".",
+		}
 	}
 	return t, t.Problem
 }

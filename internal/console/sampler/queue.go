@@ -67,7 +67,9 @@ func (k *Cluster) Returned(ctx context.Context, group string, partitions []Topic
 
 // returnedAt asks one coordinator, first for the leader epochs that it knows: to read with a newer one
 // would change its state.
-func (k *Cluster) returnedAt(ctx context.Context, m *Metadata, node int32, group string, partitions []TopicPartition, all map[TopicPartition]Returned) error {
+func (k *Cluster) returnedAt(
+	ctx context.Context, m *Metadata, node int32, group string, partitions []TopicPartition, all map[TopicPartition]Returned,
+) error {
 	broker := k.Client.Broker(int(node))
 	summary := kmsg.NewPtrReadShareGroupStateSummaryRequest()
 	summary.GroupID = group
@@ -144,6 +146,7 @@ func (k *Cluster) Acquired(ctx context.Context, group string, p TopicPartition) 
 	if samples == nil {
 		return 0, false
 	}
-	name := acquiredRecords + `{group="` + labelEscapes.Replace(group) + `",partition="` + strconv.Itoa(int(p.Partition)) + `",topic="` + p.Topic + `"}`
+	name := acquiredRecords + `{group="` + labelEscapes.Replace(group) + `",partition="` + strconv.Itoa(int(p.Partition)) +
+		`",topic="` + p.Topic + `"}`
 	return int64(samples[name]), true // nobody reads a partition without one
 }

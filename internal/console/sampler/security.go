@@ -114,6 +114,7 @@ func saslOption(props map[string]string) (kgo.Opt, error) {
 	case "SCRAM-SHA-512":
 		return kgo.SASL(scram.Auth{User: user, Pass: password}.AsSha512Mechanism()), nil
 	default:
-		return nil, failure.Invalid("properties."+propMechanism, fmt.Sprintf("%q is none of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.", wording.Clip(mechanism, 50)))
+		return nil, failure.Invalid("properties."+propMechanism,
+			fmt.Sprintf("%q is none of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512.", wording.Clip(mechanism, 50)))
 	}
 }

@@ -237,7 +237,10 @@ func appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []ope
 		for _, p := range t.Partitions {
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 {
-					open = append(open, openProducer{HangingTransaction{TopicPartition{t.Topic, p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch}, a.LastTimestamp})
+					open = append(open, openProducer{
+						HangingTransaction{TopicPartition{t.Topic, p.Partition}, a.ProducerID, a.ProducerEpoch, a.CurrentTxnStartOffset, a.CoordinatorEpoch},
+						a.LastTimestamp,
+					})
 				}
 			}
 		}
@@ -282,7 +285,9 @@ func (t *Transactions) combine(known []*Transaction, prev *Transactions, open []
 			s = &Transaction{Coordinator: -1, Producer: o.Producer, Epoch: o.Epoch, Began: o.last}
 			byProducer[o.Producer] = s
 		}
-		s.Partitions = append(s.Partitions, TransactionPartition{TopicPartition: o.TopicPartition, From: o.From, Hanging: &o.HangingTransaction, Last: o.last})
+		s.Partitions = append(s.Partitions, TransactionPartition{
+			TopicPartition: o.TopicPartition, From: o.From, Hanging: &o.HangingTransaction, Last: o.last,
+		})
 	}
 	for _, s := range byProducer {
 		slices.SortFunc(s.Partitions, func(a, b TransactionPartition) int { return ComparePartitions(a.TopicPartition, b.TopicPartition) })
@@ -298,7 +303,9 @@ func (s *Transaction) Open() bool {
 // setStart records where a transaction starts in a partition. It returns false if the
 // transaction does not include the partition.
 func (s *Transaction) setStart(o openProducer) bool {
-	at, ok := slices.BinarySearchFunc(s.Partitions, o.TopicPartition, func(p TransactionPartition, at TopicPartition) int { return ComparePartitions(p.TopicPartition, at) })
+	at, ok := slices.BinarySearchFunc(s.Partitions, o.TopicPartition, func(p TransactionPartition, at TopicPartition) int {
+		return ComparePartitions(p.TopicPartition, at)
+	})
 	if ok {
 		s.Partitions[at].From = o.From
 	}
@@ -410,7 +417,10 @@ func (k *Cluster) LastTransaction(ctx context.Context, producer int64) (*Transac
 		if err != nil {
 			return nil, err
 		}
-		return nil, &failure.Error{Status: 404, Code: kerr.TransactionalIDNotFound.Message, Message: "No coordinator knows the producer id " + strconv.FormatInt(producer, 10) + ", and nothing of it is open."}
+		return nil, &failure.Error{
+			Status: 404, Code: kerr.TransactionalIDNotFound.Message,
+			Message: "No coordinator knows the producer id " + strconv.FormatInt(producer, 10) + ", and nothing of it is open.",
+		}
 	}
 	k.DescribeTransactions(ctx, found)
 	slices.SortFunc(found, func(a, b *Transaction) int { return cmp.Compare(b.Epoch, a.Epoch) })

@@ -29,9 +29,12 @@ func TestTransactionsOfSilentCoordinators(t *testing.T) {
 	}
 	// A transaction of the same producer in another partition does not explain it.
 	part := &Transactions{At: now, hangingSince: map[HangingTransaction]time.Time{}}
-	known := &Transaction{ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: TopicPartition{"t", 1}, From: -1}}}
+	known := &Transaction{
+		ID: "x", State: Ongoing, Producer: 7, Epoch: 1, Partitions: []TransactionPartition{{TopicPartition: TopicPartition{"t", 1}, From: -1}},
+	}
 	part.combine([]*Transaction{known}, before, []openProducer{o, {HangingTransaction{TopicPartition{"t", 1}, 7, 1, 9, 0}, 0}}, true)
-	if s := part.Get(7); s == nil || len(s.Partitions) != 2 || s.Partitions[0].Hanging == nil || s.Partitions[1].Hanging != nil || s.Partitions[1].From != 9 {
+	if s := part.Get(7); s == nil || len(s.Partitions) != 2 || s.Partitions[0].Hanging == nil || s.Partitions[1].Hanging != nil ||
+		s.Partitions[1].From != 9 {
 		t.Errorf("open %+v", part.Open)
 	}
 }

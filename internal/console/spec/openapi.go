@@ -47,7 +47,11 @@ func OpenAPI(root string, routes []Route) ([]byte, error) {
 		{"info", object{
 			{"title", "brolga console"},
 			{"version", "1"},
-			{"description", "What the web console does, for everyone. 64-bit numbers are text. Every answer that is not a success is a Failure. Requests that change something take ?dryRun=true, need Content-Type: application/json and come from the console's own origin or from no browser."},
+			{
+				"description", "What the web console does, for everyone. 64-bit numbers are text. Every answer that is not a success is a Failure. " +
+					"Requests that change something take ?dryRun=true, need Content-Type: " +
+					"application/json and come from the console's own origin or from no browser.",
+			},
 		}},
 		{"servers", []object{{{"url", "." + root}}}},
 		{"paths", paths(routes)},

@@ -28,15 +28,18 @@ type thing struct {
 
 func routes() []spec.Route {
 	return []spec.Route{
-		{Method: "GET", Path: "/a/{x}/b/{y}", ID: "getThing", Doc: "A thing.", Tag: "t", Form: spec.JSON, Query: reflect.TypeFor[inner](), Answer: reflect.TypeFor[thing]()},
-		{Method: "POST", Path: "/a/{x}/b/{y}", ID: "setThing", Doc: "Set it.", Tag: "t", Form: spec.JSON, Body: reflect.TypeFor[thing](), Answer: reflect.TypeFor[thing](), Changes: true},
+		{Method: "GET", Path: "/a/{x}/b/{y}", ID: "getThing", Doc: "A thing.", Tag: "t", Form: spec.JSON,
+			Query: reflect.TypeFor[inner](), Answer: reflect.TypeFor[thing]()},
+		{Method: "POST", Path: "/a/{x}/b/{y}", ID: "setThing", Doc: "Set it.", Tag: "t", Form: spec.JSON,
+			Body: reflect.TypeFor[thing](), Answer: reflect.TypeFor[thing](), Changes: true},
 	}
 }
 
 func TestTypeScript(t *testing.T) {
 	got := string(spec.TypeScript("/api", routes()))
 	for _, want := range []string{
-		"export interface thing {\n  /** Where. */\n  offset: Int64;\n  names: string[];\n  level?: Level;\n  maybe: number | null;\n  absent?: number;\n  map: Record<string, string>;\n  raw: unknown;\n  path: unknown[];\n}",
+		"export interface thing {\n  /** Where. */\n  offset: Int64;\n  names: string[];\n  level?: Level;\n" +
+			"  maybe: number | null;\n  absent?: number;\n  map: Record<string, string>;\n  raw: unknown;\n  path: unknown[];\n}",
 		`export type Level = "good" | "info" | "warning" | "bad";`,
 		`setThing: { method: "POST", path: "/a/{x}/b/{y}", form: "application/json", changes: true },`,
 		"getThing: { params: { x: string; y: string }; query: inner; body: undefined; answer: thing };",
@@ -76,7 +79,8 @@ func TestOpenAPI(t *testing.T) {
 		t.Errorf("get %+v", get)
 	}
 	s := doc.Components.Schemas["thing"]
-	if strings.Join(s.Required, " ") != "offset names maybe map raw path" || s.Properties["offset"]["format"] != "int64" || s.Properties["level"]["$ref"] != "#/components/schemas/Level" {
+	if strings.Join(s.Required, " ") != "offset names maybe map raw path" || s.Properties["offset"]["format"] != "int64" ||
+		s.Properties["level"]["$ref"] != "#/components/schemas/Level" {
 		t.Errorf("schema %+v", s)
 	}
 }

@@ -63,7 +63,8 @@ func TestForms(t *testing.T) {
 			}
 			continue
 		}
-		if !ok || h.Get("Content-Encoding") != c.encoding || h.Get("Content-Type") != c.kind || h.Get("Cache-Control") != c.cache || c.body != "" && w.Body.String() != c.body {
+		if !ok || h.Get("Content-Encoding") != c.encoding || h.Get("Content-Type") != c.kind || h.Get("Cache-Control") != c.cache ||
+			c.body != "" && w.Body.String() != c.body {
 			t.Errorf("%s for %q: %v %q %v", c.path, c.accepts, ok, w.Body, h)
 		}
 	}

@@ -109,7 +109,8 @@ func (p *Provider) asserted(assertion string) string {
 	defer p.mu.Unlock()
 	for _, key := range p.clients {
 		var claims jwt.Claims
-		if parsed.Claims(key, &claims) == nil && claims.ValidateWithLeeway(jwt.Expected{AnyAudience: jwt.Audience{p.TokenURL()}, Issuer: claims.Subject}, 0) == nil {
+		if parsed.Claims(key, &claims) == nil &&
+			claims.ValidateWithLeeway(jwt.Expected{AnyAudience: jwt.Audience{p.TokenURL()}, Issuer: claims.Subject}, 0) == nil {
 			return claims.Subject
 		}
 	}

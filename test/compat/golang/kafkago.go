@@ -10,7 +10,8 @@ import (
 )
 
 func produceKafkaGo(address, topic string, values [][]byte) error {
-	w := kafka.Writer{Addr: kafka.TCP(address), Topic: topic, RequiredAcks: kafka.RequireAll, AllowAutoTopicCreation: true, BatchTimeout: time.Millisecond,
+	w := kafka.Writer{Addr: kafka.TCP(address), Topic: topic, RequiredAcks: kafka.RequireAll, AllowAutoTopicCreation: true,
+		BatchTimeout: time.Millisecond,
 		Completion: func(written []kafka.Message, err error) {
 			for _, m := range written {
 				if err == nil {

@@ -60,15 +60,22 @@ func TestMetadataFromSnapshots(t *testing.T) {
 		later   bool
 		differs bool
 	}{
-		"whole":              {map[string][]byte{"00000000000000000000.log": topics(0, 6)}, 6, false, false},
-		"whole, a snapshot":  {map[string][]byte{"00000000000000000000.log": topics(0, 6), "00000000000000000003-0000000001.checkpoint": three}, 7, false, false},
-		"begins later":       {map[string][]byte{"00000000000000000003.log": topics(3, 6), "00000000000000000003-0000000001.checkpoint": three}, 4, true, false},
-		"begins before it":   {map[string][]byte{"00000000000000000002.log": topics(2, 6), "00000000000000000003-0000000001.checkpoint": three}, 4, true, false},
-		"no snapshot":        {map[string][]byte{"00000000000000000003.log": topics(3, 6)}, 0, true, false},
-		"a damaged one":      {map[string][]byte{"00000000000000000003.log": topics(3, 6), "00000000000000000003-0000000001.checkpoint": flipped}, 0, true, false},
-		"one half written":   {map[string][]byte{"00000000000000000000.log": topics(0, 6), "00000000000000000003-0000000001.checkpoint.part": three}, 6, false, false},
-		"one that lacks":     {map[string][]byte{"00000000000000000000.log": topics(0, 6), "00000000000000000003-0000000001.checkpoint": topics(0, 2)}, 7, false, true},
-		"begins with a lack": {map[string][]byte{"00000000000000000003.log": topics(3, 6), "00000000000000000003-0000000001.checkpoint": topics(0, 2)}, 4, true, true},
+		"whole": {map[string][]byte{"00000000000000000000.log": topics(0, 6)}, 6, false, false},
+		"whole, a snapshot": {map[string][]byte{"00000000000000000000.log": topics(0, 6), "00000000000000000003-0000000001.checkpoint": three},
+			7, false, false},
+		"begins later": {map[string][]byte{"00000000000000000003.log": topics(3, 6), "00000000000000000003-0000000001.checkpoint": three},
+			4, true, false},
+		"begins before it": {map[string][]byte{"00000000000000000002.log": topics(2, 6), "00000000000000000003-0000000001.checkpoint": three},
+			4, true, false},
+		"no snapshot": {map[string][]byte{"00000000000000000003.log": topics(3, 6)}, 0, true, false},
+		"a damaged one": {map[string][]byte{"00000000000000000003.log": topics(3, 6), "00000000000000000003-0000000001.checkpoint": flipped},
+			0, true, false},
+		"one half written": {map[string][]byte{"00000000000000000000.log": topics(0, 6),
+			"00000000000000000003-0000000001.checkpoint.part": three}, 6, false, false},
+		"one that lacks": {map[string][]byte{"00000000000000000000.log": topics(0, 6),
+			"00000000000000000003-0000000001.checkpoint": topics(0, 2)}, 7, false, true},
+		"begins with a lack": {map[string][]byte{"00000000000000000003.log": topics(3, 6),
+			"00000000000000000003-0000000001.checkpoint": topics(0, 2)}, 4, true, true},
 	} {
 		h := &history.History{}
 		for node, of := range []map[string][]byte{whole, c.files} {

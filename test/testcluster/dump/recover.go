@@ -31,7 +31,9 @@ func Recover(files vfs.FS, dataDir, clusterID string, node int32, when string, t
 		if !slices.Contains(topics, tp.Topic) {
 			continue
 		}
-		one := history.Recovery{Partition: history.Partition{Topic: tp.Topic, Number: tp.Partition}, Node: node, When: when, Synced: synced[tp.String()]}
+		one := history.Recovery{
+			Partition: history.Partition{Topic: tp.Topic, Number: tp.Partition}, Node: node, When: when, Synced: synced[tp.String()],
+		}
 		_, one.Refused = damaged[tp]
 		log, err := dirs.Get(tp)
 		switch {

@@ -19,14 +19,21 @@ func Checkers() []Checker {
 		{"I1 durability", Durability, true, (*History).Acked}, {"I2 offset identity", Identity, true, sights},
 		{"I3 no invention", Invention, false, polled}, {"I4 no duplicates", Duplicates, false, idempotent},
 		{"I5 order", Order, true, (*History).Acked}, {"I6 contiguous polls", Contiguity, true, ongoing},
-		{"I7 high watermark", Watermark, true, watermarks}, {"I8 no read then lost", ReadThenLost, true, func(h *History) int { return len(h.Polls) }},
+		{"I7 high watermark", Watermark, true, watermarks}, {"I8 no read then lost", ReadThenLost, true, func(h *History) int {
+			return len(h.Polls)
+		}},
 		{"I9 isolation", Isolation, true, endedTxns},
-		{"I11 fencing", Fencing, false, fencings}, {"I12 group offsets", GroupOffsets, true, fetchedCommits}, {"I15 replica equality", Replication, false, finalBatches},
+		{"I11 fencing", Fencing, false, fencings}, {"I12 group offsets", GroupOffsets, true, fetchedCommits},
+		{"I15 replica equality", Replication, false, finalBatches},
 		{"I16 one leader per epoch", Leadership, false, terms}, {"I17 metadata linearizable", Linearizability, false, changes},
-		{"I18 determinism", Determinism, false, repeated}, {"I19 recovery safety", RecoverySafety, false, func(h *History) int { return len(h.Recoveries) }},
+		{"I18 determinism", Determinism, false, repeated}, {"I19 recovery safety", RecoverySafety, false, func(h *History) int {
+			return len(h.Recoveries)
+		}},
 		{"I20 log start", LogStart, true, risen}, {"I21 topic identity", TopicIdentity, false, identified},
 		{"I24 liveness after heal", Liveness, false, awaited}, {"I25 hygiene", Hygiene, false, grownSamples},
-		{"I29 no record skipped", Skipped, true, func(h *History) int { return len(h.QueueStarts) }}, {"I30 nothing accepted comes again", ComesAgain, true, func(h *History) int { return len(h.Deliveries) }},
+		{"I29 no record skipped", Skipped, true, func(h *History) int {
+			return len(h.QueueStarts)
+		}}, {"I30 nothing accepted comes again", ComesAgain, true, func(h *History) int { return len(h.Deliveries) }},
 	}
 }
 

@@ -21,7 +21,8 @@ func GroupOffsets(h *History) []string {
 			}
 		}
 		if fetched.Offset < least || fetched.Offset > most {
-			f.add("group %s had %d for %v at %v, committed are %d to %d", fetched.Group, fetched.Offset, fetched.Partition, fetched.Invoked, least, most)
+			f.add("group %s had %d for %v at %v, committed are %d to %d",
+				fetched.Group, fetched.Offset, fetched.Partition, fetched.Invoked, least, most)
 		}
 	}
 	return f

@@ -33,7 +33,8 @@ func Liveness(h *History) []string {
 		}
 		tried[p.Partition] = p.Value
 		if took := p.Ended - p.Invoked; took > LeaderLimit {
-			f.add("%s was sent to %v at %v, all was healed at %v, and after %v it was not acknowledged", p.Value, p.Partition, p.Invoked, h.Healed, took)
+			f.add("%s was sent to %v at %v, all was healed at %v, and after %v it was not acknowledged",
+				p.Value, p.Partition, p.Invoked, h.Healed, took)
 		}
 	}
 	for p, value := range tried {

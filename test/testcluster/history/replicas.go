@@ -42,7 +42,8 @@ func between(r Replica, from, to int64) []Batch {
 func differ(a, b []Batch) string {
 	for i := range min(len(a), len(b)) {
 		if a[i].Hash != b[i].Hash {
-			return fmt.Sprintf("batch %d to %d of epoch %d, and %d to %d of epoch %d", a[i].Base, a[i].Last, a[i].Epoch, b[i].Base, b[i].Last, b[i].Epoch)
+			return fmt.Sprintf("batch %d to %d of epoch %d, and %d to %d of epoch %d",
+				a[i].Base, a[i].Last, a[i].Epoch, b[i].Base, b[i].Last, b[i].Epoch)
 		}
 	}
 	if len(a) != len(b) {

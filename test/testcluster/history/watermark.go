@@ -34,7 +34,8 @@ func Watermark(h *History) []string {
 	}
 	for _, s := range h.Shown {
 		if !s.Given {
-			f.add("%d told that %v is committed up to %d at %v, and does not have the record before that", s.Node, s.Partition, s.HighWatermark, s.At)
+			f.add("%d told that %v is committed up to %d at %v, and does not have the record before that",
+				s.Node, s.Partition, s.HighWatermark, s.At)
 		}
 	}
 	h.checkISR(&f)

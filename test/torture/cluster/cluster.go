@@ -87,7 +87,9 @@ func (n *Node) Format(args ...string) error {
 	if n.c.Secured {
 		args = append(args, "--add-scram", fmt.Sprintf("%s=[name=%s,password=%s]", mechanism, clientUser, password))
 	}
-	args = append([]string{"kafka-storage", "format", "--cluster-id", ClusterID, "--config", filepath.Join(n.Home, "server.properties")}, args...)
+	args = append([]string{
+		"kafka-storage", "format", "--cluster-id", ClusterID, "--config", filepath.Join(n.Home, "server.properties"),
+	}, args...)
 	out, err := exec.Command(n.c.Binary, args...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("format node %d: %w: %s", n.ID, err, out)

@@ -31,7 +31,8 @@ func createNetwork(nodes int) error {
 	script := "link add br0 type bridge\naddr add " + clients + "/24 dev br0\nlink set br0 up\n"
 	for id := 1; id <= nodes; id++ {
 		ns := namespace(id)
-		script += fmt.Sprintf("netns add %s\nlink add v%d type veth peer name eth0 netns %s\nlink set v%d master br0\nlink set v%d up\n", ns, id, ns, id, id)
+		script += fmt.Sprintf("netns add %s\nlink add v%d type veth peer name eth0 netns %s\nlink set v%d master br0\nlink set v%d up\n",
+			ns, id, ns, id, id)
 	}
 	if err := runIP("", script); err != nil {
 		return err

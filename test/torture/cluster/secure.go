@@ -42,7 +42,8 @@ func (a *authority) issue(name string, hosts ...net.IP) (*authority, error) {
 		return nil, err
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name}, IPAddresses: hosts, BasicConstraintsValid: true, IsCA: a == nil,
+		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: name}, IPAddresses: hosts,
+		BasicConstraintsValid: true, IsCA: a == nil,
 		// Faults change the clocks of nodes by years.
 		NotBefore: time.Now().AddDate(-20, 0, 0), NotAfter: time.Now().AddDate(20, 0, 0),
 	}

@@ -12,7 +12,8 @@ import (
 func TestDescriptors(t *testing.T) {
 	links := t.TempDir()
 	for i, to := range []string{
-		"socket:[1]", "anon_inode:[eventpoll]", "/dev/null", "/d/log/a.log", "/d/log/b.log", "/d/log/a.log", "/d/log/c.log (deleted)", "/d/logs/x",
+		"socket:[1]", "anon_inode:[eventpoll]", "/dev/null", "/d/log/a.log", "/d/log/b.log", "/d/log/a.log",
+		"/d/log/c.log (deleted)", "/d/logs/x",
 	} {
 		if err := os.Symlink(to, filepath.Join(links, fmt.Sprint(i))); err != nil {
 			t.Fatal(err)

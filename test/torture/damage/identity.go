@@ -25,8 +25,12 @@ func identities() []kind {
 		kind{"quorum-cut", Quorum, Refuses, cutQuorum},
 		kind{"quorum-index-deleted", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("*.index", remove) }},
 		kind{"quorum-index-corrupt", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("*.index", corrupt) }},
-		kind{"quorum-epochs-deleted", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("leader-epoch-checkpoint", remove) }},
-		kind{"quorum-epochs-corrupt", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("leader-epoch-checkpoint", corrupt) }},
+		kind{"quorum-epochs-deleted", Quorum, Harmless, func(d *directory) (string, error) {
+			return d.quorumFile("leader-epoch-checkpoint", remove)
+		}},
+		kind{"quorum-epochs-corrupt", Quorum, Harmless, func(d *directory) (string, error) {
+			return d.quorumFile("leader-epoch-checkpoint", corrupt)
+		}},
 		kind{"quorum-snapshot-corrupt", Quorum, Harmless, func(d *directory) (string, error) { return d.quorumFile("*.checkpoint", corrupt) }},
 	)
 }

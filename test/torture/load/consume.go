@@ -24,7 +24,8 @@ func (l *Load) startAt(offset kgo.Offset) map[string]map[int32]kgo.Offset {
 
 // runReader reads all new records.
 func (l *Load) runReader() {
-	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().At(0))), kgo.FetchMaxWait(500*time.Millisecond), kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.KeepRetryableFetchErrors())
+	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().At(0))), kgo.FetchMaxWait(500*time.Millisecond),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.KeepRetryableFetchErrors())
 	defer client.Close()
 	next := map[int32]int64{}
 	for l.ctx.Err() == nil {
@@ -57,7 +58,10 @@ func (l *Load) recordPoll(consumer string, session int, fetches kgo.Fetches, at 
 	l.H.Record(func(h *history.History) {
 		fetches.EachRecord(func(r *kgo.Record) {
 			next[r.Partition] = r.Offset + 1
-			h.Polls = append(h.Polls, history.Poll{Partition: l.partitionOf(r.Partition), Consumer: consumer, Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: at, Session: session})
+			h.Polls = append(h.Polls, history.Poll{
+				Partition: l.partitionOf(r.Partition), Consumer: consumer, Offset: r.Offset, Epoch: r.LeaderEpoch,
+				Value: string(r.Value), At: at, Session: session,
+			})
 		})
 	})
 }

@@ -57,7 +57,8 @@ func (l *Load) lastEnds(admin *kadm.Client) (map[int32]int64, error) {
 
 // readAll reads everything up to the given end offsets.
 func (l *Load) readAll(ends map[int32]int64) error {
-	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().AtStart())), kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchMaxWait(500*time.Millisecond))
+	client := l.client(kgo.ConsumePartitions(l.startAt(kgo.NewOffset().AtStart())), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		kgo.FetchMaxWait(500*time.Millisecond))
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), finishLimit)
 	defer cancel()
@@ -68,7 +69,10 @@ func (l *Load) readAll(ends map[int32]int64) error {
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			next[r.Partition] = r.Offset + 1
-			l.H.Final = append(l.H.Final, history.Poll{Partition: l.partitionOf(r.Partition), Consumer: "the last read", Offset: r.Offset, Epoch: r.LeaderEpoch, Value: string(r.Value), At: l.now()})
+			l.H.Final = append(l.H.Final, history.Poll{
+				Partition: l.partitionOf(r.Partition), Consumer: "the last read", Offset: r.Offset, Epoch: r.LeaderEpoch,
+				Value: string(r.Value), At: l.now(),
+			})
 		})
 	}
 	return nil

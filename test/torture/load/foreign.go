@@ -55,7 +55,8 @@ func foreignCommand(library, dir, topic string, seeds []string) (*exec.Cmd, erro
 		args, needs = []string{python, filepath.Join(dir, "programs", "produce.py")}, []string{python}
 	case Java:
 		jars := filepath.Join(peers, "java/target/broker")
-		args, needs = []string{"java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-Dlog4j2.configurationFile=" + filepath.Join(dir, "programs", "log4j2.properties"),
+		args, needs = []string{"java", "-Xmx128m", "-XX:TieredStopAtLevel=1",
+			"-Dlog4j2.configurationFile=" + filepath.Join(dir, "programs", "log4j2.properties"),
 			"-cp", jars + "/*", filepath.Join(dir, "programs", "Produce.java")}, []string{jars}
 	default:
 		return nil, fmt.Errorf("unknown library %s", library)
@@ -73,7 +74,9 @@ func (l *Load) foreign() (*foreignClient, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &foreignClient{cmd: cmd, name: fmt.Sprint(history.Idempotent, "-", l.Library, l.names.Add(1)), pending: map[string]func(history.Outcome, int64){}}
+	f := &foreignClient{
+		cmd: cmd, name: fmt.Sprint(history.Idempotent, "-", l.Library, l.names.Add(1)), pending: map[string]func(history.Outcome, int64){},
+	}
 	if f.in, err = cmd.StdinPipe(); err != nil {
 		return nil, err
 	}

@@ -119,7 +119,9 @@ func (l *Load) requestCommitted(admin *kadm.Client, group string) bool {
 	ended, whole := l.now(), true
 	l.H.Record(func(h *history.History) {
 		for p := range l.Partitions {
-			one := history.Commit{Partition: l.partitionOf(p), Group: group, Fetched: true, Offset: -1, Invoked: invoked, Ended: ended, Outcome: history.OK}
+			one := history.Commit{
+				Partition: l.partitionOf(p), Group: group, Fetched: true, Offset: -1, Invoked: invoked, Ended: ended, Outcome: history.OK,
+			}
 			if o, ok := committed.Lookup(l.Topic, p); ok {
 				if o.Err != nil {
 					whole = false

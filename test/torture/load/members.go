@@ -52,8 +52,10 @@ func (l *Load) startMembers() {
 
 // runMember consumes as one member until its life is over. After the faults it stays.
 func (l *Load) runMember(life time.Duration) {
-	member := l.client(kgo.ConsumerGroup(MembersGroup), kgo.ConsumeTopics(l.Topic), kgo.DisableAutoCommit(), kgo.FetchMaxWait(500*time.Millisecond),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Balancers(kgo.RangeBalancer()), kgo.ServerSideBalancer(), kgo.BlockRebalanceOnPoll())
+	member := l.client(kgo.ConsumerGroup(MembersGroup), kgo.ConsumeTopics(l.Topic), kgo.DisableAutoCommit(),
+		kgo.FetchMaxWait(500*time.Millisecond),
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.Balancers(kgo.RangeBalancer()), kgo.ServerSideBalancer(),
+		kgo.BlockRebalanceOnPoll())
 	defer member.CloseAllowingRebalance()
 	committer := l.client(kgo.MaxVersions(kversion.V3_8_0()), kgo.RequestRetries(0), kgo.RequestTimeoutOverhead(commitLimit))
 	defer committer.Close()
@@ -73,7 +75,8 @@ func (l *Load) runMember(life time.Duration) {
 // runForeignMember runs the consumer of another library. It prints a line when it begins to commit an
 // offset and another with the outcome, both with the time.
 func (l *Load) runForeignMember() error {
-	cmd := exec.CommandContext(l.ctx, "test/compat/python/venv/bin/python", filepath.Join(l.Logs, "programs", "consume.py"), strings.Join(l.Seeds, ","), l.Topic, MembersGroup)
+	cmd := exec.CommandContext(l.ctx, "test/compat/python/venv/bin/python", filepath.Join(l.Logs, "programs", "consume.py"),
+		strings.Join(l.Seeds, ","), l.Topic, MembersGroup)
 	log, err := os.Create(filepath.Join(l.Logs, "member.log"))
 	if err != nil {
 		return err
@@ -107,7 +110,9 @@ func (l *Load) recordCommits(out io.Reader) error {
 		l.H.Record(func(h *history.History) {
 			if outcome == "?" {
 				place = len(h.Commits)
-				h.Commits = append(h.Commits, history.Commit{Partition: l.partitionOf(partition), Group: MembersGroup, Offset: offset, Invoked: at, Ended: at})
+				h.Commits = append(h.Commits, history.Commit{
+					Partition: l.partitionOf(partition), Group: MembersGroup, Offset: offset, Invoked: at, Ended: at,
+				})
 				return
 			}
 			if h.Commits[place].Ended = at; outcome == "ok" {
@@ -147,7 +152,8 @@ func (l *Load) CheckSettled(ctx context.Context, client *kgo.Client) error {
 		least, most, all = min(least, n), max(most, n), all+n
 	}
 	if g.State != "Stable" || g.Epoch != g.AssignmentEpoch || len(g.Members) != l.members || all != int(l.Partitions) || most-least > 1 {
-		return fmt.Errorf("group %s is %s in epoch %d with targets of %d, its %d members have %d partitions, from %d to %d", MembersGroup, g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), all, least, most)
+		return fmt.Errorf("group %s is %s in epoch %d with targets of %d, its %d members have %d partitions, from %d to %d",
+			MembersGroup, g.State, g.Epoch, g.AssignmentEpoch, len(g.Members), all, least, most)
 	}
 	return nil
 }

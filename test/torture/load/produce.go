@@ -76,14 +76,15 @@ func (p *producer) send(partition int32) {
 	learn := p.l.invoke(p.name, partition, value, !p.weak)
 	// The end of the producer must not cancel records in flight, as their outcome would then be
 	// unknown.
-	p.client.Produce(context.Background(), &kgo.Record{Topic: p.l.Topic, Partition: partition, Value: []byte(value)}, func(r *kgo.Record, err error) {
-		if err != nil {
-			learn(history.Unknown, 0)
-			p.die()
-			return
-		}
-		learn(history.OK, r.Offset)
-	})
+	p.client.Produce(context.Background(), &kgo.Record{Topic: p.l.Topic, Partition: partition, Value: []byte(value)},
+		func(r *kgo.Record, err error) {
+			if err != nil {
+				learn(history.Unknown, 0)
+				p.die()
+				return
+			}
+			learn(history.OK, r.Offset)
+		})
 }
 
 // invoke records that a value is being sent and returns a function that records the outcome.
@@ -92,7 +93,9 @@ func (l *Load) invoke(producer string, partition int32, value string, promise bo
 	var index int
 	l.H.Record(func(h *history.History) {
 		index = len(h.Produces)
-		h.Produces = append(h.Produces, history.Produce{Partition: l.partitionOf(partition), Producer: producer, Value: value, Invoked: l.now(), Anew: l.Library == Librdkafka})
+		h.Produces = append(h.Produces, history.Produce{
+			Partition: l.partitionOf(partition), Producer: producer, Value: value, Invoked: l.now(), Anew: l.Library == Librdkafka,
+		})
 	})
 	if !promise {
 		return func(history.Outcome, int64) {}

@@ -77,7 +77,8 @@ func (l *Load) runSharer(life time.Duration, crashes bool) {
 	alive, crash := context.WithCancel(context.Background())
 	defer crash()
 	s := &sharer{l: l, name: fmt.Sprint("sharer", l.names.Add(1)), refused: map[int32]bool{}}
-	s.client = l.client(kgo.ShareGroup(QueueGroup), kgo.ConsumeTopics(l.Topic), kgo.FetchMaxWait(500*time.Millisecond), kgo.WithHooks(&s.fetches),
+	s.client = l.client(kgo.ShareGroup(QueueGroup), kgo.ConsumeTopics(l.Topic), kgo.FetchMaxWait(500*time.Millisecond),
+		kgo.WithHooks(&s.fetches),
 		kgo.ShareAckCallback(s.answered), kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
 			if alive.Err() != nil {
 				return nil, alive.Err()
@@ -111,8 +112,9 @@ func (s *sharer) receive(records []*kgo.Record) int {
 		place = len(h.Deliveries)
 		for _, r := range records {
 			decoded := r.AcquisitionDeadline().Add(-QueueLock)
-			h.Deliveries = append(h.Deliveries, history.Delivery{Partition: s.l.partitionOf(r.Partition), Group: QueueGroup, Member: s.name, Offset: r.Offset,
-				Asked: s.fetches.sentBefore(decoded).Sub(s.l.Begin.Round(0)), At: at})
+			h.Deliveries = append(h.Deliveries,
+				history.Delivery{Partition: s.l.partitionOf(r.Partition), Group: QueueGroup, Member: s.name, Offset: r.Offset,
+					Asked: s.fetches.sentBefore(decoded).Sub(s.l.Begin.Round(0)), At: at})
 		}
 	})
 	return place
@@ -236,7 +238,9 @@ func (l *Load) requestQueue(admin *kadm.Client) (map[int32]kadm.ShareOffset, err
 	l.H.Record(func(h *history.History) {
 		for p, o := range offsets {
 			if o.StartOffset >= 0 {
-				h.QueueStarts = append(h.QueueStarts, history.QueueStart{Partition: l.partitionOf(p), Group: QueueGroup, Offset: o.StartOffset, Invoked: invoked, Ended: ended})
+				h.QueueStarts = append(h.QueueStarts, history.QueueStart{
+					Partition: l.partitionOf(p), Group: QueueGroup, Offset: o.StartOffset, Invoked: invoked, Ended: ended,
+				})
 			}
 		}
 	})

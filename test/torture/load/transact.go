@@ -128,7 +128,10 @@ func (l *Load) readCommitted(fetches kgo.Fetches, into *[]history.Poll, next map
 				next[r.Partition] = r.Offset + 1
 			}
 			if !r.Attrs.IsControl() {
-				*into = append(*into, history.Poll{Partition: history.Partition{Topic: TxnTopic, Number: r.Partition}, Consumer: "committed", Offset: r.Offset, Value: string(r.Value), At: l.now()})
+				*into = append(*into, history.Poll{
+					Partition: history.Partition{Topic: TxnTopic, Number: r.Partition}, Consumer: "committed", Offset: r.Offset,
+					Value: string(r.Value), At: l.now(),
+				})
 			}
 		})
 	})
@@ -152,7 +155,8 @@ func (l *Load) finishTransactions(admin *kadm.Client) error {
 			ends[p], open = o.Offset, open || at.Offset != o.Offset
 		}
 		if time.Since(begin) > finishLimit {
-			return fmt.Errorf("I10: a transaction is open %v after its producer has gone: %w", time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("%v of %v", stable[TxnTopic], ends)))
+			return fmt.Errorf("I10: a transaction is open %v after its producer has gone: %w",
+				time.Since(begin).Round(time.Second), errors.Join(err, fmt.Errorf("%v of %v", stable[TxnTopic], ends)))
 		}
 		if open {
 			time.Sleep(200 * time.Millisecond)

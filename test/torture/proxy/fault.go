@@ -83,7 +83,8 @@ type Counts struct {
 }
 
 func (c Counts) String() string {
-	return fmt.Sprintf("%d connections, %d frames, %d bytes; delayed %d, held %d, sliced %d, overtaken %d, swallowed %d bytes, cut %d, closed late %d",
+	return fmt.Sprintf("%d connections, %d frames, %d bytes; "+
+		"delayed %d, held %d, sliced %d, overtaken %d, swallowed %d bytes, cut %d, closed late %d",
 		c.Connections, c.Frames, c.Bytes, c.Delayed, c.Held, c.Sliced, c.Overtaken, c.Swallowed, c.Cut, c.ClosedLate)
 }
 

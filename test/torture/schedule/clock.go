@@ -41,7 +41,10 @@ func clockFaults() []kind {
 
 // randomOffset returns an offset between a second and ten years in either direction.
 func randomOffset(rng *rand.Rand) time.Duration {
-	sizes := []time.Duration{time.Second, 11 * time.Second, time.Minute, time.Hour, 26 * time.Hour, 8 * 24 * time.Hour, 400 * 24 * time.Hour, 10 * 365 * 24 * time.Hour}
+	sizes := []time.Duration{
+		time.Second, 11 * time.Second, time.Minute, time.Hour, 26 * time.Hour, 8 * 24 * time.Hour, 400 * 24 * time.Hour,
+		10 * 365 * 24 * time.Hour,
+	}
 	d := sizes[rng.IntN(len(sizes))]
 	if rng.IntN(2) == 0 {
 		return -d
@@ -67,7 +70,8 @@ func (w *World) wrongClock(ctx context.Context, rng *rand.Rand, k int, steps []t
 	for _, n := range nodes {
 		err = errors.Join(err, w.setClock(n, 0))
 	}
-	return fmt.Sprintf("the clocks of %s were wrong by up to %v, %d steps", names(nodes), max(steps[0].Abs(), steps[len(steps)-1].Abs()), len(steps)), err == nil, err
+	return fmt.Sprintf("the clocks of %s were wrong by up to %v, %d steps",
+		names(nodes), max(steps[0].Abs(), steps[len(steps)-1].Abs()), len(steps)), err == nil, err
 }
 
 func (w *World) setClock(n *cluster.Node, offset time.Duration) error {

@@ -16,18 +16,19 @@ import (
 func damageFaults() []kind {
 	var all []kind
 	for _, family := range []damage.Family{damage.Tail, damage.Auxiliary, damage.Flip, damage.Loss, damage.Identity, damage.Quorum} {
-		all = append(all, kind{"damage", "damage-" + string(family), laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-			if err := w.awaitInSync(ctx); err != nil {
-				return "", false, err
-			}
-			n, err := w.reserveRandom(rng)
-			if err != nil {
-				return "", false, err
-			}
-			defer w.release(n)
-			of := damage.InFamily(family)
-			return w.damageNode(ctx, rng, n, of[rng.IntN(len(of))])
-		}})
+		all = append(all, kind{"damage", "damage-" + string(family),
+			laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
+				if err := w.awaitInSync(ctx); err != nil {
+					return "", false, err
+				}
+				n, err := w.reserveRandom(rng)
+				if err != nil {
+					return "", false, err
+				}
+				defer w.release(n)
+				of := damage.InFamily(family)
+				return w.damageNode(ctx, rng, n, of[rng.IntN(len(of))])
+			}})
 	}
 	return all
 }

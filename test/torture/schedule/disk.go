@@ -47,7 +47,9 @@ func diskFaults() []kind {
 
 // diskFault prepares a disk fault of one node. It may cost the node its page cache, so all
 // other replicas must be in sync.
-func diskFault(fault func(ctx context.Context, w *World, rng *rand.Rand, n *cluster.Node) (string, bool, error)) func(context.Context, *World, *rand.Rand) (string, bool, error) {
+func diskFault(
+	fault func(ctx context.Context, w *World, rng *rand.Rand, n *cluster.Node) (string, bool, error),
+) func(context.Context, *World, *rand.Rand) (string, bool, error) {
 	return func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		if err := w.awaitInSync(ctx); err != nil {
 			return "", false, err

@@ -40,7 +40,9 @@ func operationErrors() []kind {
 			}
 			defer w.release(n)
 			n.Unwatch()
-			how := faults.Disk{Operations: []string{"write", "write,sync", "all"}[rng.IntN(3)], How: "EIO", Part: []string{"all", "data"}[rng.IntN(2)]}
+			how := faults.Disk{
+				Operations: []string{"write", "write,sync", "all"}[rng.IntN(3)], How: "EIO", Part: []string{"all", "data"}[rng.IntN(2)],
+			}
 			err = w.control(n).SetDiskFault(how)
 			sleep(ctx, randomDuration(rng, time.Second, 6*time.Second))
 			hit, mendErr := w.control(n).ClearDiskFault()

@@ -17,15 +17,16 @@ import (
 func diskHangs() []kind {
 	var all []kind
 	for _, role := range []string{"controller", "leader", "follower", "coordinator"} {
-		all = append(all, kind{"hang", "disk-hangs-" + role, laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
-			n, err := w.reserveRole(ctx, rng, role)
-			if err != nil {
-				return "", false, err
-			}
-			defer w.release(n)
-			ops := []string{"all", "sync", "write", "write,sync", "read,open", "dir"}[rng.IntN(6)]
-			return w.hang(ctx, rng, n, faults.Disk{Operations: ops, How: "hang", Part: part(rng)})
-		}})
+		all = append(all, kind{"hang", "disk-hangs-" + role,
+			laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
+				n, err := w.reserveRole(ctx, rng, role)
+				if err != nil {
+					return "", false, err
+				}
+				defer w.release(n)
+				ops := []string{"all", "sync", "write", "write,sync", "read,open", "dir"}[rng.IntN(6)]
+				return w.hang(ctx, rng, n, faults.Disk{Operations: ops, How: "hang", Part: part(rng)})
+			}})
 	}
 	return append(all, kind{"hang", "slow-disks", laneNodes, func(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 		nodes, err := w.reserveSome(rng, 1+rng.IntN(len(w.Cluster.Nodes)))
@@ -33,7 +34,10 @@ func diskHangs() []kind {
 			return "", false, err
 		}
 		defer w.release(nodes...)
-		how := faults.Disk{Operations: []string{"sync", "write,sync"}[rng.IntN(2)], How: randomDuration(rng, 10*time.Millisecond, 1500*time.Millisecond).String(), Part: part(rng)}
+		how := faults.Disk{
+			Operations: []string{"sync", "write,sync"}[rng.IntN(2)], How: randomDuration(rng, 10*time.Millisecond, 1500*time.Millisecond).String(),
+			Part: part(rng),
+		}
 		hit, err := w.causeDiskFault(ctx, nodes, how, randomDuration(rng, 3*time.Second, 15*time.Second))
 		return fmt.Sprintf("files of %s: %v, %d operations", names(nodes), how, hit), hit > 0, err
 	}})
@@ -58,7 +62,8 @@ func (w *World) hang(ctx context.Context, rng *rand.Rand, n *cluster.Node, how f
 	cancel()
 	took := time.Since(began)
 	if took > changeLimit && ctx.Err() == nil {
-		w.ReportViolation("I24 liveness: the next change of the metadata took %.1fs while the disk of node %d hung (%v): %v", took.Seconds(), n.ID, how, err)
+		w.ReportViolation("I24 liveness: the next change of the metadata took %.1fs while the disk of node %d hung (%v): %v",
+			took.Seconds(), n.ID, how, err)
 	}
 	sleep(ctx, time.Until(until))
 	hit, err := w.control(n).ClearDiskFault()

@@ -82,7 +82,8 @@ func linkFault(name string, choose func(rng *rand.Rand) proxy.Fault) kind {
 			w.Proxy.Heal(f)
 		}
 		what := [...]string{fmt.Sprint("node ", node), listener, "all"}[scope]
-		if what = fmt.Sprintf("%s, seen at %d of %d fronts%s", what, effective, len(fronts), holdText(fault)); effective == 0 && len(fault.Holds) > 0 {
+		if what = fmt.Sprintf("%s, seen at %d of %d fronts%s", what, effective, len(fronts), holdText(fault)); effective == 0 &&
+			len(fault.Holds) > 0 {
 			return "", false, fmt.Errorf("%w: %s", errMissed, what) // nobody used this API
 		}
 		return what, effective > 0, nil

@@ -42,7 +42,9 @@ type Nemesis struct {
 
 // kinds returns all kinds of faults.
 func kinds() []kind {
-	return slices.Concat(kills(), pauses(), partitions(), slowLinks(), powerLosses(), diskFaults(), damageFaults(), clockFaults(), rollingRestarts(), quorumFaults(), reassignments(), topicChanges(), linkFaults(), diskHangs(), operationErrors(), scarceResources(), farLinks())
+	return slices.Concat(kills(), pauses(), partitions(), slowLinks(), powerLosses(), diskFaults(), damageFaults(), clockFaults(),
+		rollingRestarts(), quorumFaults(), reassignments(), topicChanges(), linkFaults(), diskHangs(), operationErrors(),
+		scarceResources(), farLinks())
 }
 
 // Families returns the names that FAULTS= accepts.

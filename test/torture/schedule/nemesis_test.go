@@ -92,7 +92,10 @@ func TestKinds(t *testing.T) {
 			t.Errorf("%s on lane %s", k.name, k.lane)
 		}
 	}
-	for _, want := range []string{"kill", "pause", "partition", "slow", "power", "blackout", "full", "eio", "damage", "clock", "rolling", "upgrade", "quorum", "reassign", "topics", "proxy"} {
+	for _, want := range []string{
+		"kill", "pause", "partition", "slow", "power", "blackout", "full", "eio", "damage", "clock", "rolling", "upgrade",
+		"quorum", "reassign", "topics", "proxy",
+	} {
 		if !slices.Contains(Families(), want) {
 			t.Errorf("no family %s", want)
 		}

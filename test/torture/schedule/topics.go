@@ -145,7 +145,9 @@ func flip(ctx context.Context, w *World, rng *rand.Rand) (string, bool, error) {
 	}
 	one := choices[rng.IntN(len(choices))]
 	err := retry(limited, func(ctx context.Context) error {
-		resp, err := w.Admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{{Op: kadm.SetConfig, Name: one[0], Value: kadm.StringPtr(one[1])}}, w.Topic)
+		resp, err := w.Admin.AlterTopicConfigs(ctx, []kadm.AlterConfig{
+			{Op: kadm.SetConfig, Name: one[0], Value: kadm.StringPtr(one[1])},
+		}, w.Topic)
 		if err == nil && len(resp) == 1 {
 			err = resp[0].Err
 		}
