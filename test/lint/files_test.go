@@ -19,21 +19,30 @@ func TestNoLargeFiles(t *testing.T) {
 
 // Lock files and scripts must work on every machine.
 func TestNoLocalPathsOrRegistryHosts(t *testing.T) {
-	// The patterns are assembled so that this file does not match them.
-	join := func(parts ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(parts, "")) }
-	forbidden := map[string]*regexp.Regexp{
-		"a path of one machine":  join(`(^|[^a-zA-Z0-9_.])/(wo`, `rk|ro`, `ot|home/[a-z]+)/`),
-		"the host of a registry": join(`repo1?\.mav`, `en|proxy\.gol`, `ang|registry\.npm`, `js|py`, `pi\.org|deb\.deb`, `ian\.org`),
+	// Each pattern begins with a literal, which keeps the search fast. The brackets keep it from matching itself.
+	var forbidden []*regexp.Regexp
+	for _, pattern := range []string{
+		`/work[/]`, `/root[/]`, `/home/[a-z]+/`,
+		`repo1?[.]maven`, `proxy[.]golang`, `registry[.]npmjs`, `pypi[.]org`, `deb[.]debian[.]org`,
+	} {
+		forbidden = append(forbidden, regexp.MustCompile(pattern))
 	}
 	for _, path := range tracked(t) {
 		text := readTracked(t, path)
 		if strings.Contains(path, "/testdata/") || strings.IndexByte(text, 0) >= 0 {
 			continue // recordings and binary files
 		}
-		for what, re := range forbidden {
-			if m := re.FindStringIndex(text); m != nil {
-				t.Errorf("%s:%d: %s: %q", path, 1+strings.Count(text[:m[0]], "\n"), what, text[m[0]:m[1]])
+		for _, re := range forbidden {
+			for _, m := range re.FindAllStringIndex(text, -1) {
+				if text[m[0]] != '/' || startsPath(text, m[0]) {
+					t.Errorf("%s:%d: %q is specific to one machine", path, 1+strings.Count(text[:m[0]], "\n"), text[m[0]:m[1]])
+				}
 			}
 		}
 	}
 }
+
+var pathCharacter = regexp.MustCompile(`[A-Za-z0-9_./-]`)
+
+// startsPath reports whether text[i] is not the continuation of a path or URL.
+func startsPath(text string, i int) bool { return i == 0 || !pathCharacter.MatchString(text[i-1:i]) }

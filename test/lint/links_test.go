@@ -18,7 +18,7 @@ var (
 	// quotedPath matches a source file mentioned in a document, such as `replica/isr.go`.
 	quotedPath = regexp.MustCompile("`([A-Za-z0-9_][A-Za-z0-9_./-]*\\.(?:go|tsx?))`")
 	// namedDocument matches a document mentioned in plain text.
-	namedDocument = regexp.MustCompile(`(?:^|[^A-Za-z0-9_./-])(docs/[A-Za-z0-9_./-]+\.[a-z]+)`)
+	namedDocument = regexp.MustCompile(`docs/[A-Za-z0-9_./-]+\.[a-z]+`)
 )
 
 // TestLinks: the targets of all links in documents exist, including headings.
@@ -65,9 +65,10 @@ func TestNamedFilesExist(t *testing.T) {
 		if strings.IndexByte(text, 0) >= 0 {
 			continue
 		}
-		for _, m := range namedDocument.FindAllStringSubmatch(text, -1) {
-			if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
-				t.Errorf("%s names %s, which is not there", file, m[1])
+		for _, m := range namedDocument.FindAllStringIndex(text, -1) {
+			name := text[m[0]:m[1]]
+			if _, err := os.Stat(filepath.Join(root, name)); err != nil && startsPath(text, m[0]) {
+				t.Errorf("%s names %s, which is not there", file, name)
 			}
 		}
 		if !isDocument(file) {

@@ -72,9 +72,15 @@ func tracked(t *testing.T) []string {
 	return files
 }
 
-// sources parses all Go files.
+// parsed is the result of sources, whose callers do not run in parallel.
+var parsed []source
+
+// sources parses all Go files, once.
 func sources(t *testing.T) []source {
 	t.Helper()
+	if parsed != nil {
+		return parsed
+	}
 	var all []source
 	files := token.NewFileSet()
 	for _, path := range tracked(t) {
@@ -87,13 +93,13 @@ func sources(t *testing.T) []source {
 		}
 		syntax, err := parser.ParseFile(files, path, text, parser.ParseComments|parser.SkipObjectResolution)
 		if err != nil {
-			t.Errorf("%v", err)
-			continue
+			t.Fatal(err)
 		}
 		all = append(all, source{path, syntax, files})
 	}
 	if len(all) < 50 {
 		t.Fatalf("only %d Go files found", len(all))
 	}
+	parsed = all
 	return all
 }
