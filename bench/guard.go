@@ -32,7 +32,7 @@ const (
 	guardAttempts = 3
 )
 
-// guarded returns the rows that CI checks. Each is compared as a ratio to the floor in the
+// guarded are the rows that make bench-guard checks. Each is compared as a ratio to the floor in the
 // same run, which hardly depends on the speed of the machine.
 var guarded = []string{"a1", "a4", "a5", "a6", "b1", "b2", "d", "e1"}
 

@@ -119,12 +119,15 @@ func TestValuesAreKafkas(t *testing.T) {
 // startupDifferences are the rows for which brolga intentionally differs from Kafka.
 var startupDifferences = map[string]string{
 	// A combined node without a configured quorum is a quorum of its own.
-	"process.roles=broker,controller " +
-		";; node.id=1": "ok",
-	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER":                                                   "error controller.listener.names must contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
-	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER ;; listeners=PLAINTEXT://:9092,CONTROLLER://:9093": "ok",
-	"combined ;; " +
-		"controller.quorum.voters=": "ok",
+	"process.roles=broker,controller ;; node.id=1": "ok",
+	"combined ;; controller.quorum.voters=":        "ok",
+
+	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER": "error controller.listener.names must " +
+		"contain at least one value appearing in the 'listeners' configuration when running the KRaft controller role",
+
+	"process.roles=broker,controller ;; node.id=1 ;; controller.listener.names=CONTROLLER ;; " +
+		"listeners=PLAINTEXT://:9092,CONTROLLER://:9093": "ok",
+
 	// The error names the key in the file, not its synonym.
 	"combined ;; node.id=x": "error Invalid value x for configuration node.id: Not a number of type INT",
 	// Invalid port numbers are rejected before the ports are opened.

@@ -67,10 +67,11 @@ func TestConsumerConfigMistakes(t *testing.T) {
 }
 
 func TestBalancers(t *testing.T) {
+	const pkg = "org.apache.kafka.clients.consumer."
 	for classes, want := range map[string]string{
-		"": "range cooperative-sticky",
-		"org.apache.kafka.clients.consumer.RoundRobinAssignor":                                                          "roundrobin",
-		"org.apache.kafka.clients.consumer.StickyAssignor, org.apache.kafka.clients.consumer.CooperativeStickyAssignor": "sticky cooperative-sticky",
+		"":                         "range cooperative-sticky",
+		pkg + "RoundRobinAssignor": "roundrobin",
+		pkg + "StickyAssignor, " + pkg + "CooperativeStickyAssignor": "sticky cooperative-sticky",
 	} {
 		list, err := balancers(classes)
 		got := ""
