@@ -10,7 +10,8 @@ EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console controller daemon group logdir logging membership node oauth \
 	peer quorum replica security server shard share txn) ./test/testcluster
-INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/lab ./test/upgrade ./test/torture/cluster ./test/torture/disk
+INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/lab ./test/upgrade ./test/harness \
+	./test/torture/cluster ./test/torture/disk
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
 	mutants mutants-keys fuzz simulate-new bench-guard vulncheck
@@ -50,7 +51,7 @@ test-race: build
 ## test-integration: clusters, upgrades, real clients, the tools' golden output, four browser flows
 test-integration: build
 	$(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 4 -timeout 20m
-	$(GOTEST) -tags faults -run '^(TestFaultyClock|TestWrongDisk)$$' ./internal/daemon
+	$(GOTEST) -tags faults ./internal/daemon
 	$(EXTERNAL) ./test/console -timeout 10m -run '^($(BROWSER_FLOWS))$$'
 
 ## smoke: one torture round and one Compose file
@@ -70,9 +71,9 @@ test-full: build
 
 ## test-race-full: all in-process tests under the race detector
 test-race-full: build
-	BROLGA_TEST_FULL=1 CGO_ENABLED=1 $(WITH_BINARY) $(GOTEST) -race -timeout 120m ./...
+	CGO_ENABLED=1 $(WITH_BINARY) $(GOTEST) -race -timeout 120m ./...
 
-## test-integration-full: the integration tests with all clients; COMPAT_TARGET=kafka runs them against Kafka
+## test-integration-full: the integration tests including the slow ones; COMPAT_TARGET=kafka runs them against Kafka
 test-integration-full: build
 	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 3 -timeout 60m
 

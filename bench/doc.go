@@ -3,7 +3,7 @@
 //
 //	bench [-brolga bin/brolga] [-pairs 5] [row …]   the table (make bench)
 //	bench kafka [-pairs 5] [-warm 1m] [row …]       beside Apache Kafka (make bench-kafka)
-//	bench guard                                     what CI runs (make bench-guard)
+//	bench guard                                     compares with baseline.json (make bench-guard)
 //	bench guard -record [-pairs 5]                  prints a new baseline.json
 //	bench floor -addr HOST:PORT -dir DIR            the floor itself (-leader: a follower)
 //

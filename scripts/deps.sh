@@ -21,10 +21,12 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root/test/compat"
 
 # program COMMAND PACKAGE…: installs the packages unless the command exists.
-program() {
+program() { command -v "$1" >/dev/null || packages "$@"; }
+
+# packages WHAT PACKAGE…: installs the packages that provide WHAT.
+packages() {
   local command=$1 sudo=()
   shift
-  command -v "$command" >/dev/null && return
   [ "$(id -u)" = 0 ] || sudo=(sudo)
   echo "deps: installing $*"
   if ! { "${sudo[@]}" apt-get update -qq &&
@@ -88,7 +90,10 @@ profiles() { # directory profile…
 }
 
 node_modules() { # directory
-  program npm npm
+  if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null; then
+    echo "deps: install Node.js 20.19 or later with npm; Debian 12's is too old" >&2
+    exit 1
+  fi
   once "$1/node_modules/.stamp" "$(digest "$1/package-lock.json")" npm --prefix "$1" ci --loglevel error --ignore-scripts --no-audit --no-fund
 }
 
@@ -110,7 +115,7 @@ install_lint() {
 install_kafka() { profiles java broker tools connect streams old testcontainers; }
 
 install_python() {
-  program python3 python3 python3-venv
+  python3 -c 'import ensurepip' 2>/dev/null || packages "Python's venv" python3 python3-venv
   once python/venv/.stamp "$(digest python/requirements.txt)" venv
 }
 

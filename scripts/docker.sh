@@ -15,7 +15,10 @@ state=${TMPDIR:-/tmp}/brolga-docker
 base=debian:bookworm-slim
 
 apt_install() { # packages…
-  if ! { apt-get update && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } >>"$state/apt.log" 2>&1; then
+  local sudo=()
+  [ "$(id -u)" = 0 ] || sudo=(sudo)
+  if ! { "${sudo[@]}" apt-get update &&
+    "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } >>"$state/apt.log" 2>&1; then
     echo "cannot install $*: $(tail -n 1 "$state/apt.log")" >&2
     return 1
   fi

@@ -17,7 +17,7 @@ go mod tidy -diff
 bin/tools/golangci-lint run
 # The build constraints that golangci-lint does not see. go test checks the other generated files.
 go vet ./internal/daemon
-GOOS=darwin GOARCH=arm64 go build ./cmd/... ./internal/...
+GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/brolga
 bin/tools/actionlint
 $biome ci --error-on-warnings
 scripts/console.sh check

@@ -1,17 +1,35 @@
 #!/usr/bin/env bash
-# Runs tests that start external processes. If at most ten tests and subtests fail, they run once
-# more, and those that pass then are printed as flaky. Panics and time-outs are not run again.
+# Runs tests that start external processes. If at most three tests fail, they run once more, and
+# are printed as flaky if they pass then. Nothing else is retried: a build error, a panic, a
+# time-out, a killed process, a failing TestMain and a run without tests all fail at once.
 #
 #   scripts/test-external.sh 'PACKAGE…' [go test flags]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-packages=$1
+read -ra packages <<<"$1"
 shift
-report=$(mktemp)
-trap 'rm -f "$report"' EXIT
+events=$(mktemp) # the output of go test -json
+trap 'rm -f "$events"' EXIT
 
-go tool gotestsum --format-hide-empty-pkg --packages "$packages" \
-  --rerun-fails=1 --rerun-fails-max-failures 10 --rerun-fails-run-root-test --rerun-fails-report "$report" \
-  -- -trimpath -tags integration -count=1 "$@"
-sed 's/^/FLAKY, fix it next: /' "$report"
+run() {
+  go tool gotestsum --format-hide-empty-pkg --jsonfile "$events" -- -trimpath -tags integration -count=1 "$@" || return
+  grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no test has run" >&2; return 2; }
+}
+
+status=0
+run "$@" "${packages[@]}" || status=$?
+[ $status = 1 ] || exit $status
+
+mapfile -t failed_packages < <(sed -n 's/.*"Action":"fail","Package":"\([^"]*\)","Elapsed".*/\1/p' "$events")
+mapfile -t failed_tests < <(sed -n 's|.*"Action":"fail","Package":"\([^"]*\)","Test":"\([^"/]*\)".*|\1 \2|p' "$events")
+((${#failed_tests[@]} >= 1 && ${#failed_tests[@]} <= 3)) || exit 1
+for package in "${failed_packages[@]}"; do
+  # A test binary prints this line only if it has run all of its tests.
+  grep -qF "\"Package\":\"$package\",\"Output\":\"FAIL\\n\"" "$events" || exit 1
+done
+
+for failed in "${failed_tests[@]}"; do
+  run "$@" -run "^${failed#* }\$" "${failed% *}"
+  echo "FLAKY, fix it next: $failed"
+done

@@ -27,7 +27,7 @@ round() { # seed faults [flag…]
 [ $# -gt 0 ] || set -- 1 2 3 4
 for number in "$@"; do
   if [[ $number = [23] && $(id -u) != 0 ]]; then
-    echo "torture: skipping round $number: network faults and power losses need root"
+    failed+=("round $number needs root for network faults and power losses")
     continue
   fi
   case $number in

@@ -39,6 +39,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
       - if: matrix.deps
         run: make deps DEPS='${{ matrix.deps }}'
       - run: make ${{ matrix.target }}

@@ -20,4 +20,7 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make nightly
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+      - run: sudo env "PATH=$PATH" CI=true make nightly # network faults and power losses need root

@@ -24,7 +24,7 @@ func TestBadInputRowsAreTested(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tests := testsOfRooms(t)
+	tests := allTests(t)
 	row := regexp.MustCompile(`(?m)^\| ([0-9]+) \| .+ \| .+ \| (.+) \|$`)
 	seen := map[int]bool{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
@@ -53,8 +53,8 @@ func TestBadInputRowsAreTested(t *testing.T) {
 	}
 }
 
-// testsOfRooms returns the names of all tests as room.TestName.
-func testsOfRooms(t *testing.T) map[string]bool {
+// allTests returns the names of all tests as package.TestName.
+func allTests(t *testing.T) map[string]bool {
 	t.Helper()
 	tests := map[string]bool{}
 	for _, s := range sources(t) {

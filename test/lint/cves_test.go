@@ -14,7 +14,7 @@ func TestHolesOfOthersAreTested(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tests := testsOfRooms(t)
+	tests := allTests(t)
 	row := regexp.MustCompile(`(?m)^\| (CVE-[^|]+|without a number) \| .+ \| (.*) \|$`)
 	rows := row.FindAllStringSubmatch(string(text), -1)
 	if len(rows) < 15 {

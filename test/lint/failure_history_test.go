@@ -33,7 +33,7 @@ func TestFailureHistoryIsTested(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tests := testsOfRooms(t)
+	tests := allTests(t)
 	row := regexp.MustCompile(`(?m)^\| ([^|]+) \| [^|]+ \| ([^|]+) \|$`)
 	quoted := regexp.MustCompile("`([a-z]+\\.Test[A-Za-z0-9]+)`")
 	named, faults := map[string]bool{}, map[string]bool{}

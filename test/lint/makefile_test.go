@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -35,6 +36,20 @@ func TestTargetsAreThere(t *testing.T) {
 	for _, name := range declared {
 		if !rules[name] {
 			t.Errorf("there is no rule for %s", name)
+		}
+	}
+}
+
+// go test succeeds if -run matches nothing, so a renamed test would silently leave its target.
+func TestMakefileNamesExistingTests(t *testing.T) {
+	var tests []string
+	for name := range allTests(t) {
+		_, name, _ = strings.Cut(name, ".")
+		tests = append(tests, name)
+	}
+	for _, name := range regexp.MustCompile(`\bTest[A-Z]\w*`).FindAllString(readTracked(t, "Makefile"), -1) {
+		if !slices.Contains(tests, name) {
+			t.Errorf("the Makefile names %s, which does not exist", name)
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -30,7 +31,10 @@ func Binary(t *testing.T) string {
 			return
 		}
 		built = filepath.Join(dir, "brolga")
-		out, err := exec.Command("go", "build", "-o", built, "github.com/brolga-io/brolga/cmd/brolga").CombinedOutput()
+		if buildErr = listSources(); buildErr != nil {
+			return
+		}
+		out, err := exec.Command("go", "build", "-o", built, mainPackage).CombinedOutput()
 		if err != nil {
 			buildErr = &exec.Error{Name: "go build: " + string(out), Err: err}
 		}
@@ -47,4 +51,21 @@ func Main(m *testing.M) {
 	if built != "" {
 		_ = os.RemoveAll(filepath.Dir(built))
 	}
+}
+
+const mainPackage = "github.com/brolga-io/brolga/cmd/brolga"
+
+// listSources reads the source directories of the binary. go test caches a result until something
+// that the test process has opened changes, and does not see what a child process compiles.
+func listSources() error {
+	dirs, err := exec.Command("go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}", mainPackage).Output()
+	if err != nil {
+		return err
+	}
+	for dir := range strings.Lines(string(dirs)) {
+		if _, err := os.ReadDir(strings.TrimSuffix(dir, "\n")); err != nil {
+			return err
+		}
+	}
+	return nil
 }
