@@ -10,7 +10,7 @@ EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
 RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console controller daemon group logdir logging membership node oauth \
 	peer quorum replica security server shard share txn) ./test/testcluster
-INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/lab ./test/upgrade ./test/harness \
+INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/harness \
 	./test/torture/cluster ./test/torture/disk
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork
 NIGHTLY = test-full test-race-full test-integration-full test-browser test-apps test-images torture-short \
@@ -73,9 +73,9 @@ test-full: build
 test-race-full: build
 	CGO_ENABLED=1 $(WITH_BINARY) $(GOTEST) -race -timeout 120m ./...
 
-## test-integration-full: the integration tests including the slow ones; COMPAT_TARGET=kafka runs them against Kafka
+## test-integration-full: the integration tests with all clients, releases and comparisons with Kafka; COMPAT_TARGET=kafka runs them against Kafka
 test-integration-full: build
-	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES)' -parallel 3 -timeout 60m
+	BROLGA_TEST_FULL=1 $(EXTERNAL) '$(INTEGRATION_PACKAGES) ./test/lab' -parallel 3 -timeout 60m
 
 ## test-browser: all browser tests of the console
 test-browser: build

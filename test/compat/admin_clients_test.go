@@ -16,7 +16,7 @@ import (
 func TestAdminClients(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
-	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
+	for _, c := range harness.Sample(harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()) {
 		t.Run(c.Name(), func(t *testing.T) {
 			given, fresh, group := "given-"+c.Name(), "fresh-"+c.Name(), "readers-"+c.Name()
 			harness.CreateTopic(t, b.Address, given, 1)

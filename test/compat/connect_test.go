@@ -88,6 +88,7 @@ func (p *pipe) awaitLines(t *testing.T) {
 // Connect's standalone worker creates the topic and copies lines from file to file. After a
 // restart of the worker or the broker it continues where it stopped.
 func TestConnectStandalone(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t)
 	p := newPipe(t, b)

@@ -67,6 +67,7 @@ type groupValue struct {
 // Kafka's kafka-dump-log can decode the records that the group coordinator writes: offsets and
 // classic groups.
 func TestKafkaDumpsOurGroups(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	harness.CreateTopic(t, b.Address, "read", 3)

@@ -49,6 +49,7 @@ func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) [
 // Kafka's kafka-dump-log can read every file of a partition, and shows the same records as
 // clients get.
 func TestKafkaDumpsOurFiles(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	d := fillDisk(t, b)

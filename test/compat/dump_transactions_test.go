@@ -17,6 +17,7 @@ import (
 // Kafka's kafka-dump-log can decode the records that the transaction coordinator writes: each
 // state of a transactional id, with the partitions of an open transaction.
 func TestKafkaDumpsOurTransactions(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	b := harness.Start(t, diskOverrides...)
 	harness.CreateTopic(t, b.Address, "orders", 1)

@@ -19,6 +19,7 @@ import (
 
 // brolga can use partition directories that Apache Kafka has written and closed.
 func TestOpensKafkasDirectories(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	from, to := harness.StartKafka(t, diskOverrides...), harness.Start(t, diskOverrides...)
 	d := fillDisk(t, from)
@@ -33,6 +34,7 @@ func TestOpensKafkasDirectories(t *testing.T) {
 // Apache Kafka can use partition directories that brolga has written and closed, and finds
 // nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	from, to := harness.Start(t, diskOverrides...), harness.StartKafka(t, diskOverrides...)
 	d := fillDisk(t, from)

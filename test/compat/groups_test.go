@@ -75,7 +75,7 @@ func awaitRecords(t *testing.T, members []*harness.Member, prefix string, n int)
 func TestGroupSplitsAndRejoins(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
-	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()} {
+	for _, c := range harness.Sample(harness.Java(), harness.OldJava(), harness.Librdkafka(), harness.KafkaJS()) {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic, group := "split-"+c.Name(), "group-"+c.Name()
 			harness.CreateTopic(t, b.Address, topic, 4)

@@ -78,7 +78,7 @@ func TestRecordsComeBack(t *testing.T) {
 func TestNullHeader(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
-	for _, writer := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka(), harness.OldJava()} {
+	for _, writer := range harness.Sample(harness.Franz{}, harness.Java(), harness.Librdkafka(), harness.OldJava()) {
 		topic := "null-header-" + writer.Name()
 		harness.CreateTopic(t, b.Address, topic, 1)
 		sent := harness.Record{

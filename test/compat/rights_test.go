@@ -199,6 +199,7 @@ func (u *underTest) answers(t *testing.T, keys []int16, n names) map[string]stri
 // TestRightsBesideKafka asks brolga and Apache Kafka for everything that brolga serves, under the
 // same ACLs: none, each one alone, and each one taken back from somebody who may do all else.
 func TestRightsBesideKafka(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	keys, oldest := servedToClients(t)
 	sides := []*underTest{startWithRights(t, "brolga", harness.Start, oldest), startWithRights(t, "kafka", harness.StartKafka, oldest)}

@@ -70,7 +70,7 @@ func mustTalk(t *testing.T, c harness.Client, address, topic string, props []str
 func TestClientsOverTLS(t *testing.T) {
 	t.Parallel()
 	b, at := secured(t, []string{"SSL"}, "ssl.client.auth=required", "inter.broker.listener.name=SSL")
-	for _, c := range []harness.Client{harness.Java(), harness.OldJava(), harness.Librdkafka()} {
+	for _, c := range harness.Sample(harness.Java(), harness.OldJava(), harness.Librdkafka()) {
 		t.Run(c.Name(), func(t *testing.T) {
 			topic := "tls-" + c.Name()
 			harness.CreateTopic(t, b.Address, topic, 1)

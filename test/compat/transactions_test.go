@@ -33,7 +33,7 @@ func TestExactlyOnce(t *testing.T) {
 			c.Transform(t, b.Address, harness.Transformation{
 				Count: len(records), Group: "copier-" + c.Name(), From: "orders", To: copied, TransactionalID: c.Name(),
 			})
-			for _, reader := range []harness.Client{harness.Java(), harness.Librdkafka(), harness.OldJava()} {
+			for _, reader := range harness.Sample(harness.Java(), harness.Librdkafka(), harness.OldJava()) {
 				got := harness.Values(reader.Consume(t, b.Address, "", []string{copied}, len(records), "isolation.level=read_committed"))
 				if slices.Sort(got); !slices.Equal(got, want) {
 					t.Errorf("%s reads %v", reader.Name(), got)

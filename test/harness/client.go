@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -46,10 +47,14 @@ type Ack struct {
 // clientLimit is the timeout for a call of a client.
 const clientLimit = 90 * time.Second
 
-// Clients returns all clients: franz-go, the Java clients, librdkafka, kafkajs, and the Java
+// Clients returns a Sample of franz-go, the Java clients, librdkafka, kafkajs, and the Java
 // clients of Kafka 3.1.
-func Clients() []Client {
-	return []Client{Franz{}, Java(), Librdkafka(), KafkaJS(), OldJava()}
+func Clients() []Client { return Sample(Franz{}, Java(), Librdkafka(), KafkaJS(), OldJava()) }
+
+// Sample returns the clients of a test matrix. Unless Full, it leaves out the Java clients of
+// Kafka 3.1, because starting JVMs is most of what these tests cost.
+func Sample(clients ...Client) []Client {
+	return slices.DeleteFunc(clients, func(c Client) bool { return !Full() && c.Name() == OldJava().Name() })
 }
 
 // Send produces records and fails the test unless all are accepted.

@@ -32,10 +32,13 @@ func Missing(t testing.TB, what string) {
 	t.Fatalf("%s is not installed; run make deps", what)
 }
 
-// NightlyOnly skips a test that is too slow for CI, unless BROLGA_TEST_FULL=1 as in make nightly.
+// Full reports whether slow tests and full matrices run: BROLGA_TEST_FULL=1, as in make nightly.
+func Full() bool { return os.Getenv("BROLGA_TEST_FULL") == "1" }
+
+// NightlyOnly skips a test that is too slow for CI, unless Full.
 func NightlyOnly(t testing.TB) {
 	t.Helper()
-	if os.Getenv("BROLGA_TEST_FULL") != "1" {
+	if !Full() {
 		t.Skip("runs in make nightly (BROLGA_TEST_FULL=1)")
 	}
 }

@@ -9,6 +9,7 @@ import (
 )
 
 func TestToolsPrintTheSameAsKafkas(t *testing.T) {
+	harness.NightlyOnly(t)
 	t.Parallel()
 	compare(t, runPartsCAndD(t, harness.BrolgaTools()), runPartsCAndD(t, harness.JavaTools()))
 }

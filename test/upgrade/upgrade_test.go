@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,13 +35,18 @@ func TestRollingUpgrade(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
-		if release := strings.TrimSpace(line); release != "" && release[0] != '#' {
-			t.Run(release, func(t *testing.T) {
-				t.Parallel()
-				upgrade(t, olderBinary(t, release), harness.Binary(t))
-			})
-		}
+	releases := regexp.MustCompile(`(?m)^[^#\s]+`).FindAllString(string(text), -1)
+	if len(releases) == 0 {
+		t.Fatal("releases.txt names no release")
+	}
+	for i, release := range releases {
+		t.Run(release, func(t *testing.T) {
+			if i < len(releases)-1 {
+				harness.NightlyOnly(t)
+			}
+			t.Parallel()
+			upgrade(t, olderBinary(t, release), harness.Binary(t))
+		})
 	}
 }
 
