@@ -4,12 +4,12 @@ GO ?= go
 
 # The tests are compiled like the binary, so that they share the build cache and need no C compiler.
 export CGO_ENABLED := 0
-GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg -- -trimpath -count=1
+GOTEST = $(GO) tool gotestsum --format-hide-empty-pkg --hide-summary skipped -- -trimpath -count=1
 WITH_BINARY = BROLGA="$(CURDIR)/bin/brolga"
 EXTERNAL = $(WITH_BINARY) scripts/test-external.sh
 
-RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console controller daemon group logdir logging membership node oauth \
-	peer quorum replica security server shard share txn) ./test/testcluster
+RACE_PACKAGES = $(patsubst %,./internal/%/...,api commitlog console container controller daemon group lab logdir logging \
+	membership node oauth peer quorum replica security server shard share txn) ./test/testcluster
 INTEGRATION_PACKAGES = ./test/compat ./test/cluster ./internal/cli ./test/upgrade ./test/harness \
 	./test/torture/cluster ./test/torture/disk
 BROWSER_FLOWS = TestPartBOfTheLab|TestLab|TestSecured|TestDailyWork

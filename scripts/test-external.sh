@@ -13,7 +13,7 @@ events=$(mktemp) # the output of go test -json
 trap 'rm -f "$events"' EXIT
 
 run() {
-  go tool gotestsum --format-hide-empty-pkg --jsonfile "$events" -- -trimpath -tags integration -count=1 "$@" || return
+  go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$events" -- -trimpath -tags integration -count=1 "$@" || return
   grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no test has run" >&2; return 2; }
 }
 

@@ -333,6 +333,9 @@ func replayBatches(b []byte, txns *cleanedTxns, state map[string]string, visit f
 // TestPowerLossAtEveryOperationOfCompactions simulates a power loss at each modifying file
 // operation of the script, and examines several possible states of the disk.
 func TestPowerLossAtEveryOperationOfCompactions(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	f := newCompactLife(t)
 	if err := f.script(); err != nil {
 		t.Fatal(err)

@@ -282,6 +282,9 @@ func (f *randomLife) losePowerAgain(base *vfs.Mem, op int) {
 // random script. BROLGA_CRASH_SCRIPTS sets the number of scripts, and makes it examine all
 // possible disks and not only a third.
 func TestPowerLossAtEveryOperationOfRandomScripts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	scripts, err := strconv.Atoi(os.Getenv("BROLGA_CRASH_SCRIPTS"))
 	for seed := range max(scripts, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

@@ -197,6 +197,9 @@ func (f *life) goOn(w *world, l *Log, what string) {
 // TestPowerLossAtEveryOperation simulates a power loss at each modifying file operation of the
 // script, and examines several possible states of the disk.
 func TestPowerLossAtEveryOperation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	f := newLife(t)
 	if err := f.script(); err != nil {
 		t.Fatal(err)

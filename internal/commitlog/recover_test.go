@@ -270,6 +270,9 @@ func TestLegacyFormatsAreNotCut(t *testing.T) {
 // in pairs, after a kill and after a clean stop (KAFKA-6324, KAFKA-13603, KAFKA-13098). The
 // log must be the same as before.
 func TestAuxiliaryFiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	ways := map[string]func(w *world, name string){
 		"remove": func(w *world, name string) {
 			if err := w.mem.Remove(filepath.Join(testDir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {

@@ -10,6 +10,9 @@ import (
 // not. The exception is a leader epoch that has become larger: it only contradicts later
 // batches, and in the last epoch there are none.
 func TestVerifyFindsEveryFlippedBit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	w := filled(t)
 	l := w.open(recoveryPoint(30))
 	read := 0

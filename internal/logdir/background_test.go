@@ -111,6 +111,9 @@ func TestFlusherRests(t *testing.T) {
 // TestFlushOfManyBytes: logs with much unsynced data, or with flush.ms, are synced before the
 // interval is over.
 func TestFlushOfManyBytes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.cfg.NewTicker = nil

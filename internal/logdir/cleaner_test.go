@@ -156,6 +156,9 @@ func values(t testing.TB, l *commitlog.Log) map[string]string {
 // TestOffsetCommitsStaySmall commits the offsets of three groups a million times, in the same
 // format as a group coordinator, with some restarts.
 func TestOffsetCommitsStaySmall(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	const commits, every = 1_000_000, 20_000
 	w := newCleanerWorld(t)
 	w.open()

@@ -286,6 +286,9 @@ func (f *crashLife) compare(l *commitlog.Log, owed *promise, what string) {
 // TestPowerLossAtEveryOperation simulates a power loss at every file operation of a script
 // with 200 steps. BROLGA_CRASH_SCRIPTS sets the number of scripts, which is 1 by default.
 func TestPowerLossAtEveryOperation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	scripts, _ := strconv.Atoi(os.Getenv("BROLGA_CRASH_SCRIPTS"))
 	for seed := range max(scripts, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

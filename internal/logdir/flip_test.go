@@ -203,6 +203,9 @@ func files(t *testing.T, mem *vfs.Mem, dir string) map[string][]byte {
 // TestFlippedBytes flips one bit in each byte of every file in a data directory, one at a
 // time, after a clean stop and after a kill. Then it reads everything.
 func TestFlippedBytes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
 			w := flipWorld(t, clean)

@@ -14,6 +14,9 @@ import (
 // Rows 83 to 88 of the list of bad inputs: metadata, configs and security.
 
 func TestMetadataServesManyUnknownNames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	n := startForBadInput(t)
 	defer n.stop()
 	n.everyVersion(wire.APIKeyMetadata, func(version int16) {

@@ -298,6 +298,9 @@ func (r *running) mustBeMember(group string, m *wire.JoinGroupResponse) {
 }
 
 func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	n := startForGroups(t)
 	defer n.stop()
 	huge := make([]byte, 50<<20)

@@ -29,6 +29,9 @@ type crash struct {
 // TestFirstStartSurvivesPowerLoss loses power before every operation that changes a file, from the first start
 // of a node to its shutdown. The next start must succeed and keep everything that clients have seen.
 func TestFirstStartSurvivesPowerLoss(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	t.Parallel()
 	crashes, clusterID := crashesOfFirstStart(t)
 	during := 0

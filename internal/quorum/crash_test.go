@@ -148,6 +148,9 @@ func (l *life) check(t *testing.T, node *node) bool {
 // A single voter is killed at each of its file operations. Whatever survives, it starts again,
 // has every acknowledged record, and never leads in the same epoch twice.
 func TestAloneIsKilledAtEveryOperation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	for _, torn := range []bool{false, true} {
 		for at := 1; ; at++ {
 			done := false
@@ -191,6 +194,9 @@ func killAloneAt(t *testing.T, at int, torn bool) bool {
 // A follower is killed at each operation while it replaces its last entries by those of a new
 // leader, or by that leader's snapshot. Then it comes back.
 func TestFollowerIsKilledAtEveryOperation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	for _, snapshots := range []int{0, keptSnapshots + 1} {
 		for at := 1; ; at++ {
 			done := false

@@ -84,6 +84,9 @@ func filesOf(t *testing.T, mem *vfs.Mem) map[string][]byte {
 // else. After a kill, the hard state does not know that the last entries were synced. There a
 // flipped bit looks like an incomplete write, and the log is truncated.
 func TestFlippedBytes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("too slow for the race tier")
+	}
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { flipEach(t, clean) })
