@@ -1,6 +1,7 @@
 package clitest
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -34,7 +35,7 @@ func Binary(t *testing.T) string {
 		if buildErr = listSources(); buildErr != nil {
 			return
 		}
-		out, err := exec.Command("go", "build", "-o", built, mainPackage).CombinedOutput()
+		out, err := exec.Command("go", "build", "-buildvcs=false", "-o", built, mainPackage).CombinedOutput()
 		if err != nil {
 			buildErr = &exec.Error{Name: "go build: " + string(out), Err: err}
 		}
@@ -58,9 +59,10 @@ const mainPackage = "github.com/brolga-io/brolga/cmd/brolga"
 // listSources reads the source directories of the binary. go test caches a result until something
 // that the test process has opened changes, and does not see what a child process compiles.
 func listSources() error {
-	dirs, err := exec.Command("go", "list", "-deps", "-f", "{{if and .Module .Module.Main}}{{.Dir}}{{end}}", mainPackage).Output()
+	const ownDirs = "{{if and .Module .Module.Main}}{{.Dir}}{{end}}"
+	dirs, err := exec.Command("go", "list", "-buildvcs=false", "-deps", "-f", ownDirs, mainPackage).Output()
 	if err != nil {
-		return err
+		return fmt.Errorf("go list: %w", err)
 	}
 	for dir := range strings.Lines(string(dirs)) {
 		if _, err := os.ReadDir(strings.TrimSuffix(dir, "\n")); err != nil {
