@@ -23,6 +23,9 @@ func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
 		b.topic("t", 1)
+		// Every request reuses the state of the previous one, which a pool does only by chance.
+		run := &produceRun{api: b.api}
+		b.api.runs.New = func() any { return run }
 		c := b.client()
 		var session wire.FetchResponse
 		for _, want := range []wire.ErrorCode{wire.None, wire.TopicAuthorizationFailed} {
