@@ -51,7 +51,7 @@ linters:
           arguments: [disable-stuttering-check]
         - name: package-comments
         - name: file-length-limit
-          arguments: [{ max: 600, skip-comments: true, skip-blank-lines: true }]
+          arguments: [{ max: 600 }]
     staticcheck:
       checks:
         - all
