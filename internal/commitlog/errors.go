@@ -40,6 +40,8 @@ var (
 	// ErrInvalidBatch: a fetched or staged batch is malformed or fails its CRC. The cause is a
 	// *batch.Error.
 	ErrInvalidBatch = errors.New("invalid batch")
+	// ErrTruncated: the log was truncated after a Slice was returned, and no longer has its batches.
+	ErrTruncated = errors.New("the log was truncated during the read")
 	// ErrClosed: the log was closed or deleted.
 	ErrClosed = errors.New("log is closed")
 )

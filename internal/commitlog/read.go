@@ -36,6 +36,29 @@ func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 	}
 }
 
+// ReadCommitted is Read for a read_committed consumer. It stops at the last stable offset and also
+// returns the aborted transactions that overlap the slice. Both come from the same set of segments:
+// retention, compaction, truncation and directory moves wait for the call.
+func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, []AbortedTxn, error) {
+	l.layoutMu.RLock()
+	defer l.layoutMu.RUnlock()
+	// A truncation may have removed a marker since the caller computed maxOffset.
+	stable, err := l.LastStableOffset(maxOffset)
+	if err != nil {
+		return Slice{}, nil, err
+	}
+	s, err := l.Read(offset, maxBytes, stable, minOneBatch)
+	if err != nil || s.Len() == 0 {
+		return s, nil, err
+	}
+	aborted, err := l.collectAborted(offset, s.NextOffset)
+	if err != nil {
+		s.Release()
+		return Slice{}, nil, err
+	}
+	return s, aborted, nil
+}
+
 // maxRereads is how often a read starts again because of vanishing segments, before it assumes
 // another problem.
 const maxRereads = 100
@@ -105,7 +128,7 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 		// follows.
 		v.l.seen.put(v.s, q.offset, v.end, v.size)
 		keep = true
-		return Slice{h: h, pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
+		return Slice{h: h, seg: v.s, pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
 	}
 	first, pos, ok, err := v.l.locate(v.s, h.f, q.offset, v.size)
 	if err != nil || !ok {
@@ -120,7 +143,7 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	}
 	v.l.seen.put(v.s, q.offset, next, to)
 	keep = true
-	return Slice{h: h, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
+	return Slice{h: h, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
 }
 
 // includesAll reports whether a read from pos may return everything that follows, without

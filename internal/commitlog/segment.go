@@ -17,6 +17,14 @@ type segment struct {
 	ix  atomic.Pointer[indexes]
 
 	aborts atomic.Pointer[txnEntries] // its transaction index, if that was read: see readTxnIndex
+
+	cut atomic.Pointer[segmentCut] // set before its file is truncated
+}
+
+// segmentCut tells the slices of a segment that its file was truncated and may have been overwritten.
+type segmentCut struct {
+	pos  int64    // size of the file after the truncation
+	next *segment // the value that uses the file from then on; nil if nothing was kept
 }
 
 func newSegment(base, size int64) *segment {

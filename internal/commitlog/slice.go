@@ -8,9 +8,11 @@ import (
 )
 
 // Slice is a run of whole batches in one segment. It keeps the file open until Release, even
-// if the segment is deleted.
+// if the segment is deleted. If a truncation removes any of its batches, reading it fails with
+// ErrTruncated.
 type Slice struct {
 	h   *handle
+	seg *segment
 	pos int64
 	n   int
 
@@ -24,6 +26,21 @@ type Slice struct {
 // Len returns the number of bytes.
 func (s *Slice) Len() int { return s.n }
 
+// truncated reports whether the file may no longer hold the slice's batches. Check it after reading.
+func (s *Slice) truncated() bool {
+	for seg := s.seg; seg != nil; {
+		cut := seg.cut.Load()
+		if cut == nil {
+			return false
+		}
+		if cut.pos < s.pos+int64(s.n) {
+			return true
+		}
+		seg = cut.next
+	}
+	return false
+}
+
 // ReadAt reads from the slice; off counts from its start.
 func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 || off >= int64(s.n) {
@@ -34,6 +51,9 @@ func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 		p = p[:int64(s.n)-off]
 	}
 	n, err := s.h.f.ReadAt(p, s.pos+off)
+	if s.truncated() {
+		return 0, ErrTruncated
+	}
 	if err == nil && short {
 		err = io.EOF
 	}
@@ -45,7 +65,11 @@ func (s *Slice) CopyTo(dst []byte) error {
 	if s.n == 0 {
 		return nil
 	}
-	return vfs.ReadFull(s.h.f, dst[:s.n], s.pos)
+	err := vfs.ReadFull(s.h.f, dst[:s.n], s.pos)
+	if s.truncated() {
+		return ErrTruncated
+	}
+	return err
 }
 
 // Bytes returns a copy of the content.
@@ -54,9 +78,10 @@ func (s *Slice) Bytes() ([]byte, error) {
 	return b, s.CopyTo(b)
 }
 
-// File returns the file and the range in it for sendfile; f is nil if there is no real file.
+// File returns the file and the range in it for sendfile; f is nil if there is no real file, or
+// if the slice was truncated.
 func (s *Slice) File() (f *os.File, off int64, n int) {
-	if s.h == nil {
+	if s.h == nil || s.truncated() {
 		return nil, 0, 0
 	}
 	return s.h.f.OSFile(), s.pos, s.n

@@ -111,6 +111,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	old := list[i]
 	s := newSegment(old.base, pos)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
+	old.cut.Store(&segmentCut{pos: pos, next: s})
 	l.noteTruncation(end)
 	l.segments.Store(&keep)
 	l.next = end
@@ -219,6 +220,7 @@ func (l *Log) replaceSegmentsLocked(list []*segment, offset int64) (*segment, er
 			others = append(others, s)
 			continue
 		}
+		s.cut.Store(&segmentCut{})
 		if err := l.truncateFile(s, 0); err != nil {
 			return nil, l.failLocked("truncate", err)
 		}

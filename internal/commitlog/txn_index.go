@@ -58,8 +58,8 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 	return out, true
 }
 
-// AbortedTxns returns the aborted transactions that overlap [from, to), for a
-// read_committed fetch of that range.
+// AbortedTxns returns the aborted transactions that overlap [from, to). The list does not cover
+// records that were read before the call, whose segment may be gone by now: use ReadCommitted for those.
 func (l *Log) AbortedTxns(from, to int64) ([]AbortedTxn, error) {
 	if err := l.Load(); err != nil {
 		return nil, err
@@ -67,6 +67,11 @@ func (l *Log) AbortedTxns(from, to int64) ([]AbortedTxn, error) {
 	// A compaction moves entries between files.
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
+	return l.collectAborted(from, to)
+}
+
+// collectAborted is AbortedTxns for a caller that holds layoutMu.
+func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	list := l.segmentList()
 	var out []AbortedTxn
 	for i := max(segmentFor(list, from), 0); i < len(list); i++ {

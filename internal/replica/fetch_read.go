@@ -110,14 +110,16 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 		return false, nil
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
-	if r.Records, err = p.log.Read(offset, limit, end, first); err != nil {
+	if f.committedOnly {
+		r.Records, r.Aborted, err = p.log.ReadCommitted(offset, limit, end, first)
+	} else {
+		r.Records, err = p.log.Read(offset, limit, end, first)
+	}
+	if err != nil {
 		return false, p.report(err)
 	}
 	r.Bytes = r.Records.Len()
-	if f.committedOnly && r.Bytes > 0 {
-		r.Aborted, err = p.log.AbortedTxns(offset, r.Records.NextOffset)
-	}
-	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end, err
+	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end, nil
 }
 
 // checkRole checks whether p may answer, as leader or, for clients that may read from

@@ -66,7 +66,7 @@ type FileSlice interface {
 	// ReadAt reads from the slice; off counts from its start.
 	ReadAt(p []byte, off int64) (int, error)
 	// Region returns the descriptor and position of the slice for sendfile, or false if it can
-	// only be read.
+	// only be read. It is called again before each step of sendfile; false then fails the response.
 	Region() (fd uintptr, pos int64, ok bool)
 }
 

@@ -70,7 +70,7 @@ func (c *Conn) sendParts(r *Response) error {
 // sendSlice writes head and then the slice.
 func (c *Conn) sendSlice(head []byte, s FileSlice) error {
 	if fd, pos, ok := s.Region(); ok && c.raw != nil {
-		if done, err := c.sendfile(head, fd, pos, s.Len()); done {
+		if done, err := c.sendfile(head, s, fd, pos); done {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"os"
 	"syscall"
 
@@ -11,11 +12,13 @@ import (
 // the kernel for long.
 const sendfileStepBytes = 256 << 10
 
-// sendfile writes head and n bytes of fd from pos without copying the file through this
+var errSliceChanged = errors.New("the file changed while it was being sent")
+
+// sendfile writes head and s, which is in fd at pos, without copying the file through this
 // process. done is false if nothing was written because the kernel does not support it for
 // this pair of descriptors.
-func (c *Conn) sendfile(head []byte, fd uintptr, pos int64, n int) (done bool, err error) {
-	sent, left := 0, n
+func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
+	sent, left := 0, s.Len()
 	var opErr error
 	c.writeStarts()
 	defer c.writingSince.Store(0)
@@ -31,6 +34,11 @@ func (c *Conn) sendfile(head []byte, fd uintptr, pos int64, n int) (done bool, e
 			sent += m
 		}
 		for left > 0 {
+			// A slow peer can take long enough for the file to be truncated and written again.
+			if _, _, ok := s.Region(); !ok {
+				opErr = errSliceChanged
+				return true
+			}
 			m, err := syscall.Sendfile(int(sock), int(fd), &pos, min(left, sendfileStepBytes))
 			if again, stop := retry(err, &opErr); again {
 				continue

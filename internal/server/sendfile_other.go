@@ -3,6 +3,6 @@
 package server
 
 // sendfile returns false: the caller has to copy, because only Linux's call is supported.
-func (c *Conn) sendfile(head []byte, fd uintptr, pos int64, n int) (done bool, err error) {
+func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	return false, nil
 }

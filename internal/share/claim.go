@@ -17,8 +17,9 @@ type claim struct {
 	p       *partition
 	part    *part // of the session
 	records Records
-	from    int64 // the first available record
-	end     int64 // of what may be read
+	aborted []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
+	from    int64                  // the first available record
+	end     int64                  // of what may be read
 }
 
 // claim reads what a member could get; false if that is nothing, or another fetch reads. An error is for the member
@@ -51,7 +52,13 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 	}
 	p.reading = true
 	p.mu.Unlock()
-	records, err := p.source.Log().Read(from, maxBytes, end, true)
+	var records Records
+	var aborted []commitlog.AbortedTxn
+	if f.c.CommittedOnly {
+		records, aborted, err = p.source.Log().ReadCommitted(from, maxBytes, end, true)
+	} else {
+		records, err = p.source.Log().Read(from, maxBytes, end, true)
+	}
 	p.mu.Lock()
 	if err != nil {
 		p.unclaimLocked(&f.waiter, false)
@@ -69,7 +76,7 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 		p.unclaimLocked(&f.waiter, false)
 		return c, false, nil
 	}
-	return claim{p: p, records: records, from: from, end: end}, true, nil
+	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
 }
 
 // unclaim lets others read. more says that there are records left for the fetch that waits after w.
@@ -105,10 +112,7 @@ type span struct {
 // nothing.
 func (f *fetching) take(c *claim) bool {
 	p := c.p
-	headers := reader{
-		committedOnly: f.c.CommittedOnly, log: p.source.Log(), batches: c.records.Batches(), first: c.records.FirstOffset,
-		next: c.records.NextOffset,
-	}
+	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
 	defer headers.batches.Close()
 	var (
 		a        acquirer
@@ -160,24 +164,13 @@ func (f *fetching) take(c *claim) bool {
 
 // reader reads the headers of batches, and knows which of them a group skips.
 type reader struct {
-	committedOnly bool
-	log           *commitlog.Log
-	batches       commitlog.Batches
-	first, next   int64
-
-	looked  bool
+	batches commitlog.Batches
 	aborted []commitlog.AbortedTxn
 	at      int
 }
 
 // read returns the next batches, with about that many records.
 func (r *reader) read(records int64) (spans []span, err error) {
-	if r.committedOnly && !r.looked {
-		r.looked = true
-		if r.aborted, err = r.log.AbortedTxns(r.first, r.next); err != nil {
-			return nil, err
-		}
-	}
 	for n := int64(0); n < records; {
 		h, end, err := r.batches.Next()
 		if errors.Is(err, io.EOF) {

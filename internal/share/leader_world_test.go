@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,7 +26,8 @@ type leaderWorld struct {
 	states  *fakeStates
 	dead    *fakeDeadLetters
 	stop    chan struct{}
-	deleted bool // the topic
+	deleted bool                          // the topic
+	inject  *atomic.Pointer[vfs.Injector] // called before each file operation, if set
 }
 
 var testTopic = wire.UUID{1}
@@ -40,7 +42,14 @@ func inWorld(t *testing.T, f func(w *leaderWorld)) {
 		if err := fs.MkdirAll("/t-0", 0o755); err != nil {
 			t.Fatal(err)
 		}
-		env := &commitlog.Env{FS: fs, Now: wallMs, FDs: commitlog.NewFDCache(10)}
+		inject := new(atomic.Pointer[vfs.Injector])
+		files := vfs.NewErrorFS(fs, func(op vfs.Op, name string) error {
+			if fn := inject.Load(); fn != nil {
+				return (*fn)(op, name)
+			}
+			return nil
+		})
+		env := &commitlog.Env{FS: files, Now: wallMs, FDs: commitlog.NewFDCache(10)}
 		log, err := commitlog.Open("/t-0", commitlog.Options{
 			Env: env, Config: &conf, RecoveryPoint: commitlog.Unknown, LogStartOffset: commitlog.Unknown,
 		})
@@ -49,7 +58,7 @@ func inWorld(t *testing.T, f func(w *leaderWorld)) {
 		}
 		w := &leaderWorld{
 			t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1}, dead: &fakeDeadLetters{},
-			stop: make(chan struct{}),
+			stop: make(chan struct{}), inject: inject,
 		}
 		w.c = GroupConfig{LockMs: 30_000, Deliveries: 5, Locks: 2000, Renew: true, Begin: func(int64) int64 { return -2 }}
 		w.start()
