@@ -1,0 +1,303 @@
+package vfs
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+)
+
+// Overlay is a copy-on-write view of another FS, for dry runs: reads see the base and the changes made through the
+// Overlay, which stay in memory. The base is never changed. Its content is read on demand and is not copied, so an
+// Overlay needs memory only for directory entries and for the bytes written.
+type Overlay struct {
+	base FS
+
+	mu    sync.Mutex
+	roots map[string]*overlayNode // "/" and "."
+}
+
+// NewOverlay returns an Overlay without changes.
+func NewOverlay(base FS) *Overlay {
+	return &Overlay{base: base, roots: map[string]*overlayNode{"/": {origin: "/", dir: true}, ".": {origin: ".", dir: true}}}
+}
+
+// overlayNode is a file or directory of an Overlay.
+type overlayNode struct {
+	origin  string // path in the base; "" if the node was created in the Overlay
+	dir     bool
+	entries map[string]*overlayNode // those looked up so far; a nil value is a removed entry
+
+	size   int64
+	kept   int64    // length of the prefix that comes from origin
+	writes []dataOp // oldest first, all within size
+}
+
+func (n *overlayNode) set(name string, child *overlayNode) {
+	if n.entries == nil {
+		n.entries = map[string]*overlayNode{}
+	}
+	n.entries[name] = child
+}
+
+func (n *overlayNode) truncate(size int64) {
+	n.size, n.kept = size, min(n.kept, size)
+	n.writes = slices.DeleteFunc(n.writes, func(w dataOp) bool { return w.off >= size })
+	for i, w := range n.writes {
+		n.writes[i].data = w.data[:min(int64(len(w.data)), size-w.off)]
+	}
+}
+
+// childLocked returns an entry of dir, or nil if there is none.
+func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, error) {
+	if !dir.dir {
+		return nil, pathError("stat", dir.origin, syscall.ENOTDIR)
+	}
+	if child, known := dir.entries[name]; known || dir.origin == "" {
+		return child, nil
+	}
+	origin := filepath.Join(dir.origin, name)
+	info, err := o.base.Stat(origin)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	dir.set(name, &overlayNode{origin: origin, dir: info.IsDir(), size: info.Size(), kept: info.Size()})
+	return dir.entries[name], nil
+}
+
+// walkLocked returns the node of a path. With mkdir it creates what is missing, as directories.
+func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
+	n := o.roots["."]
+	if filepath.IsAbs(name) {
+		n = o.roots["/"]
+	}
+	for part := range strings.SplitSeq(filepath.Clean(name), "/") {
+		if part == "" || part == "." {
+			continue
+		}
+		next, err := o.childLocked(n, part)
+		switch {
+		case err != nil:
+			return nil, err
+		case next == nil && !mkdir:
+			return nil, pathError("open", name, fs.ErrNotExist)
+		case next == nil:
+			next = &overlayNode{dir: true}
+			n.set(part, next)
+		}
+		n = next
+	}
+	return n, nil
+}
+
+// setLocked puts n at a path whose parent exists; nil removes the path.
+func (o *Overlay) setLocked(name string, n *overlayNode) error {
+	parent, err := o.walkLocked(filepath.Dir(filepath.Clean(name)), false)
+	if err == nil {
+		parent.set(filepath.Base(name), n)
+	}
+	return err
+}
+
+// Open implements FS. A file of the base is opened for reading, whatever the flags.
+func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.walkLocked(name, false)
+	switch {
+	case errors.Is(err, fs.ErrNotExist) && flag&os.O_CREATE != 0:
+		n = &overlayNode{}
+		err = o.setLocked(name, n)
+	case err == nil && flag&os.O_EXCL != 0:
+		err = pathError("open", name, fs.ErrExist)
+	case err == nil && n.dir:
+		err = pathError("open", name, syscall.EISDIR)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if flag&os.O_TRUNC != 0 {
+		n.truncate(0)
+	}
+	f := &overlayFile{fs: o, n: n, name: name}
+	if n.origin != "" {
+		if f.origin, err = o.base.Open(n.origin, os.O_RDONLY, 0); err != nil {
+			return nil, err
+		}
+	}
+	return f, nil
+}
+
+// MkdirAll implements FS.
+func (o *Overlay) MkdirAll(path string, _ fs.FileMode) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.walkLocked(path, true)
+	if err == nil && !n.dir {
+		return pathError("mkdir", path, syscall.ENOTDIR)
+	}
+	return err
+}
+
+// Rename implements FS.
+func (o *Overlay) Rename(oldName, newName string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.walkLocked(oldName, false)
+	if err != nil || filepath.Clean(oldName) == filepath.Clean(newName) {
+		return err
+	}
+	if err := o.setLocked(newName, n); err != nil {
+		return err
+	}
+	return o.setLocked(oldName, nil)
+}
+
+// Remove implements FS.
+func (o *Overlay) Remove(name string) error {
+	if _, err := o.Stat(name); err != nil {
+		return err
+	}
+	if entries, err := o.ReadDir(name); err == nil && len(entries) > 0 {
+		return pathError("remove", name, syscall.ENOTEMPTY)
+	}
+	return o.RemoveAll(name)
+}
+
+// RemoveAll implements FS.
+func (o *Overlay) RemoveAll(path string) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if err := o.setLocked(path, nil); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// ReadDir implements FS.
+func (o *Overlay) ReadDir(dir string) ([]fs.DirEntry, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.walkLocked(dir, false)
+	if err != nil {
+		return nil, err
+	}
+	if !n.dir {
+		return nil, pathError("readdir", dir, syscall.ENOTDIR)
+	}
+	all := map[string]fs.DirEntry{}
+	if n.origin != "" {
+		below, err := o.base.ReadDir(n.origin)
+		if err != nil {
+			return nil, err
+		}
+		for _, e := range below {
+			all[e.Name()] = e
+		}
+	}
+	for name, child := range n.entries {
+		if delete(all, name); child != nil {
+			all[name] = fs.FileInfoToDirEntry(memInfo{name: name, size: child.size, dir: child.dir})
+		}
+	}
+	return slices.SortedFunc(maps.Values(all), func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) }), nil
+}
+
+// Stat implements FS. The modification time is always zero.
+func (o *Overlay) Stat(name string) (fs.FileInfo, error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	n, err := o.walkLocked(name, false)
+	if err != nil {
+		return nil, err
+	}
+	return memInfo{name: filepath.Base(name), size: n.size, dir: n.dir}, nil
+}
+
+// SyncDir implements FS.
+func (o *Overlay) SyncDir(dir string) error {
+	_, err := o.Stat(dir)
+	return err
+}
+
+// Lock implements FS. If the file exists in the base, the base's lock is taken, which changes nothing. Otherwise no
+// other process can hold it.
+func (o *Overlay) Lock(path string) (io.Closer, error) {
+	if _, err := o.base.Stat(path); err == nil {
+		return o.base.Lock(path)
+	}
+	return o.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
+}
+
+// overlayFile is an open file of an Overlay.
+type overlayFile struct {
+	fs     *Overlay
+	n      *overlayNode
+	name   string
+	origin File // nil if the file is not in the base
+}
+
+func (f *overlayFile) Name() string     { return f.name }
+func (f *overlayFile) OSFile() *os.File { return nil }
+func (f *overlayFile) Sync() error      { return nil }
+func (f *overlayFile) Datasync() error  { return nil }
+
+func (f *overlayFile) Close() error {
+	if f.origin == nil {
+		return nil
+	}
+	return f.origin.Close()
+}
+
+func (f *overlayFile) Size() (int64, error) {
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	return f.n.size, nil
+}
+
+func (f *overlayFile) Truncate(size int64) error {
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	f.n.truncate(size)
+	return nil
+}
+
+func (f *overlayFile) WriteAt(p []byte, off int64) (int, error) {
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	if len(p) > 0 {
+		f.n.writes = append(f.n.writes, dataOp{off: off, data: slices.Clone(p)})
+		f.n.size = max(f.n.size, off+int64(len(p)))
+	}
+	return len(p), nil
+}
+
+func (f *overlayFile) ReadAt(p []byte, off int64) (int, error) {
+	f.fs.mu.Lock()
+	defer f.fs.mu.Unlock()
+	out := p[:max(0, min(int64(len(p)), f.n.size-off))]
+	clear(out)
+	if kept := min(int64(len(out)), f.n.kept-off); kept > 0 {
+		if err := ReadFull(f.origin, out[:kept], off); err != nil {
+			return 0, err
+		}
+	}
+	for _, w := range f.n.writes {
+		if from, to := max(off, w.off), min(off+int64(len(out)), w.off+int64(len(w.data))); from < to {
+			copy(out[from-off:], w.data[from-w.off:to-w.off])
+		}
+	}
+	if len(out) < len(p) {
+		return len(out), io.EOF
+	}
+	return len(out), nil
+}
