@@ -15,8 +15,9 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 // apacheClusterID is the default cluster id of Apache's image.
@@ -266,6 +267,9 @@ func (c *container) prepare() error {
 			return fmt.Errorf("%w\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, dir)
 		}
 	}
+	if _, err := parseTopics(c.env); err != nil {
+		return c.words.withUserNames(err)
+	}
 	s, err := readStored(c.properties)
 	if err != nil {
 		return err
@@ -347,16 +351,17 @@ func (c *container) format(id string) error {
 	return nil
 }
 
-// writable creates a directory and checks that files can be created in it.
+// writable checks that this user may create files in a directory, or may create the directory. It writes nothing, so it
+// also passes on a full disk.
 func writable(dir string) error {
-	if err := vfs.OS.MkdirAll(dir, 0o755); err != nil {
-		return err
+	err := unix.Access(dir+"/.", unix.W_OK|unix.X_OK) // the suffix fails for a file
+	if parent := filepath.Dir(dir); errors.Is(err, os.ErrNotExist) && parent != dir {
+		return writable(parent)
 	}
-	probe, err := os.CreateTemp(dir, ".writable-*")
 	if err != nil {
-		return err
+		return &os.PathError{Op: "access", Path: dir, Err: err}
 	}
-	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+	return nil
 }
 
 // whoami returns the output of id.

@@ -2,6 +2,7 @@ package container
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -149,5 +150,21 @@ func TestVolumes(t *testing.T) {
 	}
 	if none := readMounts(mountinfo + ".none"); none.dir(keeperVolumes) != dataDir || none.dir(brokerVolumes) != dataDir {
 		t.Errorf("without volumes %s", none.dir(brokerVolumes))
+	}
+}
+
+func TestRunLeavesForeignDirectoriesUnchanged(t *testing.T) {
+	for name, want := range map[string]string{
+		"meta.properties": "Apache Kafka", "__cluster_metadata-0/quorum-state": "Apache Kafka", "t-0/x.log": "meta.properties is missing",
+	} {
+		b, dir := &box{}, t.TempDir()
+		file, empty := filepath.Join(dir, "old", name), filepath.Join(dir, "empty")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte("broker.id=1\n"), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		code := Run([]string{"run"}, b.host("KAFKA_LOG_DIRS="+empty+","+filepath.Join(dir, "old"), "CLUSTER_ID=Zg7nR3vXQ0a5wBfK1mPd8A"))
+		if _, err := os.Stat(empty); code != 1 || !strings.Contains(b.stderr.String(), want) || err == nil || len(b.calls) > 0 {
+			t.Errorf("%s: exit code %d, calls %q, %s", name, code, b.calls, b.stderr.String())
+		}
 	}
 }

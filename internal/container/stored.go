@@ -2,6 +2,7 @@ package container
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
@@ -19,12 +20,19 @@ type stored struct {
 
 // readStored reads the identity of a server's data directories.
 func readStored(p map[string]string) (s stored, err error) {
+	if err := logdir.CheckNotKafka(vfs.OS, append(dirsOf(p), config.SplitList(p["metadata.log.dir"])...)); err != nil {
+		return s, err
+	}
 	s.every = true
 	for _, dir := range dirsOf(p) {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)
 		switch {
 		case errors.Is(err, logdir.ErrNotFormatted):
 			s.every = false
+			if holds, _ := logdir.HoldsLogs(vfs.OS, dir); holds { // the server reports a directory that cannot be read
+				return s, fmt.Errorf("The data directory %s holds logs, but its meta.properties is missing: "+
+					"restore that file, or start with an empty directory", dir)
+			}
 		case err != nil:
 			return s, err
 		default:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"net/url"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/sampler"
@@ -24,35 +26,68 @@ import (
 // console.
 const consoleClusters = "console-clusters.json"
 
-// serveConsole opens console.listener. If the port is taken, it logs a warning and the node
-// works without the console.
-func (n *instance) serveConsole() error {
-	const key = "console.listener"
-	where := n.cfg.String(key)
-	if where == console.Off {
-		return nil
-	}
+const consoleKey = "console.listener"
+
+// consoleOptions returns the settings of the console that need no running node, and its Kafka Connect clusters.
+func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors.Cluster, err error) {
+	where := cfg.String(consoleKey)
 	if _, _, err := console.ParseListener(where); err != nil {
-		return fmt.Errorf("Invalid value %s for configuration %s: "+
-			"it must be http://host:port, http://host:port/path, either also with https, or %s", where, key, console.Off)
+		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: "+
+			"it must be http://host:port, http://host:port/path, either also with https, or %s", where, consoleKey, console.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
-		return err
+		return o, nil, err
 	}
-	o := console.Options{
-		Log: n.log, Now: time.Now, Clusters: others, ReadOnly: n.cfg.Bool("console.read.only"),
-		StateFile: filepath.Join(n.cfg.LogDirs()[0], consoleClusters), UsersFile: n.cfg.String("console.users.file"),
-		Hosts: n.cfg.List("console.allowed.hosts"), MaxConns: n.MaxWebConns(), Unhealthy: n.Unhealthy, Unready: n.Unready,
-		TLS: n.Security().WebTLS(security.Console),
+	o = console.Options{
+		Now: time.Now, Clusters: others, ReadOnly: cfg.Bool("console.read.only"), Hosts: cfg.List("console.allowed.hosts"),
+		StateFile: filepath.Join(cfg.LogDirs()[0], consoleClusters), UsersFile: cfg.String("console.users.file"),
 	}
 	if u, err := url.Parse(where); err == nil && (u.Path == "" || u.Path == "/") {
 		o.BasePath = console.EnvironmentBase(os.Getenv)
+	} else if err == nil {
+		o.BasePath = u.Path
 	}
-	connect, err := connectors.ParseList(n.cfg.String("console.connect.urls"))
+	if connect, err = connectors.ParseList(cfg.String("console.connect.urls")); err != nil {
+		return o, nil, fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
+	}
+	return o, connect, nil
+}
+
+// checkConsole returns the error with which serveConsole would reject the configuration. It changes no file.
+func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
+	if cfg.String(consoleKey) == console.Off {
+		return nil
+	}
+	o, _, err := consoleOptions(cfg)
 	if err != nil {
-		return fmt.Errorf("Invalid value for configuration console.connect.urls: %w", err)
+		return err
 	}
+	if name, mechanisms := listeners.ConsoleListener(sampler.LoginMechanisms); name != "" && cfg.HasRole(config.RoleBroker) {
+		own := console.ClusterOptions{Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Bootstrap: []string{"localhost:9092"}}
+		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
+	}
+	o.Log = slog.New(slog.DiscardHandler)
+	s, err := console.New(o) // connects to no cluster before Serve
+	if err == nil {
+		s.Close()
+	}
+	return err
+}
+
+// serveConsole opens console.listener. If the port is taken, it logs a warning and the node
+// works without the console.
+func (n *instance) serveConsole() error {
+	where := n.cfg.String(consoleKey)
+	if where == console.Off {
+		return nil
+	}
+	o, connect, err := consoleOptions(n.cfg)
+	if err != nil {
+		return err
+	}
+	o.Log, o.MaxConns, o.Unhealthy, o.Unready = n.log, n.MaxWebConns(), n.Unhealthy, n.Unready
+	o.TLS = n.Security().WebTLS(security.Console)
 	if own, ok := n.ownCluster(); ok {
 		own.Connect = connect
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
@@ -65,7 +100,7 @@ func (n *instance) serveConsole() error {
 	}
 	s, found, err := console.Listen(where, o)
 	if errors.Is(err, console.ErrListen) {
-		n.log.Warn("There is no console: its port cannot be opened ("+key+")", "err", err)
+		n.log.Warn("There is no console: its port cannot be opened ("+consoleKey+")", "err", err)
 		return nil
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/security"
 )
 
 // instance is a running node with its console. A process has one at a time.
@@ -20,6 +21,7 @@ type instance struct {
 
 // startInstance starts a node and then its console.
 func startInstance(ctx context.Context, cfg *config.Static, o node.Options) (*instance, error) {
+	o.Preflight = func(s *security.Listeners) error { return checkConsole(cfg, s) }
 	started, err := node.Start(ctx, cfg, o)
 	if err != nil {
 		return nil, err

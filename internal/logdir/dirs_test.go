@@ -160,7 +160,7 @@ func TestIdentity(t *testing.T) {
 		"other node":        {strings.Replace(mine, "node.id=1", "node.id=2", 1), true, "belongs to node 2, but this node is 1"},
 		"other cluster": {strings.Replace(mine, "=AAAA", "=BBBB", 1), true,
 			"belongs to cluster BBBBAAAAAAAAAAAAAAAAAQ, but this node is part of cluster AAAAAAAAAAAAAAAAAAAAAQ"},
-		"ZooKeeper time": {"version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, ""},
+		"ZooKeeper time": {"version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, "used ZooKeeper"},
 		"before 3.7":     {"version=1\nnode.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, ""},
 		"reserved id":    {strings.Replace(mine, "7gAAAAAAAAAAAAAAAAAACQ", "AAAAAAAAAAAAAAAAAAAAAg", 1), false, "is not usable"},
 		"no cluster":     {"version=1\nnode.id=1\n", false, "cluster.id is missing"},

@@ -51,6 +51,9 @@ func (dd *dataDir) unlock() error {
 // identify reads meta.properties, or writes it into a new directory. It adds what files of
 // older versions lack. unsynced are new directories above this one.
 func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
+	if err := CheckNotKafka(fsys, []string{dd.path}); err != nil {
+		return refusal{err}
+	}
 	m, err := ReadMetaProperties(fsys, dd.path)
 	isNew := errors.Is(err, ErrNotFormatted)
 	switch {
@@ -70,11 +73,8 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 		dd.id = m.DirectoryID
 		return dd.format(fsys, m, unsynced)
 	}
-	if m.Version != 1 || m.DirectoryID == (UUID{}) {
-		m.Version = 1
-		if m.DirectoryID == (UUID{}) {
-			m.DirectoryID = NewDirectoryID(cfg.NewID)
-		}
+	if m.DirectoryID == (UUID{}) {
+		m.DirectoryID = NewDirectoryID(cfg.NewID)
 		if err := WriteMetaProperties(fsys, dd.path, m); err != nil {
 			return err
 		}

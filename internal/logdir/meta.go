@@ -72,8 +72,8 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	case "1":
 		m.Version = 1
 	default:
-		return m, fmt.Errorf("a newer release has written this file: it has version %s, and this release knows 1; start the newer release again",
-			version)
+		return m, refusal{fmt.Errorf("a newer release has written this file: it has version %s, and this release knows 1; "+
+			"start the newer release again", version)}
 	}
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
 	if err != nil || id < 0 {
@@ -85,8 +85,8 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	}
 	if text, ok := props[formatKey]; ok {
 		if format, err := strconv.Atoi(text); err != nil || format > knownFormat {
-			return m, fmt.Errorf("a newer release has written this directory: its logs have format %s, and this release knows %d; "+
-				"start the newer release again", text, knownFormat)
+			return m, refusal{fmt.Errorf("a newer release has written this directory: its logs have format %s, and this release knows %d; "+
+				"start the newer release again", text, knownFormat)}
 		}
 	}
 	m.Provisional = props[provisionalKey] == "true"

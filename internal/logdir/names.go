@@ -20,6 +20,9 @@ const (
 	highWatermarkName     = "replication-offset-checkpoint"
 	cleanerOffsetName     = "cleaner-offset-checkpoint"
 	clusterMetadataPrefix = "__cluster_metadata-"
+	metadataLogName       = clusterMetadataPrefix + "0"
+	kafkaVoteName         = "quorum-state" // in the metadata log of Apache Kafka
+	ownVoteName           = "raft-state"   // in ours
 	remoteIndexCacheName  = "remote-log-index-cache"
 
 	deleteSuffix = "-delete"

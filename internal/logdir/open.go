@@ -20,6 +20,17 @@ import (
 // only if no directory is left. Logs with damage below their recovery point stay closed; see
 // Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
+	d := newDirs(cfg, fsys, now)
+	if err := d.openAll(d.findLogs, d.openLogs); err != nil {
+		d.unlockAll()
+		return nil, err
+	}
+	d.resumeMoves()
+	d.startBackground()
+	return d, nil
+}
+
+func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 	d := &Dirs{cfg: cfg.withDefaults(), fs: fsys, now: now, stop: make(chan struct{}), maker: maker{wake: make(chan struct{}, 1)},
 		partitions: map[commitlog.TopicPartition]*partition{}, duplicates: map[commitlog.TopicPartition][]duplicateDir{},
 		busy: map[commitlog.TopicPartition]chan struct{}{}, dirty: map[*commitlog.Log]int64{}, flushed: map[*commitlog.Log]int64{},
@@ -34,15 +45,13 @@ func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 		d.idExpirationMs.Store(cfg.ProducerIDExpirationMs)
 		d.env.ProducerIDExpiration = d.idExpirationMs.Load
 	}
-	if err := d.openAll(); err != nil {
-		for _, dd := range d.dirs {
-			_ = dd.unlock() // nothing was written that the lock protects
-		}
-		return nil, err
+	return d
+}
+
+func (d *Dirs) unlockAll() {
+	for _, dd := range d.dirs {
+		_ = dd.unlock() // nothing was written that the lock protects
 	}
-	d.resumeMoves()
-	d.startBackground()
-	return d, nil
 }
 
 // startBackground starts the goroutines that the package comment lists.
@@ -62,7 +71,8 @@ func (d *Dirs) startBackground() {
 	d.SetCleaner(d.cfg.Cleaner)
 }
 
-func (d *Dirs) openAll() error {
+// openAll locks and identifies the directories, and then runs each step on those that are usable.
+func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 	if len(d.cfg.Dirs) == 0 {
 		return errors.New("no data directory is configured (log.dirs)")
 	}
@@ -78,7 +88,7 @@ func (d *Dirs) openAll() error {
 	if err := d.checkDirectoryIDs(); err != nil {
 		return err
 	}
-	for _, step := range []func(*dataDir) error{d.findLogs, d.openLogs} {
+	for _, step := range steps {
 		for i, dd := range d.dirs {
 			if broken[i] == nil {
 				broken[i] = step(dd)

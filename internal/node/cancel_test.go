@@ -25,12 +25,12 @@ func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel: it looks at 
 	for name, c := range map[string]struct {
 		settings  []string
 		clusterID string
-		sockets   int // open while it waits
+		sockets   int // opened by the preflight, and while it waits
 	}{
-		"a broker asks for the cluster id": {broker, "", 0},
-		"a voter waits for the others":     {voter, "", 1},
-		"a broker waits to be registered":  {broker, id, 1},
-		"a voter waits for a leader":       {voter, id, 2},
+		"a broker asks for the cluster id": {broker, "", 1 + 0},
+		"a voter waits for the others":     {voter, "", 2 + 1},
+		"a broker waits to be registered":  {broker, id, 1 + 1},
+		"a voter waits for a leader":       {voter, id, 2 + 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -24,6 +24,7 @@ type metadataLog interface {
 	MemberSince(endOffset int64) bool
 	// Observe feeds an observer from an offset on.
 	Observe(from int64, o quorum.Observer) (stop func())
+	ReplayStored(o quorum.Observer) error
 	HighWatermark() int64
 	LogBytesSinceSnapshot() int64
 	// FetchedBytes grows while this node catches up with others.

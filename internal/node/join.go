@@ -24,7 +24,6 @@ const (
 // join starts the quorum, registers this broker, and waits until its own image shows it as
 // unfenced. By then everything that leads is ready.
 func (n *Node) join(ctx context.Context) error {
-	n.publisher.ready = func(*metadata.Image) bool { return true }
 	n.trimmer = newTrimmer()
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 		n.reconfigure, n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step,

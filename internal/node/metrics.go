@@ -22,21 +22,31 @@ type metricsServer struct {
 	done  chan struct{}
 }
 
-// serveMetrics opens metrics.listener. If the port is taken, it logs a warning and the node
-// works without it.
-func (n *Node) serveMetrics() error {
-	const key, off = "metrics.listener", "none"
-	where := n.cfg.String(key)
-	if where == off {
-		return nil
+const metricsKey = "metrics.listener"
+
+// metricsAddress returns the host:port of metrics.listener, or "" if it is turned off.
+func (n *Node) metricsAddress() (string, error) {
+	where := n.cfg.String(metricsKey)
+	if where == "none" {
+		return "", nil
 	}
 	u, err := url.Parse(where)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.Path != "" && u.Path != "/" {
-		return fmt.Errorf("Invalid value %s for configuration %s: it must be http://host:port, https://host:port or %s", where, key, off)
+		return "", fmt.Errorf("Invalid value %s for configuration %s: it must be http://host:port, https://host:port or none", where, metricsKey)
 	}
-	socket, err := net.Listen("tcp", u.Host)
+	return u.Host, nil
+}
+
+// serveMetrics opens metrics.listener. If the port is taken, it logs a warning and the node
+// works without it.
+func (n *Node) serveMetrics() error {
+	address, err := n.metricsAddress()
+	if address == "" {
+		return err
+	}
+	socket, err := net.Listen("tcp", address)
 	if err != nil {
-		n.log.Warn("There are no metrics and no health checks: their port cannot be opened ("+key+")", "err", err)
+		n.log.Warn("There are no metrics and no health checks: their port cannot be opened ("+metricsKey+")", "err", err)
 		return nil
 	}
 	m := &metricsServer{conns: server.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
@@ -48,7 +58,7 @@ func (n *Node) serveMetrics() error {
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
 	n.metricsHTTP = m
 	go m.run()
-	n.log.Info("Metrics are on " + server.URL(where, socket.Addr(), "/metrics"))
+	n.log.Info("Metrics are on " + server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics"))
 	return nil
 }
 

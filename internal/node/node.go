@@ -39,6 +39,7 @@ type Node struct {
 	o         Options
 	log       *slog.Logger
 	clusterID string
+	identity  bootstrap.Identity
 	failed    chan error // capacity 1: the first error that ends the node
 	effective atomic.Pointer[config.Effective]
 	// groupDefaults belongs to effective.
@@ -110,7 +111,7 @@ type Node struct {
 }
 
 // Start starts a node and returns when it serves clients. If it fails, everything that it has opened is closed again,
-// and the error explains in one sentence why.
+// and the error explains in one sentence why. A start that the preflight rejects changes no file.
 //
 // Cancelling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
 // request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
@@ -133,8 +134,8 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	}
 	n.watchDisks()
 	for _, step := range []func() error{
-		ctx.Err, n.openAudit, n.openSecurity, func() error { return n.openStorage(ctx) }, n.listen, n.build,
-		func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
+		ctx.Err, n.openSecurity, func() error { return n.preflight(ctx) }, n.openAudit,
+		func() error { return n.openStorage(ctx) }, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
 	} {
 		if err := step(); err != nil {
 			return nil, errors.Join(err, n.Close())

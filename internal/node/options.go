@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/server"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -22,6 +23,9 @@ type Options struct {
 	// Machine is logdir.Config.Machine. If it is nil, it is that of the real file system or, if FS
 	// is set, unknown.
 	Machine func(dir string) string
+
+	// Preflight, if not nil, runs the caller's own checks before the first write. An error rejects the start.
+	Preflight func(*security.Listeners) error
 
 	// ClusterID is the configured cluster id, or "".
 	ClusterID string

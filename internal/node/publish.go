@@ -45,6 +45,7 @@ type publisher struct {
 
 func newPublisher(log *slog.Logger) *publisher {
 	p := &publisher{log: log, next: metadata.Empty(), changed: make(chan struct{})}
+	p.ready = func(*metadata.Image) bool { return true }
 	p.editor = metadata.NewEditor(p.next)
 	p.image.Store(p.next)
 	p.applied.Store(p.next)

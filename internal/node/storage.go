@@ -19,14 +19,32 @@ import (
 const lateTransactionBufferMs = 5 * 60 * 1000
 
 // openStorage opens the data directories and recovers their logs.
-func (n *Node) openStorage(ctx context.Context) error {
-	id, err := bootstrap.Identify(ctx, n.bootstrapOptions())
-	if err != nil {
+func (n *Node) openStorage(ctx context.Context) (err error) {
+	if !n.identity.New { // Identify may update the stored identity, which the preflight did not
+		if n.identity, err = bootstrap.Identify(ctx, n.bootstrapOptions()); err != nil {
+			return err
+		}
+	}
+	n.clusterID = n.identity.ClusterID
+	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {
+		return n.explainUnformatted(err)
+	}
+	if n.identity.New {
+		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
+	}
+	n.warnOfCase(n.o.FS)
+	if err := n.syncBeforeRegistration(); err != nil {
 		return err
 	}
-	n.clusterID = id.ClusterID
+	n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), n.identity, n.dirs.Dirs())
+	return err
+}
+
+// logDirConfig returns the settings of the data directories.
+func (n *Node) logDirConfig() logdir.Config {
+	id := n.identity
 	movers, window := moveLimits(n.cfg)
-	n.dirs, err = logdir.Open(logdir.Config{
+	return logdir.Config{
 		MoveThreads: movers, MoveWindow: window,
 		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat, Provisional: id.Provisional,
 		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
@@ -41,22 +59,15 @@ func (n *Node) openStorage(ctx context.Context) error {
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
 		Logger: n.logger(logging.Logs), NewID: newID,
-	}, n.dataFS(), n.nowMs)
+	}
+}
+
+// explainUnformatted adds advice to the error for a data directory without an identity.
+func (n *Node) explainUnformatted(err error) error {
 	if errors.Is(err, logdir.ErrNotFormatted) {
 		return fmt.Errorf("%w, and others of this node are: mount its disk, or if it is a new one format it by "+
-			"kafka-storage format --ignore-formatted --cluster-id %s --config <file>", err, id.ClusterID)
+			"kafka-storage format --ignore-formatted --cluster-id %s --config <file>", err, n.identity.ClusterID)
 	}
-	if err != nil {
-		return err
-	}
-	if id.New {
-		n.log.Info("Formatted the data directories for a new cluster", "clusterId", id.ClusterID, "dirs", n.cfg.LogDirs())
-	}
-	n.warnOfCase(n.o.FS)
-	if err := n.syncBeforeRegistration(); err != nil {
-		return err
-	}
-	n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), id, n.dirs.Dirs())
 	return err
 }
 

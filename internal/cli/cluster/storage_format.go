@@ -187,6 +187,9 @@ func (p *formatPlan) setLevels(given map[string]int16) error {
 // unformatted returns the directories to format. A formatted directory is an error, unless
 // --ignore-formatted is given and it belongs to the same cluster.
 func (p *formatPlan) unformatted(skip bool) ([]string, error) {
+	if err := logdir.CheckNotKafka(vfs.OS, storageDirs(p.static)); err != nil {
+		return nil, err
+	}
 	var todo []string
 	for _, dir := range storageDirs(p.static) {
 		meta, err := logdir.ReadMetaProperties(vfs.OS, dir)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -240,5 +241,24 @@ func TestFeatureDefaults(t *testing.T) {
 	}
 	if _, err := parseRelease("4.5-IV0", false); err == nil {
 		t.Error("an unstable level can be formatted")
+	}
+}
+
+func TestFormatLeavesKafkaDirectoriesUnchanged(t *testing.T) {
+	const id = "MkU3OEVBNTcwNTJENDM2Qg"
+	for name, text := range map[string]string{
+		"meta.properties": "version=0\nbroker.id=1\ncluster.id=" + id, "__cluster_metadata-0/quorum-state": "{}",
+	} {
+		dir := t.TempDir()
+		file, empty := filepath.Join(dir, "kafka", name), filepath.Join(dir, "empty")
+		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		props := nodeProps(t, dir, "log.dirs="+empty+","+filepath.Join(dir, "kafka")+"\n")
+		code, _, errs := storage("format", "--ignore-formatted", "-t", id, "-c", props)
+		entries, _ := os.ReadDir(filepath.Join(dir, "kafka"))
+		if _, err := os.Stat(empty); code != 1 || !strings.Contains(errs, "Apache Kafka") || err == nil || len(entries) != 1 {
+			t.Errorf("%s: exit code %d, %q, entries %v", name, code, errs, entries)
+		}
 	}
 }

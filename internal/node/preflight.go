@@ -1,0 +1,63 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/logdir"
+	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// preflight finds the reasons to reject a start before the first write, and determines the node's identity. A scratch
+// node opens the directories and the metadata on an overlay of the file system, so every check in bootstrap.Identify,
+// logdir.Open and openMetadata is part of the preflight.
+func (n *Node) preflight(ctx context.Context) (err error) {
+	overlay := vfs.NewOverlay(n.o.FS)
+	o := n.bootstrapOptions()
+	o.FS = overlay
+	for _, check := range []func() error{func() error { return bootstrap.Preflight(o) }, n.checkListeners} {
+		if err := check(); err != nil {
+			return err
+		}
+	}
+	if n.identity, err = bootstrap.Identify(ctx, o); err != nil {
+		return err
+	}
+	dirs, err := logdir.Check(n.logDirConfig(), overlay)
+	if err = n.explainUnformatted(err); err != nil {
+		return err
+	}
+	if err := bootstrap.CheckControllersCluster(o, n.identity.ClusterID); err != nil {
+		return err
+	}
+	dry := &Node{cfg: n.cfg, o: n.o, log: slog.New(slog.DiscardHandler), security: n.security, clusterID: n.identity.ClusterID,
+		metrics: new(metrics.Registry), runtime: shard.NewRuntime(n.o.Clock)}
+	defer dry.runtime.Close()
+	dry.o.FS = overlay
+	if dry.metadata, err = bootstrap.OpenMetadataDir(o, n.identity, dirs); err != nil {
+		return err
+	}
+	if err = dry.openMetadata(); err == nil {
+		err = dry.metadataLog.ReplayStored(newPublisher(dry.log))
+	}
+	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
+}
+
+// checkListeners checks the settings of all listeners. The ports are released again: other nodes take an open port for
+// a live process, and recovery may take long.
+func (n *Node) checkListeners() error {
+	all, err := n.bindAll(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
+	if err != nil {
+		return err
+	}
+	closeAll(all)
+	if _, err := n.metricsAddress(); err != nil || n.o.Preflight == nil {
+		return err
+	}
+	return n.o.Preflight(n.security)
+}
