@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // resend writes copies of existing messages.
@@ -83,7 +84,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	}
 	j := &copyJob{c: c, p: p, to: to, in: in, send: write}
 	if in.PerSecond > 0 {
-		j.pause = time.Second / time.Duration(in.PerSecond)
+		j.limiter = ratelimit.New(time.Now, float64(in.PerSecond), 0)
 	}
 	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Command: copyCommand(p.k, p.topic.Name, to.Name)}}
 	s := p.scan(longBudget)
@@ -130,7 +131,7 @@ type copyJob struct {
 	to      *sampler.Topic
 	in      view.CopyRange
 	send    func(view.CopyEvent) error
-	pause   time.Duration
+	limiter *ratelimit.Limiter // messages; nil for no limit
 	batch   []*kgo.Record
 	written view.Int64
 	count   int
@@ -157,7 +158,7 @@ func (j *copyJob) run(s *scan) error {
 		}
 		j.count++
 		j.batch = append(j.batch, j.record(r))
-		if len(j.batch) < copyBatch && j.pause == 0 || len(j.batch) < 1 {
+		if len(j.batch) < copyBatch && j.limiter == nil || len(j.batch) < 1 {
 			return nil
 		}
 		return j.flush(client, s)
@@ -195,7 +196,10 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 		return explainProduceError(err)
 	}
 	j.written += view.Int64(len(j.batch))
-	wait := j.pause * time.Duration(len(j.batch))
+	var wait time.Duration
+	if j.limiter != nil {
+		wait = j.limiter.Take(len(j.batch))
+	}
 	j.batch = j.batch[:0]
 	if err := s.checkBudget(); err != nil {
 		return err

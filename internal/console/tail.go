@@ -11,6 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // Limits of a tail.
@@ -30,7 +31,7 @@ type tail struct {
 	client *kgo.Client
 	filter *filter.Program
 	record filter.Record
-	limit  rateLimit
+	limit  *ratelimit.Limiter
 	query  *queryPlan
 
 	pending []view.Message
@@ -74,7 +75,7 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 	if rate <= 0 {
 		rate = tailRate
 	}
-	t := &tail{c: c, query: p, k: p.k, topic: p.topic.Name, out: out, filter: p.filter, limit: newRateLimit(min(rate, maxTailRate), c.s.now())}
+	t := &tail{c: c, query: p, k: p.k, topic: p.topic.Name, out: out, filter: p.filter, limit: newTailLimiter(min(rate, maxTailRate), c.s.now)}
 	st, end, err := c.s.streams.open(c)
 	if err != nil {
 		return err
@@ -96,26 +97,14 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 	return ignoreDisconnect(t.follow(st))
 }
 
-// rateLimit limits how many messages are sent to the client per second, and allows a burst
-// after a pause.
-type rateLimit struct {
-	perSecond, burst, left float64
-	at                     time.Time
-}
-
 // burstSeconds is the size of a burst, as a multiple of the limit per second.
 const burstSeconds = 10
 
-func newRateLimit(perSecond int, now time.Time) rateLimit {
-	burst := float64(min(perSecond*burstSeconds, maxTailRate))
-	return rateLimit{perSecond: float64(perSecond), burst: burst, left: burst, at: now}
-}
-
-// available returns how many messages may be sent at the moment.
-func (a *rateLimit) available(at time.Time) int {
-	a.left = min(a.burst, a.left+a.perSecond*max(0, at.Sub(a.at).Seconds()))
-	a.at = at
-	return int(a.left)
+// newTailLimiter limits how many messages are sent to the client per second, and allows a burst
+// after a pause.
+func newTailLimiter(perSecond int, now func() time.Time) *ratelimit.Limiter {
+	burst := min(perSecond*burstSeconds, maxTailRate)
+	return ratelimit.New(now, float64(perSecond), time.Duration(burst)*time.Second/time.Duration(perSecond))
 }
 
 func (t *tail) connect(p *queryPlan, q view.TailQuery) error {
@@ -231,7 +220,7 @@ func (t *tail) runPoll(ctx context.Context, polled chan<- kgo.Fetches) {
 // add filters new messages. If there is no room, they replace the oldest.
 func (t *tail) add(f kgo.Fetches) error {
 	var failed error
-	most := max(1, t.limit.available(t.c.s.now()))
+	most := max(1, t.limit.Available())
 	f.EachError(func(_ string, _ int32, err error) { failed = err })
 	f.EachRecord(func(r *kgo.Record) {
 		t.problem = ""
@@ -267,7 +256,7 @@ func (t *tail) flush() error {
 	batch := t.pending
 	t.pending = nil
 	t.status.Sent += view.Int64(len(batch))
-	t.limit.left -= float64(len(batch))
+	t.limit.Take(len(batch))
 	return t.out.send(view.TailEvent{Messages: batch})
 }
 

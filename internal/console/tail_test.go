@@ -106,18 +106,22 @@ func TestTailWithoutARight(t *testing.T) {
 
 func TestAllowance(t *testing.T) {
 	at := time.UnixMilli(0)
-	a := newRateLimit(100, at)
-	if n := a.available(at); n != 1000 {
+	a := newTailLimiter(100, func() time.Time { return at })
+	if n := a.Available(); n != 1000 {
 		t.Errorf("at first %d", n)
 	}
-	a.left = 0
-	if n := a.available(at.Add(pushEvery)); n != 25 {
+	a.Take(1000)
+	at = at.Add(pushEvery)
+	if n := a.Available(); n != 25 {
 		t.Errorf("after a push %d", n)
 	}
-	if n := a.available(at.Add(time.Hour)); n != 1000 {
+	at = at.Add(time.Hour)
+	if n := a.Available(); n != 1000 {
 		t.Errorf("after an hour %d", n)
 	}
-	if n := a.available(at); n != 1000 {
+	a.Take(0)
+	at = time.UnixMilli(0)
+	if n := a.Available(); n != 1000 {
 		t.Errorf("after the clock went back %d", n)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // cleaners holds the goroutines that compact logs, and what they share.
@@ -14,6 +15,8 @@ type cleaners struct {
 	cfg  CleanerConfig
 	stop chan struct{}
 	wg   sync.WaitGroup
+
+	limiter *ratelimit.Limiter // bytes read and written by all cleaners
 
 	mu    sync.Mutex
 	busy  map[*partition]struct{}
@@ -42,7 +45,7 @@ func (d *Dirs) SetCleaner(cfg CleanerConfig) {
 	if closed || !cfg.Enable || cfg.Threads < 1 {
 		return
 	}
-	c := &cleaners{d: d, cfg: cfg, stop: make(chan struct{}), state: d.cleanerState,
+	c := &cleaners{d: d, cfg: cfg, stop: make(chan struct{}), state: d.cleanerState, limiter: d.newLimiter(cfg.MaxBytesPerSecond, ioWindow),
 		busy: map[*partition]struct{}{}, idle: map[*partition]struct{}{}}
 	d.cleaners = c
 	if d.cfg.Stepped {
@@ -100,13 +103,20 @@ func (c *cleaners) runCleaner() {
 }
 
 func (c *cleaners) newWorker() *commitlog.Compactor {
-	pace := &pacer{c: c, rate: c.cfg.MaxBytesPerSecond / float64(c.cfg.Threads)}
 	chunk := 0
 	if c.cfg.BufferBytes > 0 {
 		chunk = max(c.cfg.BufferBytes/c.cfg.Threads/2, 1)
 	}
 	return commitlog.NewCompactor(commitlog.CompactorOptions{
-		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: pace.pace, Chunk: chunk})
+		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk})
+}
+
+// pace is called after bytes were read or written.
+func (c *cleaners) pace(bytes int) error {
+	if !c.d.throttle(c.limiter, bytes, c.stop) {
+		return errStopped
+	}
+	return nil
 }
 
 // errStopped ends a compaction because its cleaner has to stop.

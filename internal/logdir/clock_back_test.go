@@ -20,7 +20,8 @@ func TestClockSetBack(t *testing.T) {
 	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { asked++; return 0, true })
 	l := w.create(d, tp("a", 0), id(1))
 	h := housekeeper{d: d, lastRetention: w.now()}
-	pace := &pacer{c: &cleaners{d: d, stop: make(chan struct{})}, rate: 1e18, bytes: 1, sinceMs: w.now()}
+	limiter := d.newLimiter(1000, time.Second)
+	limiter.Take(1)
 	last := w.now()
 	w.fill(l, 3)
 	w.nowMs.Add(-24 * time.Hour.Milliseconds())
@@ -31,8 +32,8 @@ func TestClockSetBack(t *testing.T) {
 	if h.pass(w.now()); asked < 2 || h.lastRetention != w.now() { // once for the checkpoint
 		t.Errorf("retention was not looked at: the watermark was asked for %d times", asked)
 	}
-	if err := pace.pace(1); err != nil { // tickers never tick here
-		t.Error(err)
+	if !d.throttle(limiter, 1, nil) { // tickers never tick here
+		t.Error("the throttle has stopped")
 	}
 }
 

@@ -97,7 +97,7 @@ func (c Config) withDefaults() Config {
 		c.MoveThreads = len(c.Dirs)
 	}
 	if c.MoveWindow == 0 {
-		c.MoveWindow = paceWindowMs * time.Millisecond
+		c.MoveWindow = ioWindow
 	}
 	if c.FlushInterval == 0 {
 		c.FlushInterval = 5 * time.Second

@@ -53,7 +53,7 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 	}
 	p := &partition{tp: tp, dir: dd, log: log, topicID: topicID, idKnown: true, unmade: true,
 		written: commitlog.Unknown, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
-	now := d.maker.mayMakeNow(d.now())
+	now := d.maker.mayMakeNow()
 	if now {
 		if err := d.makeNow(p); err != nil {
 			d.fail(dd, err)

@@ -3,13 +3,11 @@ package logdir
 import (
 	"errors"
 	"fmt"
-	"math"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // Errors of MoveTo.
@@ -29,9 +27,8 @@ const maxPreferences = 10_000
 // futures are the partitions that are moving to another directory (the future replicas of
 // KIP-113).
 type futures struct {
-	wake   chan struct{} // capacity 1: one waits for a mover
-	rate   atomic.Int64  // bytes per second of all moves
-	budget moveBudget
+	wake    chan struct{}      // capacity 1: one waits for a mover
+	limiter *ratelimit.Limiter // bytes of all moves
 
 	mu        sync.Mutex
 	moving    map[commitlog.TopicPartition]*future
@@ -57,17 +54,14 @@ type Future struct {
 	Bytes int64
 }
 
-func newFutures(window time.Duration) *futures {
-	f := &futures{wake: make(chan struct{}, 1), moving: map[commitlog.TopicPartition]*future{},
+func newFutures(limiter *ratelimit.Limiter) *futures {
+	return &futures{wake: make(chan struct{}, 1), limiter: limiter, moving: map[commitlog.TopicPartition]*future{},
 		preferred: map[commitlog.TopicPartition]*dataDir{}}
-	f.rate.Store(math.MaxInt64)
-	f.budget.windowMs = float64(window.Milliseconds())
-	return f
 }
 
 // SetMoveRate limits the bytes per second of moves between directories
 // (replica.alter.log.dirs.io.max.bytes.per.second); 0 pauses them.
-func (d *Dirs) SetMoveRate(bytesPerSecond int64) { d.futures.rate.Store(bytesPerSecond) }
+func (d *Dirs) SetMoveRate(bytesPerSecond int64) { d.futures.limiter.SetRate(float64(bytesPerSecond)) }
 
 // SetOnMoved sets a function to call after a partition has changed its directory.
 func (d *Dirs) SetOnMoved(fn func(commitlog.TopicPartition)) {
@@ -165,8 +159,12 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		return fmt.Errorf("%s: %w", target.path, ErrOffline)
 	}
 	f := &future{tp: p.tp, dir: target, name: name, cancel: make(chan struct{})}
-	pace := &movePacer{d: d, f: f}
-	f.copy = commitlog.NewFuture(p.log, path, pace.pace)
+	f.copy = commitlog.NewFuture(p.log, path, func(bytes int) error {
+		if !d.throttle(d.futures.limiter, bytes, f.cancel) {
+			return errMoveEnded
+		}
+		return nil
+	})
 	d.futures.add(f)
 	d.cfg.Logger.Info("Moving a partition to another data directory", "topic", p.tp.Topic,
 		"partition", p.tp.Partition, "from", p.dir.path, "to", target.path)

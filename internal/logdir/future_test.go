@@ -325,23 +325,3 @@ func TestMovesAtOnce(t *testing.T) {
 		})
 	}
 }
-
-// TestMoveWindow: unused bandwidth can be used later, within the window.
-func TestMoveWindow(t *testing.T) {
-	b := moveBudget{windowMs: 5000}
-	const rate, nowMs = 100, 1_000_000
-	for _, step := range []struct {
-		afterMs, bytes int
-		waitMs         float64
-	}{
-		{0, 500, 0},         // the data of five seconds at once
-		{0, 100, 1000},      // and no more
-		{1000, 0, 0},        // the next second
-		{2000, 100, 0},      // one later
-		{3600_000, 501, 10}, // after an hour, not more than the window allows
-	} {
-		if wait := b.spend(step.bytes, rate, nowMs+int64(step.afterMs)); wait != step.waitMs {
-			t.Errorf("%+v: waits %v ms", step, wait)
-		}
-	}
-}

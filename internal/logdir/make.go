@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // atOncePerSecond is how many directories Create makes itself. A user who creates a topic
@@ -16,21 +17,17 @@ const atOncePerSecond = 200
 type maker struct {
 	wake chan struct{} // capacity 1: signals a new element in queue
 
-	mu       sync.Mutex
-	queue    []*partition // oldest first
-	secondMs int64        // start of the current second
-	atOnce   int          // directories that Create has made in it
+	limiter *ratelimit.Limiter // directories that Create makes itself
+
+	mu    sync.Mutex
+	queue []*partition // oldest first
 }
 
 // mayMakeNow reports whether Create may make a directory itself.
-func (m *maker) mayMakeNow(nowMs int64) bool {
+func (m *maker) mayMakeNow() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if nowMs-m.secondMs >= 1000 || nowMs < m.secondMs {
-		m.secondMs, m.atOnce = nowMs, 0
-	}
-	m.atOnce++
-	return len(m.queue) == 0 && m.atOnce <= atOncePerSecond
+	return len(m.queue) == 0 && m.limiter.Allow()
 }
 
 // add queues a new partition for runMaker.

@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -37,7 +39,8 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 		rolled: map[*commitlog.Log]struct{}{}, rolls: make(chan struct{}, 1), wakeFlusher: make(chan struct{}, 1),
 		deletesDue:  map[*commitlog.Log]int64{},
 		brokerEpoch: UnknownBrokerEpoch}
-	d.futures = newFutures(d.cfg.MoveWindow)
+	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
+	d.maker.limiter = d.newLimiter(atOncePerSecond, time.Second)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
 		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.makeDir}

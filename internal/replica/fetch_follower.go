@@ -124,7 +124,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		return nil
 	}
 	if p.throttles(f.replica) {
-		if held := f.set.leaderThrottle.wait(); held > 0 {
+		if held := f.set.leaderThrottle.delay(); held > 0 {
 			f.held = held
 			return nil
 		}
@@ -179,7 +179,7 @@ func (f *Fetch) keepNews() {
 		w := r.Part.feedEntry
 		w.taken = false
 		if r.Bytes > 0 && r.Part.replica.throttles(f.replica) {
-			f.set.leaderThrottle.passed(r.Bytes)
+			f.set.leaderThrottle.record(r.Bytes)
 		}
 		if r.Err == nil && r.Bytes == 0 && !r.Diverging && r.Part.offset < r.Part.replica.log.EndOffset() {
 			w.feed.requeue(w)

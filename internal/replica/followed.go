@@ -106,8 +106,8 @@ func (f *fetcher) throttle(fp *followedPartition, d *wire.FetchResponsePartition
 		return
 	}
 	t := &f.s.followerThrottle
-	t.passed(len(d.Records))
-	if wait := t.wait(); wait > 0 {
+	t.record(len(d.Records))
+	if wait := t.delay(); wait > 0 {
 		fp.backoff.pause(wait)
 		f.pause(fp)
 	}

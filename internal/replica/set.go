@@ -137,14 +137,13 @@ func NewSet(o Options) *Set {
 		byName:   make(map[string]*Topic),
 		byID:     make(map[wire.UUID]*Topic),
 	}
+	leaderRate, followerRate := unlimited, unlimited
 	if rates := o.ThrottledRates; rates != nil {
-		s.leaderThrottle.rate = func() int64 { leader, _ := rates(); return leader }
-		s.followerThrottle.rate = func() int64 { _, follower := rates(); return follower }
-	} else {
-		s.leaderThrottle.rate = unlimited
-		s.followerThrottle.rate = unlimited
+		leaderRate = func() int64 { leader, _ := rates(); return leader }
+		followerRate = func() int64 { _, follower := rates(); return follower }
 	}
-	s.leaderThrottle.window, s.followerThrottle.window = o.Replication.ThrottleWindow, o.Replication.ThrottleWindow
+	s.leaderThrottle = newThrottle(leaderRate, o.Replication.ThrottleWindow)
+	s.followerThrottle = newThrottle(followerRate, o.Replication.ThrottleWindow)
 	s.SetFlusher(o.Flusher)
 	s.isr = &isrManager{s: s, wake: make(chan struct{}, 1)}
 	s.fetchers = fetchers{s: s, byKey: make(map[fetcherKey]*fetcher), of: make(map[*Partition]*fetcher)}

@@ -3,52 +3,40 @@ package replica
 import (
 	"cmp"
 	"strconv"
-	"sync"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // throttle limits the bytes per second of throttled replicas, so that a reassignment leaves
 // bandwidth for clients (KIP-73).
 type throttle struct {
-	rate   func() int64  // bytes per second
-	window time.Duration // a burst may be as large as the rate allows in this time; 0 for a second
-
-	mu   sync.Mutex
-	debt float64 // bytes beyond the rate
-	at   time.Time
+	rate    func() int64 // bytes per second
+	limiter *ratelimit.Limiter
 }
 
-// passed counts bytes that were sent or received.
-func (t *throttle) passed(bytes int) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.payLocked(float64(t.rate()))
-	t.debt += float64(bytes)
+// newThrottle returns a throttle whose burst is what the rate allows within window; 0 for a second.
+func newThrottle(rate func() int64, window time.Duration) throttle {
+	return throttle{rate: rate, limiter: ratelimit.New(time.Now, ratelimit.Unlimited, cmp.Or(window, time.Second))}
 }
 
-// wait returns how long to pause; 0 for no pause.
-func (t *throttle) wait() time.Duration {
-	rate := float64(max(t.rate(), 1))
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.payLocked(rate)
-	atOnce := rate * cmp.Or(t.window, time.Second).Seconds()
-	if t.debt <= atOnce {
-		return 0
+// record counts bytes that were sent or received.
+func (t *throttle) record(bytes int) {
+	t.limiter.SetRate(float64(t.rate()))
+	t.limiter.Take(bytes)
+}
+
+// delay returns how long to pause before asking again; 0 if the rate is not exceeded.
+func (t *throttle) delay() time.Duration {
+	t.limiter.SetRate(float64(t.rate()))
+	if delay := t.limiter.Delay(); delay > 0 {
+		return min(delay, maxThrottleDelay) + time.Millisecond
 	}
-	return time.Duration(min((t.debt-atOnce)/rate, maxThrottleSeconds)*float64(time.Second)) + time.Millisecond
+	return 0
 }
 
-// maxThrottleSeconds is how long a throttle pauses before it checks its rate again.
-const maxThrottleSeconds = 1
-
-func (t *throttle) payLocked(rate float64) {
-	now := time.Now()
-	if !t.at.IsZero() {
-		t.debt = max(0, t.debt-now.Sub(t.at).Seconds()*rate)
-	}
-	t.at = now
-}
+// maxThrottleDelay is the longest pause before a throttle checks whether its rate has changed.
+const maxThrottleDelay = time.Second
 
 // Bits of Partition.throttled.
 const (

@@ -10,13 +10,13 @@ import (
 func TestThrottleWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for window, atOnce := range map[time.Duration]int{0: 100, 7 * time.Second: 700} {
-			limit := throttle{rate: func() int64 { return 100 }, window: window}
-			limit.passed(atOnce)
-			if held := limit.wait(); held != 0 {
+			limit := newThrottle(func() int64 { return 100 }, window)
+			limit.record(atOnce)
+			if held := limit.delay(); held != 0 {
 				t.Errorf("window %v: held for %v after %d bytes", window, held, atOnce)
 			}
-			limit.passed(50)
-			if held := limit.wait(); held.Round(10*time.Millisecond) != 500*time.Millisecond {
+			limit.record(50)
+			if held := limit.delay(); held.Round(10*time.Millisecond) != 500*time.Millisecond {
 				t.Errorf("window %v: held for %v after 50 bytes more", window, held)
 			}
 		}

@@ -17,13 +17,13 @@ const (
 func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	defer s.loops.Done()
 	pause := minAcceptPause
-	var own pace
+	own := s.newCreationLimiter()
 	for s.waitForRoom(name) {
 		nc, err := l.Accept()
 		if err == nil {
 			pause = minAcceptPause
 			s.start(nc, name, security)
-			if !s.waitForRate(name, &own) {
+			if !s.waitForRate(name, own) {
 				return
 			}
 			continue

@@ -3,6 +3,8 @@ package server
 import (
 	"net/netip"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // Limits limits the number of connections; zero means no limit. It can be changed while the
@@ -57,31 +59,28 @@ func (s *Server) roomLocked(listener string) bool {
 	return s.limits.MaxConnections <= 0 || len(s.open) < s.limits.MaxConnections || listener == s.limits.Protected
 }
 
-// pace spreads connections evenly at a rate, with bursts of up to one second.
-type pace struct {
-	next time.Time // when the next connection would come
+// newCreationLimiter returns a limiter of new connections, with bursts of up to one second.
+func (s *Server) newCreationLimiter() *ratelimit.Limiter {
+	return ratelimit.New(s.now, ratelimit.Unlimited, time.Second)
 }
 
-// add counts a connection and returns how long to pause.
-func (p *pace) add(now time.Time, rate int) time.Duration {
-	if rate <= 0 {
-		return 0
+// countCreation counts a connection and returns how long to pause. A rate of 0 means no limit.
+func countCreation(limiter *ratelimit.Limiter, perSecond int) time.Duration {
+	if perSecond > 0 {
+		limiter.SetRate(float64(perSecond))
+	} else {
+		limiter.SetRate(ratelimit.Unlimited)
 	}
-	if p.next.Before(now) {
-		p.next = now
-	}
-	p.next = p.next.Add(time.Second / time.Duration(rate))
-	return p.next.Sub(now) - time.Second
+	return limiter.Take(1)
 }
 
 // waitForRate pauses while connections exceed max.connection.creation.rate. It returns false
 // if the server stops.
-func (s *Server) waitForRate(listener string, own *pace) bool {
+func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
 	s.mu.Lock()
-	now := s.now()
-	pause := own.add(now, s.limits.PerListener[listener].MaxCreationRate)
+	pause := countCreation(own, s.limits.PerListener[listener].MaxCreationRate)
 	if listener != s.limits.Protected {
-		pause = max(pause, s.pace.add(now, s.limits.MaxCreationRate))
+		pause = max(pause, countCreation(s.creations, s.limits.MaxCreationRate))
 	}
 	s.mu.Unlock()
 	return pause <= 0 || s.sleep(pause)

@@ -12,12 +12,12 @@ func TestRateOfOneListener(t *testing.T) {
 		s := New(Config{Limits: Limits{PerListener: map[string]ListenerLimits{"A": {MaxCreationRate: 10}}}}, nil)
 		defer s.Shutdown(0)
 		begin := time.Now()
-		var a, b pace
+		a, b := s.newCreationLimiter(), s.newCreationLimiter()
 		for range 21 {
-			s.waitForRate("A", &a)
-			s.waitForRate("B", &b)
+			s.waitForRate("A", a)
+			s.waitForRate("B", b)
 		}
-		if took := time.Since(begin); took != 1100*time.Millisecond {
+		if took := time.Since(begin).Round(time.Microsecond); took != 1100*time.Millisecond {
 			t.Errorf("21 connections at 10 a second after a burst of 10 took %v", took)
 		}
 	})

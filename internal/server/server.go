@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/metrics"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
 // Config configures a Server. All durations and counts must be positive; WithDefaults replaces
@@ -91,7 +92,7 @@ type Server struct {
 	perListener map[string]int
 	entrances   map[string]*entrance // by listener
 	limits      Limits
-	pace        pace
+	creations   *ratelimit.Limiter // new connections of all listeners
 	roomState   roomState
 	listeners   []net.Listener
 	room        *sync.Cond // signalled when a connection closes or the limits change
@@ -112,6 +113,7 @@ func New(cfg Config, h Handler) *Server {
 		entrances:   make(map[string]*entrance),
 		limits:      cfg.Limits,
 	}
+	s.creations = s.newCreationLimiter()
 	s.room = sync.NewCond(&s.mu)
 	s.memory.max = cfg.MaxMemory
 	s.loginMemory.max = loginMemoryBytes

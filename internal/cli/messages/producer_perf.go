@@ -86,10 +86,8 @@ func (p *producerPerf) send() error {
 		if err := txn.commitIfDue(now); err != nil {
 			return err
 		}
-		if pace.ahead(i, now) {
-			if err := pace.wait(); err != nil {
-				return err
-			}
+		if err := pace.wait(); err != nil {
+			return err
 		}
 	}
 	return txn.commit()

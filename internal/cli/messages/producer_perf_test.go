@@ -2,6 +2,7 @@ package messages
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -123,11 +124,9 @@ func TestThrottle(t *testing.T) {
 		env := &process.Env{Now: time.Now}
 		pace := newThrottle(env, 100)
 		start := time.Now()
-		for i := range int64(200) {
-			if pace.ahead(i, env.Now()) {
-				if err := pace.wait(); err != nil {
-					t.Fatal(err)
-				}
+		for range 200 {
+			if err := pace.wait(); err != nil {
+				t.Fatal(err)
 			}
 			time.Sleep(time.Microsecond)
 		}
@@ -140,13 +139,14 @@ func TestThrottle(t *testing.T) {
 			code := process.Run(env, func(env *process.Env) int {
 				env.UntilStopped()
 				signals <- syscall.SIGINT
-				return process.ExitCode(newThrottle(env, perSecond).wait())
+				pace := newThrottle(env, perSecond)
+				return process.ExitCode(cmp.Or(pace.wait(), pace.wait()))
 			})
 			if code != 130 {
 				t.Errorf("a signal at %v a second ends with %v, want 130", perSecond, code)
 			}
 		}
-		if newThrottle(env, -1).ahead(math.MaxInt64, env.Now().Add(time.Second)) {
+		if newThrottle(env, -1).limiter.Take(math.MaxInt32) > 0 {
 			t.Error("no limit holds a loop back")
 		}
 	})

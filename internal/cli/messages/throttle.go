@@ -4,52 +4,46 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/cli/process"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// throttle limits a loop to a number of iterations per second. It combines short pauses into
-// longer ones, because timers are not precise.
+// throttle limits a loop to a number of iterations per second.
 type throttle struct {
-	env       *process.Env
-	perSecond float64 // negative means no limit
-	start     time.Time
-	deficit   time.Duration
+	env     *process.Env
+	limiter *ratelimit.Limiter
 }
 
-const shortestPause = 2 * time.Millisecond
+const (
+	// shortestPause combines shorter pauses into one, because timers are not precise.
+	shortestPause = 2 * time.Millisecond
+	// catchUpWindow is long because Kafka's tools limit the average since their start: after a
+	// stall they send at full speed.
+	catchUpWindow = 24 * time.Hour
+)
 
+// newThrottle returns a throttle. A negative rate means no limit.
 func newThrottle(env *process.Env, perSecond float64) *throttle {
-	return &throttle{env: env, perSecond: perSecond, start: env.Now()}
-}
-
-// ahead reports whether there have been more iterations than allowed so far.
-func (t *throttle) ahead(done int64, now time.Time) bool {
-	if t.perSecond < 0 {
-		return false
+	if perSecond < 0 {
+		perSecond = ratelimit.Unlimited
 	}
-	elapsed := now.Sub(t.start).Seconds()
-	return elapsed > 0 && float64(done)/elapsed > t.perSecond
+	limiter := ratelimit.New(env.Now, perSecond, catchUpWindow)
+	limiter.Take(limiter.Available() - 1) // no initial burst
+	return &throttle{env: env, limiter: limiter}
 }
 
-// wait pauses for the duration of one iteration, or forever if the limit is zero. A signal
-// ends the wait and the tool.
+// wait counts an iteration and pauses if the loop is ahead of the rate, forever if the rate is
+// zero. A signal ends the wait and the tool.
 func (t *throttle) wait() error {
-	stopped := t.env.UntilStopped()
-	if t.perSecond == 0 {
-		<-stopped.Done()
-		return t.env.Stopped()
-	}
-	t.deficit += time.Duration(float64(time.Second) / t.perSecond)
-	if t.deficit < shortestPause {
+	delay := t.limiter.Take(1)
+	if delay < shortestPause {
 		return nil
 	}
-	before := t.env.Now()
-	timer := time.NewTimer(t.deficit)
+	timer := time.NewTimer(delay)
 	defer timer.Stop()
 	select {
-	case <-stopped.Done():
+	case <-t.env.UntilStopped().Done():
 		return t.env.Stopped()
 	case <-timer.C:
+		return nil
 	}
-	t.deficit -= t.env.Now().Sub(before)
-	return nil
 }

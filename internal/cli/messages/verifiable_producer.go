@@ -76,10 +76,8 @@ func (p *verifiableProducer) run() error {
 		}
 		now := p.env.Now()
 		p.send(i, now)
-		if pace.ahead(i, now) {
-			if err := pace.wait(); err != nil {
-				return err
-			}
+		if err := pace.wait(); err != nil {
+			return err
 		}
 	}
 	return nil

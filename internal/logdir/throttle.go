@@ -1,0 +1,52 @@
+package logdir
+
+import (
+	"time"
+
+	"github.com/brolga-io/brolga/internal/ratelimit"
+)
+
+const (
+	// ioWindow is the burst size of background I/O, as a time at its rate.
+	ioWindow = 300 * time.Millisecond
+	// maxThrottlePause is the longest pause before a throttle checks whether its rate has changed.
+	maxThrottlePause = 500 * time.Millisecond
+)
+
+// newLimiter returns a rate limiter on the clock of d.
+func (d *Dirs) newLimiter(perSecond float64, window time.Duration) *ratelimit.Limiter {
+	return ratelimit.New(func() time.Time { return time.UnixMilli(d.now()) }, perSecond, window)
+}
+
+// throttle charges bytes of I/O to a limiter and pauses until they are within its rate. It returns
+// false once d is closed or cancel, which may be nil, is closed.
+func (d *Dirs) throttle(limiter *ratelimit.Limiter, bytes int, cancel <-chan struct{}) bool {
+	delay := limiter.Take(bytes)
+	for ; delay > maxThrottlePause; delay = min(delay-maxThrottlePause, limiter.Delay()) {
+		if !d.pause(maxThrottlePause, cancel) {
+			return false
+		}
+	}
+	return d.pause(delay, cancel)
+}
+
+// pause waits, and returns false once d is closed or cancel is closed.
+func (d *Dirs) pause(delay time.Duration, cancel <-chan struct{}) bool {
+	if delay > 0 {
+		tick, stop := d.cfg.NewTicker(delay)
+		defer stop()
+		select {
+		case <-d.stop:
+		case <-cancel:
+		case <-tick:
+		}
+	}
+	select {
+	case <-d.stop:
+		return false
+	case <-cancel:
+		return false
+	default:
+		return true
+	}
+}
