@@ -85,6 +85,20 @@ groups:
 
   - name: brolga
     rules:
+      - alert: BrolgaDiskFillingUp
+        expr: brolga_log_dir_usable_bytes < 0.1 * brolga_log_dir_total_bytes or predict_linear(brolga_log_dir_usable_bytes[1h], 4 * 3600) < brolga_log_dir_reserve_bytes
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is running out of space"
+
+      - alert: BrolgaDiskFull
+        expr: brolga_log_dir_full > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.logDirectory }} on {{ $labels.instance }} is full, and produce requests are rejected"
+
       - alert: BrolgaCommittedRecordsLost
         expr: increase(brolga_replica_committedtruncations_total[10m]) > 0
         labels: {severity: critical}

@@ -115,6 +115,9 @@ func (r *produceRun) appendRefused(b []byte, t *produceTopic, index int32, err e
 // appendRecordErrors appends the invalid records and an error message. As in Kafka, a batch
 // that is too large has no message, because clients have their own.
 func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, err error) []byte {
+	if errors.Is(err, replica.ErrDiskFull) {
+		return r.appendMessage(r.appendLength(b, 0), "The broker's disk is full (log.dir.reserve.bytes). Retry when space has been freed.")
+	}
 	var refused *batch.Error
 	if !errors.As(err, &refused) || refused.Kind == batch.TooLarge {
 		return r.appendMessage(r.appendLength(b, 0), "")

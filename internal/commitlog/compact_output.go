@@ -1,11 +1,20 @@
 package commitlog
 
 import (
+	"errors"
 	"os"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
+
+// ErrNoSpaceToCompact means that the disk has no space for a compacted segment. The log is unharmed.
+var ErrNoSpaceToCompact = errors.New("no space for a compacted segment")
+
+// IsCompactionOutput reports whether a file is a segment that a compaction is writing. A write to it may fail for lack
+// of space; see ErrNoSpaceToCompact.
+func IsCompactionOutput(name string) bool { return strings.HasSuffix(name, logSuffix+cleanedSuffix) }
 
 // cleaned is the segment that replaces a group of segments. Its file has the suffix .cleaned
 // until swapIn. Nothing is written while the only source turns out to be unchanged.
@@ -107,7 +116,9 @@ func (o *cleaned) flush() error {
 	if len(o.buf) == 0 {
 		return nil
 	}
-	if _, err := o.f.WriteAt(o.buf, o.written); err != nil {
+	if _, err := o.f.WriteAt(o.buf, o.written); vfs.IsNoSpace(err) {
+		return ErrNoSpaceToCompact
+	} else if err != nil {
 		return o.l.storage("write compacted segment in", err)
 	}
 	o.written += int64(len(o.buf))

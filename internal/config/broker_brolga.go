@@ -14,6 +14,8 @@ var brolgaKeys = []Def{
 		Doc: "Whether the web console only shows and never changes anything."},
 	{Name: "console.users.file", Type: String, Null: true, Importance: Medium, Own: true,
 		Doc: "File with the console's users, one name and password hash a line; without effect if the cluster has logins."},
+	{Name: "log.dir.reserve.bytes", Type: Long, Default: "-1", Rule: Rule{Kind: AtLeast, Min: -1}, Importance: Medium, Own: true,
+		Doc: "Free space below which a log directory rejects client writes; -1 is 5% of its volume, but at most 100 MiB."},
 	{Name: "log.durability", Type: String, Default: "os", Rule: Rule{Kind: OneOf, Values: []string{"os", "fsync"}},
 		Importance: High, Update: ClusterWide, Own: true,
 		Doc: "When a record counts as written: os once the system has it, fsync once the disk has it. It holds for the whole cluster."},

@@ -22,7 +22,12 @@ type cleaners struct {
 	busy  map[*partition]struct{}
 	idle  map[*partition]struct{} // unloaded logs with only an active segment
 	state cleanerState
+
+	postponed map[*partition]int64 // logs whose compaction ran out of space, and when (ms)
 }
+
+// noSpaceDelayMs is how long such a log is skipped, so that the others are compacted.
+const noSpaceDelayMs = 60_000
 
 // cleanerState survives a change of the settings.
 type cleanerState struct {
@@ -46,7 +51,7 @@ func (d *Dirs) SetCleaner(cfg CleanerConfig) {
 		return
 	}
 	c := &cleaners{d: d, cfg: cfg, stop: make(chan struct{}), state: d.cleanerState, limiter: d.newLimiter(cfg.MaxBytesPerSecond, ioWindow),
-		busy: map[*partition]struct{}{}, idle: map[*partition]struct{}{}}
+		busy: map[*partition]struct{}{}, idle: map[*partition]struct{}{}, postponed: map[*partition]int64{}}
 	d.cleaners = c
 	if d.cfg.Stepped {
 		return
@@ -164,6 +169,13 @@ func (c *cleaners) failed(p *partition, err error) (goOn bool) {
 		return true
 	case errors.Is(err, commitlog.ErrOvertaken):
 		return false // the next tick continues with what is left
+	case errors.Is(err, commitlog.ErrNoSpaceToCompact):
+		c.d.cfg.Logger.Warn("Compacting a log is postponed, because its disk has no space for the new segment",
+			"topic", p.tp.Topic, "partition", p.tp.Partition)
+		c.mu.Lock()
+		c.postponed[p] = c.d.now()
+		c.mu.Unlock()
+		return true
 	case errors.Is(err, commitlog.ErrStorage):
 		c.d.Report(p.log, err)
 		return true

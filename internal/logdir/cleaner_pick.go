@@ -50,6 +50,7 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	gone := func(p *partition) bool { return d.partitions[p.tp] != p }
 	maps.DeleteFunc(c.state.uncleanable, func(p *partition, _ error) bool { return gone(p) })
 	maps.DeleteFunc(c.idle, func(p *partition, _ struct{}) bool { return gone(p) || p.log.Loaded() })
+	maps.DeleteFunc(c.postponed, func(_ *partition, ms int64) bool { return d.now()-ms >= noSpaceDelayMs || d.now() < ms })
 	if d.watermarks == nil {
 		return nil, nil
 	}
@@ -60,7 +61,8 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 		}
 		_, busy := c.busy[p]
 		_, idle := c.idle[p]
-		if !busy && !idle && c.state.uncleanable[p] == nil {
+		_, postponed := c.postponed[p]
+		if !busy && !idle && !postponed && c.state.uncleanable[p] == nil {
 			out = append(out, p)
 		}
 	}

@@ -61,6 +61,10 @@ type Config struct {
 	// of leaving that to the first use.
 	Replicated bool
 
+	// Admit reports whether the disk of a directory has space for bytes of client data; nil for always. While it has none,
+	// new partitions go elsewhere, moves to it pause, and what is deleted is removed without delay.
+	Admit func(dir string, bytes int) bool
+
 	// OnFailure is called once for each directory that goes offline, on any goroutine.
 	OnFailure func(Failure)
 	Logger    *slog.Logger
@@ -113,6 +117,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
+	}
+	if c.Admit == nil {
+		c.Admit = func(string, int) bool { return true }
 	}
 	if c.Machine == nil {
 		c.Machine = func(string) string { return "" }

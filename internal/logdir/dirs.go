@@ -233,6 +233,16 @@ type DirInfo struct {
 	BrokerEpoch int64
 }
 
+// OnlinePaths returns the paths of the directories that have not failed.
+func (d *Dirs) OnlinePaths() (paths []string) {
+	for _, dd := range d.dirs {
+		if !dd.offline() {
+			paths = append(paths, dd.path)
+		}
+	}
+	return paths
+}
+
 // Dirs returns the data directories in the order of log.dirs.
 func (d *Dirs) Dirs() []DirInfo {
 	out := make([]DirInfo, len(d.dirs))

@@ -163,6 +163,11 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		if !d.throttle(d.futures.limiter, bytes, f.cancel) {
 			return errMoveEnded
 		}
+		for !d.cfg.Admit(filepath.Clean(target.path), bytes) {
+			if !d.pause(maxThrottlePause, f.cancel) {
+				return errMoveEnded
+			}
+		}
 		return nil
 	})
 	d.futures.add(f)

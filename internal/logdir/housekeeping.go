@@ -3,6 +3,7 @@ package logdir
 import (
 	"errors"
 	"hash/maphash"
+	"math"
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -44,9 +45,14 @@ func newHousekeeper(d *Dirs) housekeeper {
 
 func (h *housekeeper) pass(nowMs int64) {
 	d := h.d
+	anyFull := false
 	for _, dd := range d.dirs {
 		if dd.offline() {
 			continue
+		}
+		if d.full(dd) { // first, because the checkpoint needs space
+			anyFull = true
+			d.removeDue(dd, math.MaxInt64)
 		}
 		if err := d.checkpoint(dd); err != nil {
 			d.fail(dd, err)
@@ -56,7 +62,7 @@ func (h *housekeeper) pass(nowMs int64) {
 	}
 	h.rest(nowMs)
 	d.removeDeleted(nowMs)
-	if nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
+	if anyFull || nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
 		h.lastRetention = nowMs
 		d.Retain(nowMs)
 	}

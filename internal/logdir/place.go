@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -59,10 +60,13 @@ func (d *Dirs) withID(id UUID) *dataDir {
 	return nil
 }
 
+// full reports whether the disk of dd has no space for client data.
+func (d *Dirs) full(dd *dataDir) bool { return !d.cfg.Admit(filepath.Clean(dd.path), 0) }
+
 func (d *Dirs) anyOffline() bool { return slices.ContainsFunc(d.dirs, (*dataDir).offline) }
 
-// leastUsed returns the online directory with the fewest partitions that is not cordoned. If
-// all are cordoned, one of them is used anyway: whoever placed a partition on this broker did
+// leastUsed returns the online directory with the fewest partitions that is neither cordoned nor full. If
+// there is none, one of them is used anyway: whoever placed a partition on this broker did
 // not know (KIP-1066).
 func (d *Dirs) leastUsed() *dataDir {
 	var best *dataDir
@@ -71,7 +75,7 @@ func (d *Dirs) leastUsed() *dataDir {
 		if dd.offline() {
 			continue
 		}
-		cordoned := dd.cordoned.Load()
+		cordoned := dd.cordoned.Load() || d.full(dd)
 		dd.mu.Lock()
 		n := dd.count
 		dd.mu.Unlock()

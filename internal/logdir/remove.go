@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
@@ -130,20 +131,30 @@ func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
 	d.dirtyMu.Unlock()
 }
 
-// removeDeleted removes deleted segments whose delay is over. It only looks at logs that have
-// any.
+// removeDeleted removes deleted segments whose delay is over, and on a full disk all of them. It only
+// looks at logs that have any.
 func (d *Dirs) removeDeleted(nowMs int64) {
+	full := map[*dataDir]bool{}
+	for _, dd := range d.dirs {
+		full[dd] = !dd.offline() && d.full(dd)
+	}
+	dueBy := func(l *commitlog.Log) int64 {
+		if full[d.dirOf(l)] {
+			return math.MaxInt64
+		}
+		return nowMs
+	}
 	d.dirtyMu.Lock()
 	var due []*commitlog.Log
 	for l, atMs := range d.deletesDue {
-		if atMs <= nowMs {
+		if atMs <= dueBy(l) {
 			delete(d.deletesDue, l)
 			due = append(due, l)
 		}
 	}
 	d.dirtyMu.Unlock()
 	for _, l := range due {
-		if err := l.RemoveDeleted(nowMs); err != nil {
+		if err := l.RemoveDeleted(dueBy(l)); err != nil {
 			d.Report(l, err)
 		}
 	}

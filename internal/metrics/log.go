@@ -12,6 +12,14 @@ type Log struct {
 	UncleanRecovery Counter // logs that had to be recovered at start
 	Counts          Source[LogCounts]
 	Each            Source[iter.Seq[OneLog]]
+	Space           Source[[]DirSpace]
+}
+
+// DirSpace describes the volume of a data or metadata directory, in bytes.
+type DirSpace struct {
+	Path                   string
+	Total, Usable, Reserve int64
+	Full                   bool // client writes are rejected
 }
 
 // OneLog describes the log of a partition.
@@ -44,6 +52,9 @@ type CleanerCounts struct {
 func (l *Log) collect(out *emitter, now time.Time) {
 	out.histogram("kafka_log_logflushstats_logflushrateandtimems", "Milliseconds of a flush to disk.", "", "", l.Flush.snapshot(now))
 	out.plainCounter("brolga_log_unclean_recoveries_total", "Logs that had to be recovered at start.", &l.UncleanRecovery)
+	if dirs, ok := l.Space.call(); ok {
+		collectSpace(out, dirs)
+	}
 	c, ok := l.Counts.call()
 	if !ok {
 		return
@@ -63,6 +74,23 @@ func (l *Log) collect(out *emitter, now time.Time) {
 	out.gauge("brolga_log_bytes", "Bytes of all logs.", int(c.Bytes))
 	if each, ok := l.Each.call(); ok {
 		collectLogs(out, each)
+	}
+}
+
+func collectSpace(out *emitter, dirs []DirSpace) {
+	total := out.desc("brolga_log_dir_total_bytes", "Size of the directory's volume.", "logDirectory")
+	usable := out.desc("brolga_log_dir_usable_bytes", "Free space of the directory's volume.", "logDirectory")
+	reserve := out.desc("brolga_log_dir_reserve_bytes", "Free space below which client writes are rejected.", "logDirectory")
+	full := out.desc("brolga_log_dir_full", "1 while client writes are rejected for lack of space.", "logDirectory")
+	for _, d := range dirs {
+		out.value(total, float64(d.Total), d.Path)
+		out.value(usable, float64(d.Usable), d.Path)
+		out.value(reserve, float64(d.Reserve), d.Path)
+		value := 0.0
+		if d.Full {
+			value = 1
+		}
+		out.value(full, value, d.Path)
 	}
 }
 

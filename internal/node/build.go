@@ -49,7 +49,7 @@ func (n *Node) buildBroker() {
 		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Settings: n.topicSettings, RandomInt32: rand.Int32,
 		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
-		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica),
+		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica), Admit: n.space.Admit,
 	}
 	if !n.cfg.Alone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch

@@ -29,6 +29,15 @@ var logKeys = []keyCheck{
 	}},
 	{"log.dirs", withNode("DIR/a,DIR/b", hasFile("b/meta.properties"))},
 	{"metadata.log.dir", withNode("DIR/meta", hasFile("meta/"+metadataLogName))},
+	{"log.dir.reserve.bytes", withNode("9000000000000000000", func(t *testing.T, n *running) {
+		n.create("t")
+		got := n.produceRaw("t", recordsAt(batch.None, 1, n.nowMs()))
+		mustEqual(t, got.ErrorCode, wire.KafkaStorageError)
+		mustSay(t, *got.ErrorMessage, "disk is full")
+		name := `brolga_log_dir_full{logDirectory="` + n.dir + `"} 1`
+		_, body := n.get("/metrics")
+		mustEqual(t, strings.Contains(body, name) && strings.Contains(body, "brolga_log_dir_usable_bytes{"), true)
+	}, "metrics.listener=http://127.0.0.1:0")},
 	{"cordoned.log.dirs", rejects("/none", "All entries in cordoned.log.dirs must be present in log.dirs")},
 	{"cordoned.log.dirs", withNode("DIR/b", func(t *testing.T, n *running) {
 		dirs := n.dirs.Dirs()

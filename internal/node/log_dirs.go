@@ -15,8 +15,8 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 	for i, d := range dirs {
 		at[d.Path] = i
 		described[i] = api.LogDir{Path: d.Path, Offline: d.Offline, Cordoned: d.Cordoned, TotalBytes: -1, UsableBytes: -1}
-		if total, usable, err := vfs.Space(d.Path); err == nil && !d.Offline {
-			described[i].TotalBytes, described[i].UsableBytes = total, usable
+		if u, err := n.o.Space(d.Path); err == nil && !d.Offline {
+			described[i].TotalBytes, described[i].UsableBytes = u.Total, u.Usable
 		}
 	}
 	for _, tp := range n.dirs.All() {

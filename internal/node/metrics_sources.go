@@ -19,6 +19,7 @@ func (n *Node) connectMetrics() {
 	n.metrics.Share.Counts.Set(n.shares.Counts)
 	n.metrics.Share.Acquired.Set(n.shares.Acquired)
 	n.metrics.Log.Counts.Set(n.logCounts)
+	n.metrics.Log.Space.Set(n.space.Spaces)
 	n.metrics.Log.Each.Set(n.eachLog)
 	n.metrics.Server.BrokerState.Set(func() int {
 		if n.Unready() != "" {

@@ -14,9 +14,11 @@ import (
 
 	"github.com/brolga-io/brolga/internal/api"
 	"github.com/brolga-io/brolga/internal/bootstrap"
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
 	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/diskspace"
 	"github.com/brolga-io/brolga/internal/group"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/logging"
@@ -51,6 +53,7 @@ type Node struct {
 	security                       *security.Listeners
 	audit                          *logging.AuditFile // nil without audit.log.file
 
+	space    *diskspace.Guard
 	dirs     *logdir.Dirs
 	metadata bootstrap.MetadataDir
 	runtime  *shard.Runtime
@@ -120,7 +123,12 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		cfg: cfg, o: o.withDefaults(), log: o.Log, failed: make(chan error, 1), heartbeatWanted: make(chan struct{}, 1),
 		metrics: metrics.New(time.Now), durability: newDurability(),
 	}
-	n.o.FS = &vfs.RetryFS{FS: n.o.FS, Waiting: n.storageWaits}
+	n.space = diskspace.New(diskspace.Options{
+		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.storageWaits}, Space: n.o.Space, Dirs: append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
+		ReserveBytes: cfg.Long("log.dir.reserve.bytes"), Optional: commitlog.IsCompactionOutput, Log: n.logger(logging.Logs),
+	})
+	n.o.FS = n.space.FS()
+	defer context.AfterFunc(ctx, n.space.Stop)() // a start that waits for space can be cancelled
 	n.descriptors = shareDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
 	n.effective.Store(&config.Effective{Static: cfg})
 	n.keptBuffer.Store(keptBuffer(n.effective.Load(), groupBufferKey))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"errors"
 	"log/slog"
 	"net"
 
@@ -23,6 +24,8 @@ type Options struct {
 	// Machine is logdir.Config.Machine. If it is nil, it is that of the real file system or, if FS
 	// is set, unknown.
 	Machine func(dir string) string
+	// Space is diskspace.Options.Space, with a default like that of Machine.
+	Space func(dir string) (vfs.Usage, error)
 
 	// Preflight, if not nil, runs the caller's own checks before the first write. An error rejects the start.
 	Preflight func(*security.Listeners) error
@@ -33,10 +36,13 @@ type Options struct {
 
 func (o Options) withDefaults() Options {
 	if o.FS == nil {
-		o.FS = vfs.OS
+		o.FS, o.Space = vfs.OS, vfs.Space
 		if o.Machine == nil {
 			o.Machine = vfs.MachineOf
 		}
+	}
+	if o.Space == nil {
+		o.Space = func(string) (vfs.Usage, error) { return vfs.Usage{}, errors.ErrUnsupported }
 	}
 	if o.Listen == nil {
 		o.Listen = server.Listen

@@ -110,6 +110,7 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 // clean-shutdown file is written last, if there was time to sync everything.
 func (n *Node) Close() error {
 	begin := time.Now()
+	n.space.Stop() // writes that wait for space would block the shutdown
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.close()
 	}
@@ -149,6 +150,7 @@ func (n *Node) Close() error {
 		n.security.Close()
 	}
 	n.audit.Close()
+	n.space.Close()
 	if n.dirs != nil {
 		until := max(syncUntil, time.Since(begin)+syncAtLeast)
 		late := func() bool { return time.Since(begin) > until }

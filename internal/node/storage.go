@@ -36,8 +36,11 @@ func (n *Node) openStorage(ctx context.Context) (err error) {
 	if err := n.syncBeforeRegistration(); err != nil {
 		return err
 	}
-	n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), n.identity, n.dirs.Dirs())
-	return err
+	if n.metadata, err = bootstrap.OpenMetadataDir(n.bootstrapOptions(), n.identity, n.dirs.Dirs()); err != nil {
+		return err
+	}
+	n.space.Start(append(n.dirs.OnlinePaths(), n.metadata.Path))
+	return nil
 }
 
 // logDirConfig returns the settings of the data directories.
@@ -58,7 +61,7 @@ func (n *Node) logDirConfig() logdir.Config {
 		Replicated:              !n.cfg.Alone(),
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,
-		Logger: n.logger(logging.Logs), NewID: newID,
+		Logger: n.logger(logging.Logs), NewID: newID, Admit: n.space.Admit,
 	}
 }
 

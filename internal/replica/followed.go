@@ -22,6 +22,8 @@ type followedPartition struct {
 	isDue     bool // in fetcher.due
 	paused    bool // in fetcher.paused
 	backoff   backoff
+
+	spacePauses int // pauses that are left before the next fetch, while the disk is full
 }
 
 // handlePart processes the response for one partition: first it truncates what the leader does
@@ -42,6 +44,11 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 // appendFetched appends the leader's records and updates the high watermark and the log start.
 func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	log := fp.p.log
+	if len(d.Records) > 0 && !fp.p.admit(len(d.Records)) {
+		if d.Records = leadingMarkers(d.Records); len(d.Records) == 0 {
+			defer f.pauseForSpace(fp)
+		}
+	}
 	if len(d.Records) > 0 {
 		end, epoch, err := log.Replicate(fp.role.epoch, d.Records)
 		switch {
@@ -227,6 +234,7 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	rest := f.paused[:0]
 	var ready []*followedPartition
 	for _, fp := range f.paused {
+		fp.extendSpacePause()
 		if left := fp.backoff.left(); left > 0 {
 			rest = append(rest, fp)
 			if next == 0 || left < next {

@@ -68,6 +68,9 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	if o.AllAcks && len(l.isr) < l.minISR {
 		return ErrNotEnoughReplicas
 	}
+	if !p.admit(len(b)) {
+		return ErrDiskFull
+	}
 	cfg := p.log.Config()
 	var info batch.Info
 	err = batch.ValidateTo(&info, b, &batch.ValidateOptions{

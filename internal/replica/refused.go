@@ -37,7 +37,7 @@ type refusal struct {
 
 // note records a batch that its client will retry after an error.
 func (r *refused) note(b []byte, nowMs int64, err error) {
-	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) {
+	if !errors.Is(err, ErrNotLeader) && !errors.Is(err, ErrNotEnoughReplicas) && !errors.Is(err, ErrDiskFull) {
 		return
 	}
 	h, err := batch.ParseHeader(b)

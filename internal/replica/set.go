@@ -64,6 +64,8 @@ type Options struct {
 	// ThrottledRates returns leader. and follower.replication.throttled.rate, in bytes per second;
 	// nil for no limit.
 	ThrottledRates func() (leader, follower int64)
+	// Admit reports whether the disk of a log's directory has space for bytes of client data; nil for always.
+	Admit func(dir string, bytes int) bool
 	// ReplicaMetrics may be nil.
 	ReplicaMetrics *metrics.Replica
 	// Metrics of the topics' traffic; may be nil.

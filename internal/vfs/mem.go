@@ -22,6 +22,7 @@ type Mem struct {
 	root    *node
 	pending []Change // directory changes that were not synced yet, oldest first
 	locks   map[string]bool
+	volumes []memVolume
 }
 
 // NewMem returns an empty file system with a root and a working directory.

@@ -4,6 +4,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"syscall"
 	"time"
 )
 
@@ -53,6 +54,14 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	defer f.fs.mu.Unlock()
 	if err := f.writeErrLocked("write", off+int64(len(p))); err != nil {
 		return 0, err
+	}
+	if u, limited := f.fs.usageLocked(f.name); limited {
+		if fits := int64(len(f.n.data)) + u.Usable - off; fits < int64(len(p)) {
+			if fits > 0 {
+				f.n.write(p[:fits], off, f.fs.now())
+			}
+			return int(max(fits, 0)), pathError("write", f.name, syscall.ENOSPC)
+		}
 	}
 	f.n.write(p, off, f.fs.now())
 	return len(p), nil

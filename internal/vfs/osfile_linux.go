@@ -1,6 +1,7 @@
 package vfs
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -115,4 +116,17 @@ func lockFile(path string) (io.Closer, error) {
 		return nil, &os.PathError{Op: "flock", Path: path, Err: err}
 	}
 	return flock{f}, nil
+}
+
+// fallocate allocates the first size bytes of f, which may be nil.
+func fallocate(f *os.File, size int64) error {
+	if f == nil {
+		return errors.ErrUnsupported
+	}
+	for {
+		if err := unix.Fallocate(int(f.Fd()), 0, 0, size); err != unix.EINTR {
+			runtime.KeepAlive(f)
+			return os.NewSyscallError("fallocate", err)
+		}
+	}
 }

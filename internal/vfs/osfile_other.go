@@ -3,6 +3,7 @@
 package vfs
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -32,3 +33,5 @@ func lockFile(path string) (io.Closer, error) {
 	}
 	return flock{f}, nil
 }
+
+func fallocate(*os.File, int64) error { return errors.ErrUnsupported }

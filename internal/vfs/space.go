@@ -1,14 +1,47 @@
 package vfs
 
-import "golang.org/x/sys/unix"
+import (
+	"errors"
+	"syscall"
 
-// Space returns the total and the usable bytes of the volume that contains a directory of the
-// real file system.
-func Space(dir string) (total, usable int64, err error) {
+	"golang.org/x/sys/unix"
+)
+
+// Usage describes the volume that contains a directory.
+type Usage struct {
+	// Volume is the same for all directories of a volume.
+	Volume uint64
+	// Total is the size in bytes, and Usable the bytes that an unprivileged user can still write.
+	Total, Usable int64
+}
+
+// Space returns the usage of the volume that contains a directory of the real file system.
+func Space(dir string) (Usage, error) {
 	var s unix.Statfs_t
-	if err := unix.Statfs(dir, &s); err != nil {
-		return 0, 0, err
+	var st unix.Stat_t
+	if err := errors.Join(unix.Statfs(dir, &s), unix.Stat(dir, &st)); err != nil {
+		return Usage{}, err
 	}
 	size := int64(s.Bsize)
-	return int64(s.Blocks) * size, int64(s.Bavail) * size, nil
+	return Usage{Volume: uint64(st.Dev), Total: int64(s.Blocks) * size, Usable: int64(s.Bavail) * size}, nil
+}
+
+// IsNoSpace reports whether err means that a volume or a quota is full. An fsync that fails in this way is as final as
+// any other.
+func IsNoSpace(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// Allocate makes f at least size bytes long and allocates disk space for it. Where fallocate is not available, it
+// appends zeros.
+func Allocate(f File, size int64) error {
+	if err := fallocate(f.OSFile(), size); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	at, err := f.Size()
+	zeros := make([]byte, min(size, 256<<10))
+	for ; err == nil && at < size; at += int64(len(zeros)) {
+		_, err = f.WriteAt(zeros[:min(int64(len(zeros)), size-at)], at)
+	}
+	return err
 }

@@ -38,6 +38,7 @@ type Member struct {
 // process is one process of a node.
 type process struct {
 	m       *Member
+	files   *vfs.Mem
 	disk    *disk
 	ctx     context.Context // ends when the process is told to stop
 	cancel  context.CancelFunc
@@ -87,7 +88,8 @@ func (m *Member) start(mayEnd bool) {
 	if m.proc != nil {
 		panic("BUG: the member runs already")
 	}
-	p := &process{m: m, disk: newDisk(m.files), started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
+	p := &process{m: m, files: m.files, disk: newDisk(m.files),
+		started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
 	m.lives.Add(1)
@@ -128,7 +130,7 @@ func (p *process) runOnce(begun func()) error {
 	}
 	n, err := node.Start(p.ctx, cfg, node.Options{
 		Log: slog.New(p.m.c.log.of(p.m.ID)), FS: p.disk,
-		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID,
+		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, Space: p.files.Space,
 	})
 	if err != nil {
 		return err // Start has already closed everything

@@ -136,8 +136,8 @@ func (d *doctor) checkDirectory(dir string) {
 		place = filepath.Dir(place)
 	}
 	d.checkVolume(dir, place)
-	if total, usable, err := vfs.Space(place); err == nil && total > 0 {
-		d.checkDisk(nil, dir, total, usable, []string{"du -xh " + place + " | sort -h | tail"})
+	if u, err := vfs.Space(place); err == nil && u.Total > 0 {
+		d.checkDisk(nil, dir, u.Total, u.Usable, []string{"du -xh " + place + " | sort -h | tail"})
 	}
 	probe, err := os.CreateTemp(place, ".doctor-*")
 	if err != nil {

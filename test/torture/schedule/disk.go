@@ -10,8 +10,9 @@ import (
 	"github.com/brolga-io/brolga/test/torture/cluster"
 )
 
-// diskFaults is F10 and F11: full disks and disks with errors. As in Kafka, a broker ends when
-// its only directory fails, and has to be restarted. The disk fails while the process is
+// diskFaults is F10 and F11: full disks and disks with errors. A broker survives a full disk. As
+// in Kafka, it ends when its only directory fails, and has to be restarted.
+// The disk fails while the process is
 // suspended; package disk explains why.
 func diskFaults() []kind {
 	return []kind{
@@ -68,14 +69,14 @@ func diskFault(
 const endLimit = 5 * time.Second
 
 // restartWithSpace frees the disk space and restarts the node. The fault only counts if the
-// disk was really full.
+// disk was really full, apart from what the node has released of its ballast.
 func (w *World) restartWithSpace(n *cluster.Node, err error) (string, bool, error) {
 	d := w.Disks[n.ID]
 	free, freeErr := d.FreeBytes()
 	ended := n.AwaitExit(endLimit)
 	n.Kill()
 	err = errors.Join(err, freeErr, d.Free(), n.Start())
-	return fmt.Sprintf("the disk of node %d had %d bytes free%s", n.ID, free, orEnded(ended)), free < 64<<10, err
+	return fmt.Sprintf("the disk of node %d had %d bytes free%s", n.ID, free, orEnded(ended)), free < 1<<20, err
 }
 
 // restartWithDisk kills what is left of the node's process, mounts its disk again and restarts

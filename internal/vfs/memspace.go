@@ -1,0 +1,51 @@
+package vfs
+
+import (
+	"errors"
+	"strings"
+)
+
+// memVolume is a subtree of a Mem with a limited size.
+type memVolume struct {
+	dir      string // cleaned
+	capacity int64
+}
+
+// Mount limits the files below dir ("/" for all) to capacity bytes; writes beyond that fail with ENOSPC, after writing
+// what fits. Directories take no space. Volumes must not be nested.
+func (m *Mem) Mount(dir string, capacity int64) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.volumes = append(m.volumes, memVolume{clean(dir), capacity})
+}
+
+// Space is like the function Space. It returns errors.ErrUnsupported outside the volumes of Mount.
+func (m *Mem) Space(name string) (Usage, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if u, ok := m.usageLocked(name); ok {
+		return u, nil
+	}
+	return Usage{}, errors.ErrUnsupported
+}
+
+func (m *Mem) usageLocked(name string) (Usage, bool) {
+	for i, v := range m.volumes {
+		if v.dir == "" || strings.HasPrefix(clean(name)+"/", v.dir+"/") {
+			return Usage{Volume: uint64(i), Total: v.capacity, Usable: max(0, v.capacity-m.findLocked(v.dir).bytes())}, true
+		}
+	}
+	return Usage{}, false
+}
+
+// bytes returns the size of all files in a tree, which may be nil.
+func (n *node) bytes() int64 {
+	if n == nil {
+		return 0
+	}
+	sum := int64(len(n.data))
+	for _, child := range n.entries {
+		sum += child.bytes()
+	}
+	return sum
+}
