@@ -6,8 +6,10 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/directories"
+	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/replica"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -145,4 +147,11 @@ func (n *Node) durationOr(key string, otherwiseMs int64) time.Duration {
 		ms = n.cfg.Long(key)
 	}
 	return time.Duration(ms) * time.Millisecond
+}
+
+// logReplicaChanges is a publisher's step; see replica.LogChanges.
+func (n *Node) logReplicaChanges(image *metadata.Image, d *metadata.Delta) {
+	if len(d.ChangedTopics) > 0 {
+		replica.LogChanges(n.logger(logging.Replica), image, d, n.cfg.NodeID(), n.ActiveController() == n.cfg.NodeID())
+	}
 }

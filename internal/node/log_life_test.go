@@ -353,7 +353,7 @@ func TestOneDirectoryFails(t *testing.T) {
 	eventually(t, "the directory is offline", func() bool {
 		served()
 		n.dirs.Flush()
-		return n.logCounts().OfflineDirectories == 1
+		return n.dirs.Counts().OfflineDirectories == 1
 	})
 	if ok := served(); ok == 0 || ok == 4 {
 		t.Errorf("%d of 4 topics are served, want those of the good directory", ok)

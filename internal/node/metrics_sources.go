@@ -18,9 +18,9 @@ func (n *Node) connectMetrics() {
 	n.metrics.Group.Counts.Set(n.groups.Counts)
 	n.metrics.Share.Counts.Set(n.shares.Counts)
 	n.metrics.Share.Acquired.Set(n.shares.Acquired)
-	n.metrics.Log.Counts.Set(n.logCounts)
+	n.metrics.Log.Counts.Set(n.dirs.Counts)
 	n.metrics.Log.Space.Set(n.space.Spaces)
-	n.metrics.Log.Each.Set(n.eachLog)
+	n.metrics.Log.Each.Set(n.dirs.EachLog)
 	n.metrics.Server.BrokerState.Set(func() int {
 		if n.Unready() != "" {
 			return metrics.BrokerRecovery
@@ -138,22 +138,6 @@ func countLed(c *metrics.ReplicaCounts, p *metadata.Partition, minISR int) {
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 {
 		c.Reassigning++
 	}
-}
-
-func (n *Node) logCounts() metrics.LogCounts {
-	c := metrics.LogCounts{Cleaner: n.cleanerCounts(), Directories: map[string]bool{}}
-	for log := range n.eachLog() {
-		c.Logs++
-		c.Segments += log.Segments
-		c.Bytes += log.Bytes
-	}
-	for _, d := range n.dirs.Dirs() {
-		c.Directories[d.Path] = d.Offline
-		if d.Offline {
-			c.OfflineDirectories++
-		}
-	}
-	return c
 }
 
 // countElections is a publisher's step.

@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"fmt"
@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
@@ -17,16 +16,10 @@ type replicaChanges struct {
 	leaderless   []string
 }
 
-// logReplicaChanges is a publisher's step. It logs how the ISRs of partitions led by this
-// broker have changed, with one line per broker, and, on the active controller, which
-// partitions have lost their leader.
-func (n *Node) logReplicaChanges(image *metadata.Image, d *metadata.Delta) {
-	if len(d.ChangedTopics) == 0 {
-		return
-	}
-	leader, _ := n.metadataLog.Leader()
-	news := replicaChangesOf(image, d, n.cfg.NodeID(), leader == n.cfg.NodeID())
-	news.log(n.logger(logging.Replica))
+// LogChanges logs how a delta changes the ISRs of the partitions that broker self leads, with one line per broker, and,
+// if this node is the active controller, which partitions have lost their leader.
+func LogChanges(log *slog.Logger, image *metadata.Image, d *metadata.Delta, self int32, active bool) {
+	replicaChangesOf(image, d, self, active).log(log)
 }
 
 // replicaChangesOf finds the changes that are worth a log line. If no broker is left, for
