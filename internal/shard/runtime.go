@@ -81,6 +81,9 @@ func (rt *Runtime) Close() {
 	rt.runs.Wait()
 }
 
+// Now returns the time of the runtime's clock.
+func (rt *Runtime) Now() time.Time { return rt.clock.Now() }
+
 // wallMs is the time for records.
 func (rt *Runtime) wallMs() int64 { return WallMs(rt.clock) }
 

@@ -2,6 +2,7 @@ package txn
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -325,9 +326,12 @@ func TestTransactionalIDsAreLimited(t *testing.T) {
 				return true
 			})
 		}
-		_, code := w.c.InitProducerID(1, "one more", 60_000, noProducer)
-		w.wantCode("one too many", code, wire.CoordinatorNotAvailable)
-		_, code = w.c.InitProducerID(1, "id-7", 60_000, noProducer)
+		for range 3 {
+			_, code := w.c.InitProducerID(1, "one more", 60_000, noProducer)
+			w.wantCode("one too many", code, wire.CoordinatorNotAvailable)
+		}
+		w.want("warnings", strings.Count(w.logged.String(), "limit of transactional ids"), 1)
+		_, code := w.c.InitProducerID(1, "id-7", 60_000, noProducer)
 		w.wantCode("a known one", code, wire.None)
 	})
 }
@@ -345,5 +349,40 @@ func TestTimeoutAtTheNextLook(t *testing.T) {
 		w.want("markers before the look", w.taken(), []string{})
 		w.advance(time.Second)
 		w.want("markers", w.taken(), []string{"a-0@1 false 1/2"})
+	})
+}
+
+func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
+	for _, epoch := range []int16{0, lastEpoch} {
+		inWorld(t, func(w *world) {
+			p := Producer{7, epoch}
+			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
+			w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+			w.advance(61 * time.Second)
+			w.failOver()
+			next, code := w.c.InitProducerID(1, "x", 60_000, p)
+			w.wantCode("init", code, wire.None)
+			w.want("state", w.state("x"), fmt.Sprintf("Empty %d/%d", next.ID, next.Epoch))
+			w.failOver()
+			again, code := w.c.InitProducerID(1, "x", 60_000, p)
+			w.wantCode("retried init", code, wire.None)
+			w.want("producer", again, next)
+			w.wantCode("add with the old epoch", w.add("x", p, Partition{"a", 0}),
+				map[int16]wire.ErrorCode{0: wire.ProducerFenced, lastEpoch: wire.InvalidProducerIdMapping}[epoch])
+			w.wantCode("add", w.add("x", next, Partition{"a", 0}), wire.None)
+		})
+	}
+}
+
+func TestTimedOutProducerIsFencedByItsSuccessor(t *testing.T) {
+	inWorld(t, func(w *world) {
+		p := w.init("x")
+		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
+		w.advance(61 * time.Second)
+		w.init("x")
+		for _, zombie := range []Producer{p, {p.ID, p.Epoch + 1}} {
+			_, code := w.c.InitProducerID(1, "x", 60_000, zombie)
+			w.wantCode("init", code, wire.ProducerFenced)
+		}
 	})
 }

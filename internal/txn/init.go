@@ -59,13 +59,17 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 			t.Answer(q.reply)
 			return
 		}
-		q.reply.Fail(wire.ProducerFenced)
-		return
+		if !tx.isPreviousEpoch(q.producer) {
+			q.reply.Fail(wire.ProducerFenced)
+			return
+		}
 	}
 	again := func(t *shard.Turn) { m.init(t, q) }
 	switch {
 	case tx.status.ending():
 		m.wait(q.id, &q.txnRequest, q.reply, again)
+	case q.producer != noProducer && q.producer != tx.current():
+		m.resume(t, q, tx)
 	case tx.producer.Epoch >= lastEpoch && q.spareID == noProducerID:
 		q.reply.Fail(errNeedsID)
 	case tx.status == ongoing:
@@ -84,9 +88,25 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 	}
 }
 
+// resume gives the current epoch to a producer that missed the end of its last transaction, usually
+// an abort after the timeout. No other producer has initialized since: that would have cleared
+// bumped. The epoch does not rise again, so a delayed duplicate of the request fences nobody.
+func (m *machine) resume(t *shard.Turn, q *initRequest, tx *transaction) {
+	next := *tx
+	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
+	if !tx.status.commits() { // a retried EndTxn must still learn of a commit
+		next.status = empty
+	}
+	m.started(t, q, &next)
+}
+
 func (m *machine) initNew(t *shard.Turn, q *initRequest) {
 	switch {
 	case len(m.ids) >= maxIDs:
+		if m.limitWarnings.Allow() {
+			m.log.Warn("The partition has reached its limit of transactional ids, and new ones are rejected with COORDINATOR_NOT_AVAILABLE: "+
+				"make applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)
+		}
 		q.reply.Fail(wire.CoordinatorNotAvailable)
 	case q.spareID == noProducerID:
 		q.reply.Fail(errNeedsID)

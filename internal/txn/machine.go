@@ -4,7 +4,9 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -27,6 +29,8 @@ type machine struct {
 	o       *Options
 	markers *outbox[*markerJob]
 	log     *slog.Logger
+
+	limitWarnings *ratelimit.Limiter // about maxIDs
 
 	// ids is the replicated state. Only Replay changes it.
 	ids map[string]*transaction
@@ -55,6 +59,7 @@ type waitingRequest struct {
 
 func newMachine(number int32, o *Options, markers *outbox[*markerJob]) *machine {
 	m := &machine{o: o, markers: markers, log: o.Log.With("topic", Topic, "partition", number)}
+	m.limitWarnings = ratelimit.New(o.Runtime.Now, 1/time.Minute.Seconds(), 0)
 	m.reset()
 	return m
 }

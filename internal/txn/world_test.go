@@ -1,8 +1,10 @@
 package txn
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"testing"
@@ -33,6 +35,8 @@ type world struct {
 	log   *shardtest.Log
 	epoch int32
 
+	logged bytes.Buffer // the server log
+
 	mu      sync.Mutex
 	image   *metadata.Image
 	markers []string                         // that brokers took
@@ -48,7 +52,7 @@ func inWorld(t *testing.T, fn func(w *world)) {
 		next := int64(1000)
 		rt := shard.NewRuntime(nil)
 		w.o = Options{
-			Runtime: rt, Partitions: func() int32 { return 1 }, Sender: w,
+			Runtime: rt, Partitions: func() int32 { return 1 }, Sender: w, Log: slog.New(slog.NewTextHandler(&w.logged, nil)),
 			Config: Config{MaxTimeoutMs: 900_000, ExpirationMs: 7 * 24 * 3_600_000, ExpirationCheckMs: 3_600_000, CommitTimeoutMs: 5_000},
 			Image: func() *metadata.Image {
 				w.mu.Lock()
