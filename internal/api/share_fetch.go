@@ -1,6 +1,9 @@
 package api
 
 import (
+	"bytes"
+	"slices"
+
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/server"
@@ -13,9 +16,9 @@ import (
 //	v2  an exact limit of records (KIP-1206), renewed locks (KIP-1222)
 //
 // It is refused with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent from
-// the log's file, as those of Fetch are. Differences: partitions without records and without an error
-// are left out of every response. A group that reads committed records only gets no aborted ones in its
-// acquired records, nor control batches.
+// the log's file, as those of Fetch are. A partition without records and without an error is only in the
+// response to the request that adds it to the session. Differences: a group that reads committed records only gets no
+// aborted ones in its acquired records, nor control batches.
 func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	var req wire.ShareFetchRequest
 	req.Decode(r, c.Version)
@@ -68,6 +71,8 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 	resp.AcquisitionLockTimeoutMs = got.LockMs
 	var tally errorTally
 	var hints []int32
+	// The files are sent in the order of the parts, so the partitions of a topic must be adjacent.
+	slices.SortStableFunc(got.Parts, func(x, y share.FetchedPart) int { return bytes.Compare(x.Topic[:], y.Topic[:]) })
 	for i := range got.Parts {
 		p := &got.Parts[i]
 		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err),
@@ -86,10 +91,11 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 			hints = append(hints, leader.Leader)
 		}
-		// One topic for each partition: the files are sent in this order.
-		resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{
-			TopicId: p.Topic, Partitions: []wire.ShareFetchResponsePartitionData{row},
-		})
+		if i == 0 || got.Parts[i-1].Topic != p.Topic {
+			resp.Responses = append(resp.Responses, wire.ShareFetchResponseShareFetchableTopicResponse{TopicId: p.Topic})
+		}
+		topic := &resp.Responses[len(resp.Responses)-1]
+		topic.Partitions = append(topic.Partitions, row)
 	}
 	if len(got.Parts) == 0 {
 		tally.add(wire.None)
@@ -120,9 +126,13 @@ func (a *API) newLeader(c *Call, topic wire.UUID, number int32, codes ...wire.Er
 
 // addShareFiles inserts the records into the encoded response.
 func addShareFiles(out *server.Response, resp *wire.ShareFetchResponse, got *share.Fetch) {
-	for i := range got.Parts {
-		if row := &resp.Responses[i].Partitions[0]; row.RecordsSize > 0 {
-			out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i].Records})
+	i := 0
+	for t := range resp.Responses {
+		for p := range resp.Responses[t].Partitions {
+			if row := &resp.Responses[t].Partitions[p]; row.RecordsSize > 0 {
+				out.AddFile(row.RecordsAt, sharedRecords{&got.Parts[i].Records})
+			}
+			i++
 		}
 	}
 }

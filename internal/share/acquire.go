@@ -19,10 +19,18 @@ type portion struct {
 	// (KIP-1206).
 	records int64
 	strict  bool
+	// batchSize is the number of records after which a range of acquired records ends, at the next
+	// batch of the log (BatchSize of ShareFetch). It has no effect with strict, or if it is not positive.
+	batchSize int64
 	// locks is how many records from the start offset on may be in members' hands
 	// (share.partition.max.record.locks).
 	locks      int64
 	deadlineMs int64
+}
+
+// endsRange reports whether a range of acquired records has reached the batch size.
+func (p *portion) endsRange(r Acquired) bool {
+	return !p.strict && p.batchSize > 0 && r.Last-r.First+1 >= p.batchSize
 }
 
 // Acquired is a run of records that a member got.
@@ -79,7 +87,7 @@ func (a *acquirer) batch(b batchSpan) bool {
 			a.full = true
 			break
 		}
-		i = a.take(first, last)
+		i = a.take(first, last, first == b.first)
 		a.full = reduced // as in Kafka: nothing else goes along with such records
 	}
 	return a.taken > before
@@ -132,7 +140,7 @@ func (a *acquirer) room(s *stretch) (records int64, reduced bool) {
 }
 
 // take locks available records of one stretch and returns its index.
-func (a *acquirer) take(first, last int64) int {
+func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	i := a.r.cut(first)
 	a.r.cut(last + 1)
 	s := &a.r.stretches[i]
@@ -140,7 +148,7 @@ func (a *acquirer) take(first, last int64) int {
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1
-	if n := len(a.got); n > 0 && a.got[n-1].Last+1 == first && a.got[n-1].Count == s.count {
+	if n := len(a.got); n > 0 && a.got[n-1].Last+1 == first && a.got[n-1].Count == s.count && !(beginsBatch && a.want.endsRange(a.got[n-1])) {
 		a.got[n-1].Last = last
 	} else {
 		a.got = append(a.got, Acquired{first, last, s.count})

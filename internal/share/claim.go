@@ -130,8 +130,9 @@ func (f *fetching) take(c *claim) bool {
 			break
 		}
 		if a.r == nil {
-			a = p.r.acquire(f.s.m, c.from, portion{records: f.records, strict: f.strict, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs},
-				f.c.policy())
+			a = p.r.acquire(f.s.m, c.from, portion{
+				records: f.records, strict: f.strict, batchSize: f.batchSize, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs,
+			}, f.c.policy())
 		}
 		for i := 0; i < len(spans) && !done; i++ {
 			b := &spans[i]

@@ -56,8 +56,8 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 			if len(p.AcknowledgementBatches) > 0 {
 				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
 			}
-			if req.ShareSessionEpoch != finalEpoch {
-				s.add(t.TopicId, p.PartitionIndex)
+			if req.ShareSessionEpoch != finalEpoch && s.add(t.TopicId, p.PartitionIndex) {
+				out.part(t.TopicId, p.PartitionIndex) // the response confirms it, even without records
 			}
 		}
 	}
@@ -72,7 +72,8 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	case !req.IsRenewAck:
 		s.tidy()
 		f := &fetching{l: l, s: s, c: &c, mayRead: mayRead, out: out, strict: req.ShareAcquireMode == recordLimit,
-			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes)}
+			records: int64(req.MaxRecords), bytes: min(int(req.MaxBytes), l.o.MaxBytes), minBytes: int(req.MinBytes),
+			batchSize: int64(req.BatchSize)}
 		f.waiter.ch = make(chan struct{}, 1)
 		f.run(time.Duration(req.MaxWaitMs) * time.Millisecond)
 	}
@@ -154,11 +155,12 @@ type fetching struct {
 	out     *Fetch
 	waiter  waiter
 
-	strict   bool
-	records  int64 // that the member still wants
-	bytes    int   // that the answer may still get
-	minBytes int
-	awaited  []*partition
+	strict    bool
+	records   int64 // that the member still wants
+	bytes     int   // that the answer may still get
+	minBytes  int
+	batchSize int64 // see portion
+	awaited   []*partition
 }
 
 // run looks until there is something, or the time is over.

@@ -1,6 +1,7 @@
 package share
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
@@ -115,12 +116,13 @@ func (w *leaderWorld) appendBatch(b []byte) {
 
 // consumer is a member with a session.
 type consumer struct {
-	w     *leaderWorld
-	id    string
-	epoch int32
-	mode  int8
-	max   int32
-	wait  time.Duration
+	batchSize int32 // 0 for max
+	w         *leaderWorld
+	id        string
+	epoch     int32
+	mode      int8
+	max       int32
+	wait      time.Duration
 	// noBytes asks for no records.
 	noBytes bool
 
@@ -206,7 +208,7 @@ func (c *consumer) fetch(results ...result) (*Fetch, error) {
 	group := "g"
 	req := &wire.ShareFetchRequest{GroupId: &group, MemberId: &c.id, ShareSessionEpoch: c.epoch,
 		MaxWaitMs: int32(c.wait.Milliseconds()), MinBytes: 1,
-		MaxBytes: 1 << 20, MaxRecords: c.max, BatchSize: c.max, ShareAcquireMode: c.mode}
+		MaxBytes: 1 << 20, MaxRecords: c.max, BatchSize: cmp.Or(c.batchSize, c.max), ShareAcquireMode: c.mode}
 	if c.noBytes {
 		req.MaxBytes = 0
 	}

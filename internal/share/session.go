@@ -213,15 +213,16 @@ func (l *Leader) Acquired() []metrics.AcquiredRecords {
 	return all
 }
 
-// add adds a partition to what the member reads.
-func (s *session) add(topic wire.UUID, number int32) {
+// add adds a partition to what the member reads, and reports whether it is new there.
+func (s *session) add(topic wire.UUID, number int32) (added bool) {
 	at := place{topic, number}
 	if q := s.named[at]; q != nil {
-		q.unwanted = false
-		return
+		added, q.unwanted = q.unwanted, false
+		return added
 	}
 	q := &part{place: at}
 	s.parts, s.named[at] = append(s.parts, q), q
+	return true
 }
 
 // drop removes a partition. The member may still hold records of it, and say what became of them.
