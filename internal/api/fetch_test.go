@@ -407,3 +407,33 @@ func TestFetchesAndProducesInterleave(t *testing.T) {
 		}
 	})
 }
+
+func TestConsumerFetchChecksLastFetchedEpoch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newDataBroker(t)
+		b.topic("t", 1)
+		c := b.client()
+		c.produce(9, produceTo("t", 0, 1, records("a", "b", "c")))
+		epoch := b.now().TopicByName("t").Partition(0).LeaderEpoch
+		for _, tc := range []struct {
+			offset      int64
+			lastEpoch   int32
+			code        wire.ErrorCode
+			divergesAt  int64
+			recordCount int
+		}{
+			{offset: 1, lastEpoch: epoch, divergesAt: -1, recordCount: 2},
+			{offset: 5, lastEpoch: epoch, divergesAt: 3},
+			{offset: 1, lastEpoch: epoch + 77, code: wire.OffsetOutOfRange, divergesAt: -1},
+		} {
+			req := fetchFrom("t", 0, tc.offset)
+			req.MaxWaitMs, req.MinBytes, req.Topics[0].Partitions[0].LastFetchedEpoch = 10_000, 1, tc.lastEpoch
+			begin := time.Now()
+			got := c.fetchOne(12, req)
+			if got.ErrorCode != tc.code || got.DivergingEpoch.EndOffset != tc.divergesAt ||
+				len(values(t, got.Records, tc.offset)) != tc.recordCount || time.Since(begin) != 0 {
+				t.Errorf("%+v: %+v after %v", tc, got, time.Since(begin))
+			}
+		}
+	})
+}

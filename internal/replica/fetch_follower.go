@@ -152,15 +152,8 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	if fp.offset < r.LogStart {
 		return ErrOffsetOutOfRange
 	}
-	if fp.lastEpoch >= 0 {
-		epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
-		if endOffset == unknownOffset {
-			return ErrOffsetOutOfRange
-		}
-		if epoch < fp.lastEpoch || endOffset < fp.offset {
-			r.Diverging, r.Epoch, r.EndOffset = true, epoch, endOffset
-			return nil
-		}
+	if err := r.checkDivergence(p); err != nil || r.Diverging {
+		return err
 	}
 	if fp.offset > end {
 		return ErrOffsetOutOfRange

@@ -11,9 +11,9 @@ type FetchPart struct {
 	offset      int64
 	maxBytes    int32
 	leaderEpoch int32 // of the client, -1 for none
+	lastEpoch   int32 // leader epoch of the client's last batch, -1 for none
 
 	// Of followers only.
-	lastEpoch int32 // leader epoch of the follower's last batch, -1 for none
 	logStart  int64 // of the follower's log
 	durable   int64 // see Flusher
 	fresh     bool  // offset has not been recorded yet

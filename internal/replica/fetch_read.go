@@ -22,7 +22,7 @@ type FetchResult struct {
 	// Preferred is the replica that the consumer should read from instead, or
 	// negative (KIP-392).
 	Preferred int32
-	// Diverging tells a follower that its log differs from the leader's: they agree at most up to
+	// Diverging tells a follower or a consumer that its log differs from the leader's: they agree at most up to
 	// EndOffset of Epoch in the leader's log (KIP-595).
 	Diverging bool
 	Epoch     int32
@@ -72,7 +72,7 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 
 // readPart reads one partition, at most limit bytes except for a first batch that has to be
 // returned. more is true if there is more to read although there was room: the read stopped at
-// the end of a segment, or another replica is preferred.
+// the end of a segment, another replica is preferred, or the client's log diverges.
 func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err error) {
 	p, err := f.resolve(r.Part)
 	if f.mayRead != nil {
@@ -98,6 +98,11 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 		end = r.LastStable
 	}
 	offset := r.Part.offset
+	if offset >= r.LogStart {
+		if err := r.checkDivergence(p); err != nil || r.Diverging {
+			return r.Diverging, err
+		}
+	}
 	if offset < r.LogStart || offset > p.log.EndOffset() {
 		return false, ErrOffsetOutOfRange
 	}
@@ -120,6 +125,23 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	}
 	r.Bytes = r.Records.Len()
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end, nil
+}
+
+// checkDivergence sets Diverging if the client's last fetched epoch ends before its fetch offset in
+// this log, or is not in it (KIP-595). It returns ErrOffsetOutOfRange if the end of the epoch is unknown.
+func (r *FetchResult) checkDivergence(p *Partition) error {
+	fp := r.Part
+	if fp.lastEpoch < 0 {
+		return nil
+	}
+	epoch, endOffset := p.log.EndOffsetForEpoch(fp.lastEpoch)
+	if endOffset == unknownOffset {
+		return ErrOffsetOutOfRange
+	}
+	if epoch < fp.lastEpoch || endOffset < fp.offset {
+		r.Diverging, r.Epoch, r.EndOffset = true, epoch, endOffset
+	}
+	return nil
 }
 
 // checkRole checks whether p may answer, as leader or, for clients that may read from
