@@ -63,8 +63,8 @@ func (d *decision) activeReplicas(replicas []int32) []int32 {
 }
 
 // checkReplicas returns why a client's replica list is invalid. want is the required number of
-// replicas, 0 for any; has is the partition's current list.
-func (d *decision) checkReplicas(replicas []int32, want int, has []int32) *fault {
+// replicas, 0 for any. As in Kafka 4.4, a cordoned broker is invalid even if it has a replica already.
+func (d *decision) checkReplicas(replicas []int32, want int) *fault {
 	if len(replicas) == 0 {
 		return refuse(wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
 	}
@@ -77,7 +77,7 @@ func (d *decision) checkReplicas(replicas []int32, want int, has []int32) *fault
 		case i > 0 && id == sorted[i-1]:
 			return refuse(wire.InvalidReplicaAssignment,
 				"The manual partition assignment includes the broker %d more than once.", id)
-		case !b.HasUncordonedDir() && !slices.Contains(has, id): // KAFKA-20832
+		case !b.HasUncordonedDir():
 			return refuse(wire.InvalidReplicaAssignment,
 				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
 		}
@@ -93,7 +93,7 @@ func (d *decision) checkReplicas(replicas []int32, want int, has []int32) *fault
 // clientAssignment turns a client's replica list into the assignment of a new partition. want is the
 // replication factor of the partitions before it, 0 for the first.
 func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *fault) {
-	if f := d.checkReplicas(replicas, want, nil); f != nil {
+	if f := d.checkReplicas(replicas, want); f != nil {
 		return assignment{}, f
 	}
 	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}

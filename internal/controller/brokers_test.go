@@ -330,7 +330,10 @@ func TestCordonedDirectories(t *testing.T) {
 	f.beat(2, epochs[2], cordon([]wire.UUID{}))
 	l.mustReassign(1, 2)
 	f.beat(2, epochs[2], cordon([]wire.UUID{{2, 2}}))
-	l.mustReassign(2, 1) // already a replica
+	if got := l.reassign(2, 1); got.ErrorCode != wire.InvalidReplicaAssignment {
+		t.Fatalf("a reassignment that keeps a cordoned broker: %+v", got)
+	}
+	l.mustReassign(1) // away from it
 	f.beat(2, epochs[2], cordon([]wire.UUID{}))
 	if b := f.image().Broker(2); !b.HasUncordonedDir() {
 		t.Fatalf("still cordoned: %+v", b)

@@ -79,7 +79,7 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, asked 
 // Replicas that an earlier reassignment was adding still count as added, so that cancelling
 // restores the original list.
 func (c *change) reassign(target []int32, mayResize bool) *fault {
-	if f := c.d.checkReplicas(target, 0, c.from.Replicas); f != nil {
+	if f := c.d.checkReplicas(target, 0); f != nil {
 		return f
 	}
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {
