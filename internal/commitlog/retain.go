@@ -38,6 +38,9 @@ func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done Retained, err e
 	}
 }
 
+// clockSkewMs is how far a producer's clock may be ahead before its timestamps count as in the future.
+const clockSkewMs = 5_000
+
 // deletableLocked returns the oldest segments that can be deleted. It records in done if
 // future timestamps hold back the others.
 func (l *Log) deletableLocked(nowMs, highWatermark int64, done *Retained) (old []OldSegment, err error) {
@@ -61,7 +64,8 @@ func (l *Log) deletableLocked(nowMs, highWatermark int64, done *Retained) (old [
 			return old, err
 		}
 		if is.Breach == NoBreach {
-			if is.LargestTimestamp > nowMs {
+			// nowMs is the start of the check, and records may have been appended since.
+			if is.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
 				done.Future = &is
 			}
 			return old, nil

@@ -130,9 +130,17 @@ func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	return d.beginMove(p, target)
 }
 
+// AbsolutePath returns the path of a data directory as clients see it, even if log.dirs is relative.
+func AbsolutePath(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path // there is no working directory
+}
+
 func (d *Dirs) dirAt(path string) *dataDir {
 	for _, dd := range d.dirs {
-		if dd.path == path {
+		if AbsolutePath(dd.path) == AbsolutePath(path) {
 			return dd
 		}
 	}

@@ -44,8 +44,9 @@ func TestRetentionIsLogged(t *testing.T) {
 				t.Fatal(err)
 			}
 			d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 2, true })
+			w.nowMs.Add(c.after)
 			for range 3 {
-				d.Retain(w.now() + c.after)
+				d.Retain(w.now())
 			}
 			if n := strings.Count(out.String(), "[UnifiedLog partition=orders-0, dir=data]"); n != 1 {
 				t.Errorf("%d lines", n)
@@ -93,5 +94,28 @@ func TestHangingTransactionIsTold(t *testing.T) {
 	}
 	if d.Retain(w.now() + 5000); d.LateTransactions() != 0 {
 		t.Error("it still counts after its end")
+	}
+}
+
+func TestNoFutureTimestampWarningForCurrentRecords(t *testing.T) {
+	for name, c := range map[string]struct{ clockMs, checkMs int64 }{
+		"appended during the check": {0, -60_000},
+		"producer clock skew":       {-1000, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var out bytes.Buffer
+			w := newWorld(t)
+			w.cfg.Logger = slog.New(slog.NewTextHandler(&out, nil))
+			w.cfg.Log.RetentionMs = 1000
+			d := w.open()
+			defer d.Close(true)
+			w.fill(w.create(d, tp("orders", 0), id(1)), 2)
+			d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 2, true })
+			w.nowMs.Add(c.clockMs)
+			d.Retain(w.now() + c.checkMs)
+			if strings.Contains(out.String(), "future timestamp") {
+				t.Errorf("log = %s", out.String())
+			}
+		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 
 	"github.com/brolga-io/brolga/internal/api"
+	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -14,7 +15,7 @@ func (n *Node) logDirs(wanted func(topic string, partition int32) bool) []api.Lo
 	at := make(map[string]int, len(dirs))
 	for i, d := range dirs {
 		at[d.Path] = i
-		described[i] = api.LogDir{Path: d.Path, Offline: d.Offline, Cordoned: d.Cordoned, TotalBytes: -1, UsableBytes: -1}
+		described[i] = api.LogDir{Path: logdir.AbsolutePath(d.Path), Offline: d.Offline, Cordoned: d.Cordoned, TotalBytes: -1, UsableBytes: -1}
 		if u, err := n.o.Space(d.Path); err == nil && !d.Offline {
 			described[i].TotalBytes, described[i].UsableBytes = u.Total, u.Usable
 		}
