@@ -26,6 +26,6 @@ func (a *API) addOffsetsToTxn(c *Call, req *wire.AddOffsetsToTxnRequest) *wire.A
 	if code == txn.Stale {
 		return nil
 	}
-	resp.ErrorCode = fencedCode(code, c.Version >= 2)
+	resp.ErrorCode = code
 	return resp
 }

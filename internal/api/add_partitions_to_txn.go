@@ -27,7 +27,6 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 		if code = a.Transactions.AddPartitions(clientConn(c), add); code == txn.Stale {
 			return nil
 		}
-		code = fencedCode(code, c.Version >= 2)
 	}
 	codes := slices.Repeat([]wire.ErrorCode{code}, len(missing))
 	resp.ResultsByTopicV3AndBelow = addedResults(req.V3AndBelowTopics, missing, codes)

@@ -7,7 +7,7 @@ import (
 
 // DescribeProducers (key 61), version 0 (KIP-664).
 //
-// Only the leader of a partition knows its producers. Idempotent producers are included.
+// Every replica reports the producers of its own log. Idempotent producers are included.
 func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wire.DescribeProducersResponse {
 	resp := &wire.DescribeProducersResponse{}
 	resp.SetDefaults()
@@ -37,10 +37,6 @@ func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProd
 	p, err := a.Replicas.Find(c.Image, topic, number)
 	if err != nil {
 		row.ErrorCode = errorCode(err)
-		return row
-	}
-	if _, leads := p.Leads(); !leads {
-		row.ErrorCode = wire.NotLeaderOrFollower
 		return row
 	}
 	producers, err := p.Log().ActiveProducers()

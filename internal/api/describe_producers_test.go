@@ -13,6 +13,7 @@ func TestDescribeProducers(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 2)
 		b.topicOf("elsewhere", partitionRecord("elsewhere", 0, 2, 2))
+		b.topicOf("followed", partitionRecord("followed", 0, 2, 2, 1))
 		c := b.client()
 		o := batch.NoProducer()
 		o.ProducerID, o.ProducerEpoch, o.BaseSequence = 4000, 2, 0
@@ -24,6 +25,7 @@ func TestDescribeProducers(t *testing.T) {
 		req := &wire.DescribeProducersRequest{Topics: []wire.DescribeProducersRequestTopicRequest{
 			{Name: "t", PartitionIndexes: []int32{0, 1, 9}}, {Name: "nope", PartitionIndexes: []int32{0}},
 			{Name: "a/b", PartitionIndexes: []int32{0}}, {Name: "elsewhere", PartitionIndexes: []int32{0}},
+			{Name: "followed", PartitionIndexes: []int32{0}},
 		}}
 		var resp wire.DescribeProducersResponse
 		c.ask(req, 0, &resp)
@@ -41,6 +43,7 @@ func TestDescribeProducers(t *testing.T) {
 			"unknown partition": {first[2].ErrorCode, wire.UnknownTopicOrPartition},
 			"unknown topic":     {resp.Topics[1].Partitions[0].ErrorCode, wire.UnknownTopicOrPartition},
 			"bad name":          {resp.Topics[2].Partitions[0].ErrorCode, wire.InvalidTopicException},
+			"follower":          {resp.Topics[4].Partitions[0].ErrorCode, wire.None},
 			"another leader":    {resp.Topics[3].Partitions[0].ErrorCode, wire.NotLeaderOrFollower},
 		} {
 			if got.code != got.want {

@@ -23,7 +23,7 @@ func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	if code == txn.Stale {
 		return nil
 	}
-	if resp.ErrorCode = fencedCode(code, c.Version >= 2); code == wire.None {
+	if resp.ErrorCode = code; code == wire.None {
 		resp.ProducerId, resp.ProducerEpoch = next.ID, next.Epoch
 	}
 	return resp

@@ -61,20 +61,20 @@ func (t *errorTally) add(code wire.ErrorCode) {
 	t.others[code]++
 }
 
-// addAll counts the codes of a response v.
-func (t *errorTally) addAll(e *errorFields, v reflect.Value) {
+// each calls fn with every error code of a response v, which must be addressable.
+func (e *errorFields) each(v reflect.Value, fn func(code *wire.ErrorCode)) {
 	for _, i := range e.codes {
-		t.add(wire.ErrorCode(v.Field(i).Int()))
+		fn(v.Field(i).Addr().Interface().(*wire.ErrorCode))
 	}
 	for i := range e.nested {
 		n := &e.nested[i]
 		field := v.Field(n.field)
 		if !n.slice {
-			t.addAll(&n.errorFields, field)
+			n.each(field, fn)
 			continue
 		}
 		for j := range field.Len() {
-			t.addAll(&n.errorFields, field.Index(j))
+			n.each(field.Index(j), fn)
 		}
 	}
 }

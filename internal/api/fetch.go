@@ -6,7 +6,7 @@ package api
 //	v7   fetch sessions (KIP-227)
 //	v9   the leader epoch the client knows (KIP-320)
 //	v11  rack, preferred read replica (KIP-392)
-//	v12  flexible, diverging epoch for followers (KIP-595)
+//	v12  flexible, diverging epoch (KIP-595)
 //	v13  topic ids instead of names (KIP-516)
 //	v15  replica state (KIP-903)
 //	v16  leader hints (KIP-951)
@@ -63,7 +63,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs)
 	}
 	if err != nil {
-		f.refuse(c.Version, errorCode(err))
+		f.refuse(c.Version, fetchErrorCode(c.Version, err))
 		out.B = f.resp.Append(out.B, c.Version)
 		f.countErrors(c)
 		return nil
@@ -85,6 +85,11 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	f.addFiles(out)
 	f.countErrors(c)
 	return nil
+}
+
+// fetchErrorCode returns the error code for a Fetch response of that version.
+func fetchErrorCode(version int16, err error) wire.ErrorCode {
+	return downgradesOf(wire.APIKeyFetch).forVersion(version, errorCode(err))
 }
 
 // countErrors counts the codes of the response.
@@ -192,7 +197,7 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 		p.Records = nil // they are in the file
 	}
 	if r.Err != nil {
-		p.ErrorCode = errorCode(r.Err)
+		p.ErrorCode = fetchErrorCode(c.Version, r.Err)
 		if p.ErrorCode == wire.NotLeaderOrFollower || p.ErrorCode == wire.FencedLeaderEpoch {
 			f.nameLeader(c, p, r)
 		}

@@ -33,7 +33,7 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 	case req.TransactionalId != nil:
 		got, code := a.Transactions.InitProducerID(clientConn(c), *req.TransactionalId, req.TransactionTimeoutMs,
 			txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch})
-		if resp.ErrorCode = fencedCode(code, c.Version >= 4); code == wire.None {
+		if resp.ErrorCode = code; code == wire.None {
 			resp.ProducerId, resp.ProducerEpoch = got.ID, got.Epoch
 		}
 	default:

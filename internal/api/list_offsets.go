@@ -94,9 +94,6 @@ func (a *API) listOffset(c *Call, req *wire.ListOffsetsRequest, topic string,
 		answer.Offset, answer.Timestamp, answer.LeaderEpoch = found.Offset, found.Timestamp, found.LeaderEpoch
 	}
 	answer.ErrorCode = errorCode(err)
-	if answer.ErrorCode == wire.OffsetNotAvailable && c.Version < 5 {
-		answer.ErrorCode = wire.LeaderNotAvailable
-	}
 }
 
 type topicPartition struct {

@@ -150,9 +150,6 @@ func (a *API) metadataTopic(c *Call, t *metadata.Topic, req *wire.MetadataReques
 			ReplicaNodes: p.Replicas, IsrNodes: p.ISR, OfflineReplicas: view.offlineReplicas(p),
 		}
 		code := view.leaderError(p)
-		if code == wire.ListenerNotFound && c.Version < 6 {
-			code = wire.LeaderNotAvailable
-		}
 		if code != wire.None {
 			row.Partitions[i].ErrorCode, row.Partitions[i].LeaderId = code, -1
 		}

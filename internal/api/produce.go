@@ -57,8 +57,9 @@ type stagedPart struct {
 	required int64 // exclusive offset that must be committed, acks=all
 	epoch    int32
 	acks     int16
-	answer   int // number of the response
-	errorAt  int // position of its error code in the responses' bytes
+	version  int16 // of its request
+	answer   int   // number of the response
+	errorAt  int   // position of its error code in the responses' bytes
 	waitMs   int32
 	ticket   uint64
 	hole     bool
@@ -182,7 +183,7 @@ func (r *produceRun) stageAnswered(b []byte, t *produceTopic, j, answer int) []b
 	p := &r.req.parts[t.first+j]
 	part, err := r.stagePart(t, j)
 	if err != nil {
-		r.tally.add(errorCode(err))
+		r.tally.add(produceErrorCode(r.req.version, err))
 		return r.appendRefused(b, t, p.index, err)
 	}
 	r.noteStaged(part, len(p.records), answer, len(b)+4)
@@ -205,7 +206,7 @@ func (r *produceRun) noteStaged(part *replica.Partition, size, answer, errorAt i
 	traffic.Bytes += int64(size)
 	r.staged = append(r.staged, stagedPart{
 		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(),
-		answer: answer, errorAt: errorAt, waitMs: r.req.waitMs(),
+		answer: answer, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
 	})
 }
 
@@ -226,8 +227,9 @@ func (r *produceRun) Commit() error {
 				failed = err
 			}
 		case err != nil:
-			r.tally.add(errorCode(err))
-			r.turnIntoError(s, errorCode(err))
+			code := produceErrorCode(s.version, err)
+			r.tally.add(code)
+			r.turnIntoError(s, code)
 		case s.acks == acksAll:
 			r.tally.add(r.completeOrWait(s))
 		default:

@@ -91,6 +91,11 @@ func putCode(b []byte, at int, code wire.ErrorCode) {
 	binary.BigEndian.PutUint16(b[at:], uint16(code))
 }
 
+// produceErrorCode returns the error code for a Produce response of that version.
+func produceErrorCode(version int16, err error) wire.ErrorCode {
+	return downgradesOf(wire.APIKeyProduce).forVersion(version, errorCode(err))
+}
+
 // refusedPosition is the position of a refused batch.
 var refusedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
 	BaseOffset: unknownOffset, LogAppendTimeMs: unknownOffset, LogStartOffset: unknownOffset,
@@ -98,7 +103,7 @@ var refusedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
 
 // appendRefused appends the response for a batch that was not staged.
 func (r *produceRun) appendRefused(b []byte, t *produceTopic, index int32, err error) []byte {
-	code := errorCode(err)
+	code := produceErrorCode(r.req.version, err)
 	b = r.appendPart(b, index, code, &refusedPosition)
 	if r.req.version >= 8 {
 		b = r.appendRecordErrors(b, t, index, err)

@@ -15,12 +15,8 @@ import (
 // request is staged again. From version 12 on the coordinator adds the partition by that;
 // older clients have added it themselves.
 
-// produceAdds is the first version that adds partitions to transactions, produceAbortable the
-// first version whose clients know TRANSACTION_ABORTABLE.
-const (
-	produceAdds      = 12
-	produceAbortable = 11
-)
+// produceAdds is the first version that adds partitions to transactions.
+const produceAdds = 12
 
 // preparedProduce is the result of Prepare for the request that is staged next.
 type preparedProduce struct {
@@ -134,27 +130,15 @@ func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unguarded
 			parts[i].part.Verified(producer.ID, producer.Epoch)
 			continue
 		}
-		p.refused = append(p.refused, refusedPart{parts[i].part, unverifiedCode(code, q.version >= produceAdds, q.version >= produceAbortable)})
+		p.refused = append(p.refused, refusedPart{parts[i].part, unverifiedCode(code, q.version)})
 	}
 }
 
 // unverifiedCode returns the error code for a transaction that could not be verified.
 // Producers do not expect coordinator errors, but retry after NOT_ENOUGH_REPLICAS.
-func unverifiedCode(code wire.ErrorCode, adds, abortable bool) wire.ErrorCode {
-	switch code {
-	case wire.ProducerFenced:
-		return wire.InvalidProducerEpoch
-	case wire.InvalidProducerEpoch, wire.InvalidProducerIdMapping, wire.InvalidTxnState:
-		return code
-	case wire.TransactionAbortable:
-		if !abortable {
-			return wire.InvalidTxnState
-		}
-		return code
-	case wire.ConcurrentTransactions:
-		if adds {
-			return code
-		}
+func unverifiedCode(code wire.ErrorCode, version int16) wire.ErrorCode {
+	if isTransactionError(code) {
+		return produceErrorCode(version, code)
 	}
 	return wire.NotEnoughReplicas
 }

@@ -5,15 +5,6 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// fencedCode returns the error code for a fenced producer: clients before KIP-588 do not know
-// PRODUCER_FENCED.
-func fencedCode(code wire.ErrorCode, known bool) wire.ErrorCode {
-	if code == wire.ProducerFenced && !known {
-		return wire.InvalidProducerEpoch
-	}
-	return code
-}
-
 // clientConn numbers the client's connection for the coordinator. In the old protocol epochs
 // do not tell one transaction from the next, but a later connection has a higher number.
 func clientConn(c *Call) uint64 { return state(c.Conn).number }
@@ -33,4 +24,15 @@ func (a *API) addition(
 		}
 	}
 	return add, missing, anyMissing
+}
+
+// isTransactionError reports whether a verification failed because of the producer or its
+// transaction, and not because of the coordinator.
+func isTransactionError(code wire.ErrorCode) bool {
+	switch code {
+	case wire.ProducerFenced, wire.InvalidProducerEpoch, wire.InvalidProducerIdMapping, wire.InvalidTxnState,
+		wire.TransactionAbortable, wire.ConcurrentTransactions:
+		return true
+	}
+	return false
 }

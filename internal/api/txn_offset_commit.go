@@ -6,12 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The first versions of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE, and that add
-// the group's partition to the transaction, as AddOffsetsToTxn does for older clients.
-const (
-	txnOffsetsAbortable = 4
-	txnOffsetsAdd       = 5
-)
+// txnOffsetsAdd is the first version of TxnOffsetCommit that adds the group's partition to the
+// transaction, as AddOffsetsToTxn does for older clients.
+const txnOffsetsAdd = 5
 
 // TxnOffsetCommit (key 28), versions 0–6.
 //
@@ -19,7 +16,7 @@ const (
 //	v3  flexible; the consumer's group membership (KIP-447)
 //	v4  TRANSACTION_ABORTABLE
 //	v5  no AddOffsetsToTxn before it (KIP-890)
-//	v6  topic ids (KIP-1319)
+//	v6  topic ids, STALE_MEMBER_EPOCH, GROUP_ID_NOT_FOUND (KIP-1319)
 func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.TxnOffsetCommitResponse {
 	if c.Version < txnOffsetsAdd && !a.verifies() {
 		return a.Groups.TxnOffsetCommit(c.Version, req, func(int32) wire.ErrorCode { return wire.None })
@@ -29,22 +26,14 @@ func (a *API) txnOffsetCommit(c *Call, req *wire.TxnOffsetCommitRequest) *wire.T
 			TransactionalID: req.TransactionalId, Producer: txn.Producer{ID: req.ProducerId, Epoch: req.ProducerEpoch},
 			Partitions: []txn.Partition{{Topic: metadata.OffsetsTopic, Number: partition}}, VerifyOnly: c.Version < txnOffsetsAdd,
 		})[0]
-		return unverifiedOffsetsCode(code, c.Version)
+		return unverifiedOffsetsCode(code)
 	})
 }
 
 // unverifiedOffsetsCode returns the error code for a transaction that could not be verified.
-func unverifiedOffsetsCode(code wire.ErrorCode, version int16) wire.ErrorCode {
-	switch code {
-	case wire.ProducerFenced:
-		return wire.InvalidProducerEpoch
-	case wire.TransactionAbortable:
-		if version < txnOffsetsAbortable {
-			return wire.InvalidTxnState
-		}
-	case wire.None, wire.InvalidProducerEpoch, wire.InvalidProducerIdMapping, wire.InvalidTxnState, wire.ConcurrentTransactions:
-	default:
-		return wire.CoordinatorLoadInProgress // clients of every age retry after it
+func unverifiedOffsetsCode(code wire.ErrorCode) wire.ErrorCode {
+	if code == wire.None || isTransactionError(code) {
+		return code
 	}
-	return code
+	return wire.CoordinatorLoadInProgress // clients retry
 }

@@ -13,9 +13,10 @@ import (
 type handler func(a *API, c *Call, r *wire.Reader, out *server.Response) error
 
 // typed turns a method that takes and returns messages into a handler. A nil response closes
-// the connection.
+// the connection. Error codes are downgraded to those that the request's version knows.
 func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ) PR) handler {
 	errorFields := sync.OnceValue(func() errorFields { return errorFieldsOf(reflect.TypeFor[R]()) })
+	downgrades := downgradesOf(PQ(new(Q)).APIKey())
 	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		req := PQ(new(Q))
 		req.Decode(r, c.Version)
@@ -28,7 +29,12 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 		}
 		fields := errorFields()
 		c.errors = errorTally{}
-		c.errors.addAll(&fields, reflect.ValueOf(resp).Elem())
+		fields.each(reflect.ValueOf(resp).Elem(), func(code *wire.ErrorCode) {
+			if known := downgrades.forVersion(c.Version, *code); known != *code {
+				*code = known
+			}
+			c.errors.add(*code)
+		})
 		c.row.countErrors(&c.errors)
 		out.B = resp.Append(out.B, c.Version)
 		return nil

@@ -67,7 +67,8 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 			MemberId: mem.id, InstanceId: meta.InstanceId, RackId: meta.RackId, MemberEpoch: mem.current.epoch,
 			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames,
 			SubscribedTopicRegex: meta.SubscribedTopicRegex,
-			Assignment:           c.described(mem.current.partitions), TargetAssignment: c.described(mem.target), MemberType: newMember,
+			Assignment:           c.described(mem.current.partitions.with(mem.current.revoking)), // it still owns those
+			TargetAssignment:     c.described(mem.target), MemberType: newMember,
 		}
 		if row.SubscribedTopicRegex == nil {
 			row.SubscribedTopicRegex = new(string) // as in Kafka

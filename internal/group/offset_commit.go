@@ -211,8 +211,6 @@ func (m *machine) checkCommit(r *commitRequest) commitVerdict {
 	switch {
 	case inTxn && (g == nil || r.memberID == "" && r.instanceID == nil) && simple:
 		return all(wire.None)
-	case g == nil && inTxn:
-		return all(wire.IllegalGeneration)
 	case g == nil && simple:
 		return all(wire.None) // a group without members, perhaps created by this commit
 	case g == nil && r.version >= 9:

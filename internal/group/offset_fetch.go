@@ -31,7 +31,7 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 
 // fetchOne serves the versions with a single group, which have structs of their own.
 func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
-	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId}
+	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId, MemberEpoch: -1}
 	if req.Topics != nil {
 		one.Topics = make([]wire.OffsetFetchRequestTopics, len(req.Topics))
 	}
@@ -75,8 +75,11 @@ func (c *Coordinator) startFetch(
 // begin where another one has been since.
 func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	g := m.consumerGroup(req.GroupId)
-	if g == nil || lengthOf(req.MemberId) == 0 { // an administrator, or an older client
+	if g == nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 { // an administrator, or an older client
 		return wire.None
+	}
+	if req.MemberId == nil {
+		return wire.UnknownMemberId
 	}
 	mem := g.members[*req.MemberId]
 	switch {

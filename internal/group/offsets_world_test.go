@@ -46,6 +46,9 @@ func (c *client) commit(topic string, partition int32, offset int64) wire.ErrorC
 // fetchGroup fetches the committed offsets of a group, for all partitions if none is given.
 func (w *world) fetchGroup(version int16, group wire.OffsetFetchRequestGroup) wire.OffsetFetchResponseGroup {
 	w.t.Helper()
+	if group.MemberId == nil {
+		group.MemberEpoch = -1 // the default on the wire
+	}
 	req := &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{group}, RequireStable: true}
 	return begin(w, "fetch", func() *wire.OffsetFetchResponse { return w.c.OffsetFetch(version, req) }).result().Groups[0]
 }
