@@ -16,6 +16,10 @@ type (
 // AlterPartition changes in-sync sets as partition leaders request (KIP-497). Each change is a
 // compare-and-set on the leader epoch and the partition epoch. Only replicas with the current
 // broker epoch that are neither fenced nor shutting down may join (KIP-841, KIP-903).
+//
+// A leader whose log is corrupt resigns by requesting the recovery state RECOVERING and an ISR of other
+// in-sync replicas only. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka and earlier
+// releases reject such a request with INVALID_REQUEST.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}
 	// More partitions than fit into one batch are changed batch by batch.
@@ -102,7 +106,14 @@ func (d *decision) alterPartition(
 	c.unclean = settings.unclean
 	c.isr = idsOf(members)
 	c.recovery = asked.LeaderRecoveryState
+	resigning := resigns(p, asked, c.isr)
+	if resigning {
+		c.recovery, c.unclean = metadata.Recovered, false
+	}
 	r := c.record()
+	if resigning && (r == nil || !slices.Contains(idsOf(members), r.Leader)) {
+		return none, wire.IneligibleReplica // a corrupt leader is better than none
+	}
 	if r != nil {
 		d.add(r)
 	}
@@ -112,8 +123,8 @@ func (d *decision) alterPartition(
 	}
 	answer := afterChange(p, r)
 	if answer.LeaderId != broker {
-		// The change completed a reassignment that removed the leader, which has to see the new
-		// metadata before it sends more requests.
+		// The change completed a reassignment that removed the leader, or the leader resigned. It has to
+		// see the new metadata before it sends more requests.
 		return none, wire.NewLeaderElected
 	}
 	return answer, wire.None
@@ -155,6 +166,7 @@ func checkAlterPartition(broker int32, p *metadata.Partition, asked *partitionRe
 		return wire.InvalidRequest
 	case asked.PartitionEpoch < p.PartitionEpoch:
 		return wire.InvalidUpdateVersion
+	case resigns(p, asked, isr):
 	case !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
 		return wire.InvalidRequest
 	case asked.LeaderRecoveryState != metadata.Recovered && asked.LeaderRecoveryState != metadata.Recovering:
@@ -164,6 +176,12 @@ func checkAlterPartition(broker int32, p *metadata.Partition, asked *partitionRe
 		return wire.InvalidRequest
 	}
 	return wire.None
+}
+
+// resigns reports whether the leader asks to be replaced by one of the in-sync replicas in isr.
+func resigns(p *metadata.Partition, asked *partitionRequest, isr []int32) bool {
+	return asked.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
+		!containsOther(isr, p.ISR) && !repeats(isr)
 }
 
 func repeats(ids []int32) bool {

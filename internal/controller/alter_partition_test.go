@@ -241,3 +241,26 @@ func TestRecoveryEnds(t *testing.T) {
 	l.mustAlter(2, 1)
 	l.check()
 }
+
+// TestLeaderResigns: a leader with a corrupt log hands over to in-sync replicas only, and never leaves the
+// partition without a leader.
+func TestLeaderResigns(t *testing.T) {
+	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "2", "unclean.leader.election.enable", "true")
+	l.mustAlter(1, 3)
+	resign := func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderRecoveryState = metadata.Recovering }
+	for _, isr := range [][]int32{{}, {2}, {2, 3}, {3, 3}, {1, 3}} {
+		if _, code := l.alterISR(isr, resign); code != wire.InvalidRequest {
+			t.Errorf("resigning in favour of %v: %s", isr, code.Name())
+		}
+	}
+	if _, code := l.alterISR([]int32{3}); code != wire.InvalidRequest {
+		t.Errorf("an ISR without the leader: %s", code.Name())
+	}
+	if _, code := l.alterISR([]int32{3}, resign); code != wire.NewLeaderElected {
+		t.Fatal(code.Name())
+	}
+	p := l.image().TopicByName("t").Partition(0)
+	if p.Leader != 3 || p.LeaderEpoch != 1 || !slices.Equal(p.ISR, []int32{3}) || p.LeaderRecoveryState != metadata.Recovered {
+		t.Errorf("%+v", p)
+	}
+}
