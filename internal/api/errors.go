@@ -47,6 +47,7 @@ var logErrors = []struct {
 	{replica.ErrUnguarded, wire.NotEnoughReplicas},           // the transaction has ended in the meantime, or the leader changed
 	{replica.ErrTooManyTransactions, wire.NotEnoughReplicas}, // until some have ended
 	{replica.ErrStorage, wire.KafkaStorageError},
+	{replica.ErrLogCorrupt, wire.CorruptMessage},
 	{replica.ErrClosed, wire.NotLeaderOrFollower}, // it is being deleted, or the broker stops
 }
 

@@ -14,7 +14,8 @@ package api
 //
 // Differences: an out-of-range answer to a follower says where the leader's log
 // starts, so that it need not ask. Followers use version 15 or later. Batches are never cut in the middle. An isolation level that does
-// not exist is INVALID_REQUEST. The wait a client asks for is capped.
+// not exist is INVALID_REQUEST. The wait a client asks for is capped. Between brokers, ReplicaDirectoryId and
+// SnapshotId report corruption and purges (replica/DESIGN.md).
 
 import (
 	"slices"
@@ -191,6 +192,9 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 	p.PreferredReadReplica = r.Preferred
 	if r.Diverging {
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
+	}
+	if r.HasPurges {
+		p.SnapshotId.EndOffset, p.SnapshotId.Epoch = r.Purges.End, r.Purges.Version
 	}
 	p.RecordsSize = int32(r.Bytes)
 	if r.Bytes > 0 {

@@ -119,6 +119,7 @@ type pass struct {
 	txns   *cleanedTxns
 	last   map[int64]lastOfProducer
 	rest   int64 // bytes of the group that are still to be read
+	purged int64 // offset after the last tombstone or marker that was purged from the group; 0 for none
 	done   Compaction
 }
 
@@ -204,7 +205,7 @@ func (p *pass) replace(group []source) error {
 	if p.last, err = p.l.lastOfProducers(); err != nil {
 		return err
 	}
-	p.rest = 0
+	p.rest, p.purged = 0, 0
 	for _, s := range group {
 		p.rest += s.size.Load()
 	}

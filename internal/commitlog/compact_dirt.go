@@ -15,6 +15,9 @@ type Dirt struct {
 	// Reset is set if the checkpoint was outside the log or above a truncation, and has to be
 	// replaced by From.
 	Reset bool
+
+	// NoPurge, set by the caller, keeps tombstones and markers although delete.retention.ms has passed.
+	NoPurge bool
 }
 
 // Ratio returns which fraction of the compactable bytes is dirty.

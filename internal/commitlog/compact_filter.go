@@ -41,7 +41,7 @@ func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 		o.aborted = append(o.aborted, *marked)
 	}
 	switch {
-	case h.Count == 0, idle && h.HasDeleteHorizon() && h.BaseTimestamp <= p.nowMs:
+	case h.Count == 0, idle && p.purge(h):
 		return o.empty(h, raw, keepEmpty)
 	case idle && !h.HasDeleteHorizon():
 		w := &p.walker
@@ -115,7 +115,16 @@ func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
 	case offset < p.keys.last(key):
 		return false
 	}
-	return r.HasValue || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp
+	return r.HasValue || !p.purge(h)
+}
+
+// purge reports whether a tombstone or marker of the batch h is removed now, and records that.
+func (p *pass) purge(h *batch.Header) bool {
+	if p.dirt.NoPurge || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp {
+		return false
+	}
+	p.purged = h.NextOffset()
+	return true
 }
 
 // verbatim copies a batch unchanged.

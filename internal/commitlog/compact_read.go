@@ -64,7 +64,8 @@ func (p *pass) buffer(n int64) []byte {
 // damage adds the position to the error of a batch that cannot be decoded.
 func (p *pass) damage(s *segment, pos int64, err error) error {
 	if e := (*batch.Error)(nil); errors.As(err, &e) {
-		return p.l.corrupt(s, pos, s.base, e.Message)
+		// Its CRC is valid, so every replica has the same batch: MarkCorrupt must not start a repair.
+		return &CorruptError{File: p.l.path(s.base, logSuffix), Position: pos, Offset: s.base, Reason: e.Message}
 	}
 	return err
 }

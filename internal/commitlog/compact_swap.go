@@ -33,7 +33,7 @@ func (l *Log) swapIn(group []source, o *cleaned) error {
 	o.f = nil
 	s.log.p.Store(h)
 	defer h.release()
-	if err := l.exchange(group, s); err != nil {
+	if err := l.exchange(group, s, o.p.purged); err != nil {
 		return err
 	}
 	err := l.completeSwap(group, o)
@@ -88,8 +88,8 @@ func (l *Log) nameSwap(o *cleaned) error {
 }
 
 // exchange replaces the group by s in the list that readers use, and detaches the old segments
-// from their file names.
-func (l *Log) exchange(group []source, s *segment) error {
+// from their file names. purged is pass.purged.
+func (l *Log) exchange(group []source, s *segment, purged int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed != nil {
@@ -101,6 +101,11 @@ func (l *Log) exchange(group []source, s *segment) error {
 	old := l.segmentList()
 	at := slices.Index(old, group[0].segment)
 	list := slices.Concat(old[:at], []*segment{s}, old[at+len(group):])
+	if purged > 0 {
+		l.purgeVersion.Add(1)
+		defer l.purgeVersion.Add(1)
+		l.notePurgedLocked(purged)
+	}
 	l.segments.Store(&list)
 	for _, g := range group {
 		g.log.retire(l)

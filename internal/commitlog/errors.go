@@ -53,12 +53,17 @@ var ErrStorage = errors.New("storage error")
 // ErrCorrupt marks data that was flushed and is damaged now. The error is a *CorruptError.
 var ErrCorrupt = errors.New("log is corrupt")
 
+// ErrNoSegments is the ErrCorrupt of a log that has lost all its segments: salvaging it removes nothing.
+var ErrNoSegments = errors.New("all segments below the recovery point are missing")
+
 // CorruptError is the position of the damage.
 type CorruptError struct {
 	File     string
 	Position int64 // first unreadable byte in File
 	Offset   int64 // first lost offset
 	Reason   string
+
+	seg *segment // nil unless the bytes of a segment are corrupt
 }
 
 func (e *CorruptError) Error() string {

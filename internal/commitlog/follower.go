@@ -18,10 +18,10 @@ func (l *Log) AppendAsFollower(b []byte) (int, error) {
 	if err := l.changeableLocked(); err != nil {
 		return 0, err
 	}
-	return l.appendFetchedLocked(b)
+	return l.appendFetchedLocked(b, 0)
 }
 
-func (l *Log) appendFetchedLocked(b []byte) (int, error) {
+func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	if err := l.commitLocked(); err != nil {
 		return 0, err
 	}
@@ -35,7 +35,7 @@ func (l *Log) appendFetchedLocked(b []byte) (int, error) {
 	if err := l.alignToFirstBatchLocked(b); err != nil {
 		return 0, err
 	}
-	n, err := l.checkFetchedLocked(b)
+	n, err := l.checkFetchedLocked(b, gapsFrom)
 	if err != nil {
 		return 0, err
 	}
@@ -90,8 +90,8 @@ func (l *Log) alignToFirstBatchLocked(b []byte) error {
 }
 
 // checkFetchedLocked checks all complete batches in b and returns their
-// length.
-func (l *Log) checkFetchedLocked(b []byte) (int, error) {
+// length. No offset below gapsFrom may be missing.
+func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	next := l.next
 	epoch, _ := l.epochs.latest()
 	at := 0
@@ -118,6 +118,12 @@ func (l *Log) checkFetchedLocked(b []byte) (int, error) {
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
 				return 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
 			}
+		}
+		if h.BaseOffset > next || h.Count != h.LastOffsetDelta+1 {
+			if next < gapsFrom {
+				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
+			}
+			l.notePurgedLocked(h.NextOffset()) // the leader may have purged what is missing
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()

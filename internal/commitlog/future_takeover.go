@@ -143,6 +143,7 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	for i, s := range list {
 		size = s.size.Load()
 		tail = newSegment(s.base, size)
+		tail.inheritCorruption(s)
 		moved[i] = tail
 	}
 	l.segments.Store(&moved)

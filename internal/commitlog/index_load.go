@@ -144,7 +144,7 @@ func checkOrder(base, next int64, h *batch.Header) error {
 }
 
 func (l *Log) corrupt(s *segment, pos, offset int64, reason string) error {
-	return &CorruptError{File: l.path(s.base, logSuffix), Position: pos, Offset: offset, Reason: reason}
+	return &CorruptError{File: l.path(s.base, logSuffix), Position: pos, Offset: offset, Reason: reason, seg: s}
 }
 
 // resetIndexes clears both indexes.

@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -76,6 +77,7 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 	l.start.Store(start)
 	l.epochs.truncateStart(start)
 	l.next = end
+	l.notePurgedLocked(end)
 	l.recoveryPoint.Store(min(recoveryPoint, end))
 	l.publish(end, tail, size)
 }
@@ -86,7 +88,7 @@ func (l *Log) loadEmptyLocked() error {
 	start := max(l.opts.logStart, 0)
 	if point := l.opts.recoveryPoint; point > start {
 		if !l.opts.salvage {
-			return &CorruptError{File: l.Dir(), Offset: start, Reason: "all segments below the recovery point are missing"}
+			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, Reason: "no segment"}, ErrNoSegments)
 		}
 		l.damage.LostFrom, l.damage.LostTo = start, point
 		start = point // offsets must never be reused

@@ -93,11 +93,13 @@ func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Hea
 		}
 	}
 	at, err := l.indexedPosition(s, offset)
-	if err != nil {
+	if errors.Is(err, ErrCorrupt) {
+		at = 0 // the segment cannot be indexed, but the batches before the corrupt one can be read
+	} else if err != nil {
 		return h, 0, false, err
 	}
 	h, pos, ok, err = scanTo(r, at, size, offset)
-	if errors.Is(err, errBadHeader) && at > 0 {
+	if errors.Is(err, errBadHeader) && at > 0 && s.corrupt.Load() == nil {
 		h, pos, ok, err = l.locateReindexed(s, r, offset, size)
 	}
 	if errors.Is(err, errBadHeader) {

@@ -24,7 +24,7 @@ type Options struct {
 	// use.
 	NotMade bool
 	// Salvage opens what is left of a log whose flushed data is damaged or missing, instead of
-	// failing with ErrCorrupt.
+	// failing with ErrCorrupt. The removed bytes are kept until ReleaseSalvaged.
 	Salvage bool
 }
 
@@ -47,6 +47,10 @@ type Log struct {
 	truncatedTo   atomic.Int64 // lowest offset of a truncation since the last compaction, or noTruncation
 	seen          hints
 	txnState      atomic.Int32
+	anyCorrupt    atomic.Bool   // MarkCorrupt has marked something
+	anyKept       atomic.Bool   // there may be files for ReleaseSalvaged
+	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge replaces segments
+	purgedTo      atomic.Int64  // Purges.End
 
 	// pub makes end and the size of the active segment change together for readers.
 	pub       sync.Mutex
@@ -89,6 +93,7 @@ type inUse struct {
 type openState struct {
 	recoveryPoint, logStart int64
 	clean, salvage, notMade bool
+	signalled               bool // the operator has requested the salvage
 }
 
 // Dir returns the directory of the log.

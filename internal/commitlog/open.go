@@ -88,6 +88,7 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
+	l.noteSalvageFilesLocked(entries)
 	l.inUse = new(inUse)
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
@@ -100,6 +101,10 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 		err = l.loadCleanLocked()
 	} else {
 		err = l.recoverLocked()
+	}
+	if err == nil && l.opts.signalled {
+		l.noteTruncation(l.next) // resets the cleaner's checkpoint
+		err = l.removeSignalLocked()
 	}
 	if err != nil {
 		l.undoLoad()

@@ -11,7 +11,8 @@ import (
 // Read returns whole batches, starting with the one that contains offset: up to maxBytes, and
 // none that reaches beyond maxOffset, which is exclusive (the high watermark or last stable
 // offset). With minOneBatch the first batch is returned even if it is larger than maxBytes
-// (KIP-74). The slice ends at the end of the segment at the latest.
+// (KIP-74). The slice ends at the end of the segment at the latest. CRCs are checked only in
+// segments that MarkCorrupt has marked.
 //
 // The first batch may begin before offset; readers skip those records. At the end of the log,
 // or at maxOffset, the slice is empty. Errors: ErrOffsetOutOfRange, ErrCorrupt, ErrStorage,
@@ -123,7 +124,8 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 			h.release()
 		}
 	}()
-	if pos, found := v.l.seen.find(v.s, q.offset); found && v.includesAll(pos, q) {
+	marked := v.s.corrupt.Load() != nil
+	if pos, found := v.l.seen.find(v.s, q.offset); found && !marked && v.includesAll(pos, q) {
 		// A reader at the tail continues where its last read ended, and everything from there on
 		// follows.
 		v.l.seen.put(v.s, q.offset, v.end, v.size)
@@ -134,7 +136,15 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	if err != nil || !ok {
 		return Slice{}, false, err
 	}
+	if v.end > 0 && first.NextOffset() > v.end {
+		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "the offset of the batch is beyond its segment")
+	}
 	to, next, err := v.endPosition(h.f, &first, pos, q)
+	if errors.Is(err, ErrCorrupt) || marked && err == nil && to > pos {
+		if to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes); to > pos {
+			err = nil // the next read fails
+		}
+	}
 	if err != nil {
 		return Slice{}, false, err
 	}

@@ -55,15 +55,16 @@ func (l *Log) checkFenceLocked(epoch int32) error {
 
 // Replicate is AppendAsFollower for batches from the leader of an epoch. If there is a newer
 // epoch, set by FenceEpoch or a Begin method, it returns ErrStaleEpoch. It returns the end of
-// the log and the epoch of its last batch, also with an error.
-func (l *Log) Replicate(epoch int32, b []byte) (end int64, lastEpoch int32, err error) {
+// the log and the epoch of its last batch, also with an error. If compaction has removed an offset
+// below gapsFrom from the batches, nothing is appended and the error is ErrGap.
+func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err = l.changeableLocked(); err != nil {
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {
-		_, err = l.appendFetchedLocked(b)
+		_, err = l.appendFetchedLocked(b, gapsFrom)
 	}
 	lastEpoch, _ = l.epochs.latest()
 	return l.next, lastEpoch, err

@@ -24,7 +24,7 @@ func TestRolesFenceEachOther(t *testing.T) {
 		t.Errorf("following: end %d epoch %d %v", end, epoch, err)
 	}
 	for what, do := range map[string]func() (int64, int32, error){
-		"replicate": func() (int64, int32, error) { return l.Replicate(4, sent) },
+		"replicate": func() (int64, int32, error) { return l.Replicate(4, sent, 0) },
 		"truncate":  func() (int64, int32, error) { return l.TruncateForLeader(4, 0) },
 		"restart":   func() (int64, int32, error) { return l.RestartForLeader(4, 9) },
 	} {
@@ -35,7 +35,7 @@ func TestRolesFenceEachOther(t *testing.T) {
 	if end, epoch, err := l.TruncateForLeader(5, 0); end != 0 || epoch != -1 || err != nil {
 		t.Errorf("truncate: end %d epoch %d %v", end, epoch, err)
 	}
-	if end, epoch, err := l.Replicate(5, sent); end != 1 || epoch != 3 || err != nil {
+	if end, epoch, err := l.Replicate(5, sent, 0); end != 1 || epoch != 3 || err != nil {
 		t.Errorf("replicate: end %d epoch %d %v", end, epoch, err)
 	}
 	if end, epoch, err := l.RestartForLeader(5, 9); end != 9 || epoch != -1 || err != nil {

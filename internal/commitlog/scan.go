@@ -250,6 +250,11 @@ func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 
 // truncateRecoveredLocked truncates segment i at a position (-1: removes it) and removes all later segments.
 func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason string) error {
+	if l.opts.salvage {
+		if err := l.keepSalvagedLocked(list[i:], at); err != nil {
+			return err
+		}
+	}
 	l.damage.TruncatedReason = reason
 	keep := i
 	if at >= 0 {

@@ -18,7 +18,8 @@ type segment struct {
 
 	aborts atomic.Pointer[txnEntries] // its transaction index, if that was read: see readTxnIndex
 
-	cut atomic.Pointer[segmentCut] // set before its file is truncated
+	corrupt atomic.Pointer[CorruptError] // set by MarkCorrupt
+	cut     atomic.Pointer[segmentCut]   // set before its file is truncated
 }
 
 // segmentCut tells the slices of a segment that its file was truncated and may have been overwritten.

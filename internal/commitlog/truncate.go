@@ -110,6 +110,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	}
 	old := list[i]
 	s := newSegment(old.base, pos)
+	s.inheritCorruption(old)
 	keep := append(append(make([]*segment, 0, i+1), list[:i]...), s)
 	old.cut.Store(&segmentCut{pos: pos, next: s})
 	l.noteTruncation(end)

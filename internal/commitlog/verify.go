@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -14,11 +15,15 @@ import (
 const verifyBytes = 1 << 20
 
 // Verify reads the whole log and checks the CRC and order of every batch and the start of
-// every segment. Recovery does less, because it trusts flushed data. It returns ErrCorrupt for
-// damage, and nil for a log that is truncated, closed or deleted in the meantime.
+// every segment. Recovery does less, because it trusts flushed data. The error joins an ErrCorrupt for
+// each corrupt segment; it is nil for a log that is truncated, closed or deleted in the meantime. An
+// intact log that is not loaded stays so.
 //
 // After each read it calls pause with the number of bytes; false ends Verify.
 func (l *Log) Verify(pause func(n int) bool) error {
+	if !l.loaded.Load() && l.verifyUnloaded(pause) {
+		return nil
+	}
 	if err := l.Load(); errors.Is(err, ErrClosed) {
 		return nil
 	} else if err != nil {
@@ -27,6 +32,7 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	cuts := l.truncations.Load()
 	v := verification{l: l, pause: pause}
 	list := l.segmentList()
+	var corrupt []error
 	for i, s := range list {
 		end, active, size := l.tail()
 		if s != active {
@@ -39,11 +45,46 @@ func (l *Log) Verify(pause func(n int) bool) error {
 		case errors.Is(err, fs.ErrNotExist): // deleted in the meantime
 		case errors.Is(err, errVerified), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
 			return nil
+		case errors.Is(err, ErrCorrupt):
+			corrupt = append(corrupt, err)
+			v.epoch = 0 // it may be the corrupt field
 		case err != nil:
-			return err
+			return errors.Join(append(corrupt, err)...)
 		}
 	}
-	return nil
+	return errors.Join(corrupt...)
+}
+
+// verifyUnloaded checks the files of a log without loading it, and reports whether Verify can end. It
+// takes no lock, so what it rejects has to be checked again.
+func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
+	entries, err := l.readDir()
+	if err != nil {
+		return false
+	}
+	var list []*segment
+	for _, e := range entries {
+		if base, suffix, ok := parseOffsetName(e.Name()); ok && suffix == logSuffix {
+			fi, err := e.Info()
+			if err != nil {
+				return false
+			}
+			list = append(list, newSegment(base, fi.Size()))
+		}
+	}
+	v := verification{l: l, pause: pause}
+	for i, s := range list {
+		end := int64(math.MaxInt64)
+		if i+1 < len(list) {
+			end = list[i+1].base
+		}
+		err := v.segment(s, s.size.Load(), end)
+		l.closeSegment(s)
+		if err != nil {
+			return errors.Is(err, errVerified)
+		}
+	}
+	return true
 }
 
 // errVerified ends a verification early.

@@ -21,6 +21,11 @@ var brolgaKeys = []Def{
 		Doc: "When a record counts as written: os once the system has it, fsync once the disk has it. It holds for the whole cluster."},
 	{Name: "log.format", Type: String, Default: "text", Rule: Rule{Kind: OneOf, Values: []string{"text", "json"}}, Importance: Low, Own: true,
 		Doc: "Form of the server's log lines: text as Kafka writes them, or json."},
+	{Name: "log.scrub.bytes.per.second", Type: Long, Default: "16777216", Rule: Rule{Kind: AtLeast, Min: 0}, Importance: Low, Own: true,
+		Doc: "Maximum rate at which the broker reads its logs in the background to find corrupt batches; 0 disables scrubbing."},
+	{Name: "log.scrub.interval.ms", Type: Long, Default: "86400000", Rule: Rule{Kind: Between, Min: 1, Max: 31536000000},
+		Importance: Low, Own: true,
+		Doc: "Milliseconds between the starts of two scrubbing passes over all logs. The first pass begins when the broker starts."},
 	{Name: "metrics.listener", Type: String, Default: "http://localhost:9404", Rule: Rule{Kind: NonEmpty}, Importance: Medium, Own: true,
 		Doc: "Address of /metrics, /healthz and /readyz: http://host:port, or https (listener.name.metrics.ssl.…); none turns it off."},
 }

@@ -143,6 +143,9 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 		delete(c.busy, p)
 		c.mu.Unlock()
 	}()
+	if r := c.d.replicaLayer(); r != nil {
+		dirt.NoPurge = r.CatchingUp(p.tp, dirt.To)
+	}
 	done, err := worker.Compact(p.log, dirt, c.d.now())
 	c.mu.Lock()
 	c.state.Compactions++
@@ -194,4 +197,5 @@ func (c *cleaners) setAside(p *partition, err error) {
 	c.mu.Unlock()
 	c.d.cfg.Logger.Error("a log cannot be compacted and is left alone from now on",
 		"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
+	c.d.reportCorrupt(p.tp, err)
 }

@@ -46,6 +46,9 @@ type Config struct {
 	// MoveWindow is how long moves may keep what they do not use of their rate; 0 = 300 ms.
 	MoveWindow time.Duration
 
+	ScrubBytesPerSecond int64         // log.scrub.bytes.per.second; 0 disables StartScrubber
+	ScrubInterval       time.Duration // log.scrub.interval.ms; required with ScrubBytesPerSecond
+
 	Cleaner CleanerConfig // compaction; see SetCleaner
 
 	// FlushTimes records the duration of each flush; may be nil.

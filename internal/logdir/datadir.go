@@ -45,6 +45,8 @@ type dataDir struct {
 	removed []removedDir // deleted partitions, in the order of their removal
 	stale   map[commitlog.TopicPartition]struct{}
 	count   int // live partitions, to balance new ones
+
+	rebuildMu sync.Mutex // held while replacedName is in use; locked before checkpointMu
 }
 
 // removedDir is a directory that will be removed at atMs.

@@ -43,6 +43,7 @@ type Dirs struct {
 	closed      bool
 	watermarks  func(commitlog.TopicPartition) (int64, bool)
 	shortened   func(commitlog.TopicPartition)
+	replicas    Replicas // nil until SetReplicas
 	brokerEpoch int64
 
 	cleanerMu    sync.Mutex   // held while cleaners start and stop; locked before mu
@@ -210,6 +211,41 @@ func (d *Dirs) SetHighWatermarks(of func(commitlog.TopicPartition) (int64, bool)
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.watermarks = of
+}
+
+// Replicas is the replication layer, as the cleaner and the scrubber see it. Its methods are called
+// without a lock.
+type Replicas interface {
+	// ReportCorrupt receives the commitlog.ErrCorrupt of a partition's log.
+	ReportCorrupt(tp commitlog.TopicPartition, err error)
+	// CatchingUp reports whether a follower is fetching below offset, and so still needs the log's
+	// tombstones and transaction markers.
+	CatchingUp(tp commitlog.TopicPartition, offset int64) bool
+}
+
+// SetReplicas connects the replication layer.
+func (d *Dirs) SetReplicas(r Replicas) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.replicas = r
+}
+
+// replicaLayer returns the argument of SetReplicas, or nil.
+func (d *Dirs) replicaLayer() Replicas {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.replicas
+}
+
+// reportCorrupt passes each commitlog.ErrCorrupt in err to the replication layer.
+func (d *Dirs) reportCorrupt(tp commitlog.TopicPartition, err error) {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok { //nolint:errorlint // errors.As would return only the first
+		for _, e := range joined.Unwrap() {
+			d.reportCorrupt(tp, e)
+		}
+	} else if r := d.replicaLayer(); r != nil && errors.Is(err, commitlog.ErrCorrupt) {
+		r.ReportCorrupt(tp, err)
+	}
 }
 
 // SetOnShortened sets a function to call after retention has deleted the beginning of a log.

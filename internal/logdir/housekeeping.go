@@ -113,6 +113,7 @@ func (d *Dirs) Retain(nowMs int64) {
 			}
 			if err != nil {
 				d.Report(p.log, err)
+				d.reportCorrupt(p.tp, err)
 			}
 			if len(done.Deleted) > 0 && shortened != nil {
 				shortened(p.tp)

@@ -105,7 +105,7 @@ func (p *partition) lostRecords(killed bool) bool {
 		return false
 	}
 	r := p.log.Recovered()
-	return p.watermark > p.log.EndOffset() || killed && r.TruncatedBytes > 0 && !r.Torn
+	return p.watermark > p.log.EndOffset() || r.LostTo > r.LostFrom || killed && r.TruncatedBytes > 0 && !r.Torn
 }
 
 // PreviousBrokerEpoch returns the epoch of the last process if every directory has all records

@@ -19,6 +19,8 @@ const (
 	logStartName          = "log-start-offset-checkpoint"
 	highWatermarkName     = "replication-offset-checkpoint"
 	cleanerOffsetName     = "cleaner-offset-checkpoint"
+	replacedName          = ".brolga_replaced" // the old directory of a partition while its rebuild finishes
+	partitionNameFile     = "partition.name"   // in that directory
 	clusterMetadataPrefix = "__cluster_metadata-"
 	metadataLogName       = clusterMetadataPrefix + "0"
 	kafkaVoteName         = "quorum-state" // in the metadata log of Apache Kafka

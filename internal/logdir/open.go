@@ -127,6 +127,9 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 	if err := dd.readState(d.fs, &d.cfg); err != nil {
 		return err
 	}
+	if err := d.recoverRebuild(dd); err != nil {
+		return err
+	}
 	live, err := dd.list(d.fs, &d.cfg)
 	if err != nil {
 		return err
@@ -229,7 +232,10 @@ func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
 	if !log.Loaded() {
 		return
 	}
-	if r := log.Recovered(); r.TruncatedBytes > 0 {
+	if r := log.Recovered(); r.LostTo > r.LostFrom {
+		d.cfg.Logger.Warn("Salvaged a corrupt log as requested", "topic", tp.Topic, "partition", tp.Partition,
+			"lostFrom", r.LostFrom, "lostTo", r.LostTo)
+	} else if r.TruncatedBytes > 0 {
 		d.cfg.Logger.Warn("cut a torn tail that was never flushed", "topic", tp.Topic, "partition", tp.Partition,
 			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())
 	}

@@ -174,8 +174,8 @@ func (d *Dirs) Damaged() map[commitlog.TopicPartition]error {
 	return out
 }
 
-// Salvage opens what is left of a damaged log, and returns what was lost. Use it for a replica
-// that is the only copy.
+// Salvage opens what is left of a damaged log, and returns what was lost. The removed bytes are
+// kept until commitlog.Log.ReleaseSalvaged.
 func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
 	defer d.exclusive(tp)()
 	d.mu.RLock()

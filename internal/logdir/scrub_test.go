@@ -1,53 +1,86 @@
 package logdir
 
 import (
-	"errors"
+	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// TestScrub: a changed bit in data that was flushed long ago is found, and reported until it
-// has been handled. Intact logs are not reported.
-func TestScrub(t *testing.T) {
-	w := newWorld(t)
-	d := w.open()
-	for i := range int32(3) {
-		w.fill(w.create(d, tp("t", i), id(1)), 5)
-	}
-	w.close(d, true)
-	b := []byte(w.readFile("data/t-1/" + firstLog))
-	b[70] ^= 1 // in the first batch, which is not read at start
-	w.put("data/t-1/"+firstLog, string(b))
+// fakeReplicas passes on the reports of corruption.
+type fakeReplicas struct {
+	corrupt    chan commitlog.TopicPartition
+	catchingUp bool
+}
 
-	ticks := make(chan time.Time, 2*scrubAgain/scrubTick)
-	w.cfg.NewTicker = func(time.Duration) (<-chan time.Time, func()) { return ticks, func() {} }
-	w.cfg.Stepped = true
-	d = w.open()
-	told := make(chan commitlog.TopicPartition)
-	times := 0
-	d.Scrub(func(p commitlog.TopicPartition, err error) bool {
-		if !errors.Is(err, commitlog.ErrCorrupt) {
-			t.Errorf("%v: %v", p, err)
+func (r *fakeReplicas) ReportCorrupt(tp commitlog.TopicPartition, _ error) { r.corrupt <- tp }
+func (r *fakeReplicas) CatchingUp(commitlog.TopicPartition, int64) bool    { return r.catchingUp }
+
+// flip changes a bit of a file in place.
+func (w *world) flip(name string, at int64) {
+	w.t.Helper()
+	f, err := w.mem.Open(name, os.O_RDWR, 0)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer f.Close()
+	b := make([]byte, 1)
+	if _, err := f.ReadAt(b, at); err != nil {
+		w.t.Fatal(err)
+	}
+	if _, err := f.WriteAt([]byte{b[0] ^ 1}, at); err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// TestScrubberRepeatsAtItsRate: a bit that changes after one pass is found by the next one, which takes as
+// long as the rate requires. Intact logs are neither reported nor loaded.
+func TestScrubberRepeatsAtItsRate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		d := w.open()
+		w.fill(w.create(d, tp("t", 0), id(1)), 5)
+		w.fill(w.create(d, tp("t", 1), id(1)), 2000)
+		w.close(d, true)
+		const rate = 10_000
+		w.cfg.ScrubInterval, w.cfg.ScrubBytesPerSecond = time.Hour, rate
+		w.cfg.NewTicker, w.cfg.Stepped = nil, true
+		d, err := Open(w.cfg, w.fs, func() int64 { return time.Now().UnixMilli() })
+		if err != nil {
+			t.Fatal(err)
 		}
-		times++
-		told <- p
-		return times == 2
+		defer w.close(d, true)
+		r := &fakeReplicas{corrupt: make(chan commitlog.TopicPartition, 10)}
+		d.SetReplicas(r)
+		d.StartScrubber()
+		<-time.After(time.Hour - time.Second)
+		if len(r.corrupt) > 0 || w.get(d, tp("t", 0)).Loaded() || w.get(d, tp("t", 1)).Loaded() {
+			t.Fatal("intact logs were reported or loaded")
+		}
+		name := "data/t-1/" + firstLog
+		size := int64(len(w.readFile(name)))
+		w.flip(name, 70)
+		w.flip("data/t-0/"+firstLog, 70)
+		begin := time.Now()
+		if a, b := <-r.corrupt, <-r.corrupt; a == b {
+			t.Errorf("%v was reported twice", a)
+		}
+		if took := time.Since(begin); took < 2*scrubBytesPerLog/rate*time.Second || took > time.Minute {
+			t.Errorf("the second pass took %v", took)
+		}
+
+		w.flip(name, 70)
+		w.flip("data/t-0/"+firstLog, 70)
+		w.fill(w.get(d, tp("t", 1)), 6000) // more than one read
+		w.flip(name, 4*size-1)
+		<-time.After(time.Until(begin.Add(time.Hour)))
+		begin = time.Now()
+		if p := <-r.corrupt; p != tp("t", 1) || time.Since(begin) < 100*time.Second {
+			t.Errorf("%v was reported after %v; reading 1 MiB takes 105 s", p, time.Since(begin))
+		}
 	})
-	for range 2 {
-		if p := <-told; p != tp("t", 1) {
-			t.Errorf("told of %v", p)
-		}
-		for range scrubAgain / scrubTick {
-			ticks <- time.Time{}
-		}
-	}
-	w.close(d, true)
-	if times != 2 {
-		t.Errorf("told %d times", times)
-	}
-	d.Scrub(func(commitlog.TopicPartition, error) bool { t.Error("scrubbed after the end"); return true })
 }
 
 // TestDisown: a process that knows that data is missing leaves no file behind that claims the

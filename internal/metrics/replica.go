@@ -15,8 +15,12 @@ type Replica struct {
 	CommittedTruncations Counter
 	// SalvagedLogs counts logs with damage in synced data that continued with what was left.
 	SalvagedLogs Counter
-	Counts       Source[ReplicaCounts]
-	Led          Source[iter.Seq[LedPartition]]
+	// Corruptions counts the corrupt segments that were found, and the logs that were too corrupt to open.
+	Corruptions Counter
+	// Rebuilds counts replicas whose log was replaced by a new copy from the leader.
+	Rebuilds Counter
+	Counts   Source[ReplicaCounts]
+	Led      Source[iter.Seq[LedPartition]]
 }
 
 // LedPartition describes a partition that this broker leads.
@@ -35,6 +39,7 @@ type ReplicaCounts struct {
 	UnderMinISR     int // led, with fewer replicas in sync than min.insync.replicas
 	AtMinISR        int // led, with exactly as many
 	Offline         int // in failed log directories
+	Corrupt         int // with a corrupt log
 	Reassigning     int // led, being reassigned
 	WaitingProduces int // produce requests that wait for replicas
 	WaitingFetches  int // fetch requests that wait for data
@@ -50,10 +55,13 @@ func (r *Replica) collect(out *emitter) {
 	out.plainCounter("brolga_replica_committedtruncations_total", "Times a follower had to give up committed records.",
 		&r.CommittedTruncations)
 	out.plainCounter("brolga_replica_salvagedlogs_total", "Damaged logs that went on with what was left of them.", &r.SalvagedLogs)
+	out.plainCounter("brolga_replica_corruptions_total", "Corrupt log segments that were found.", &r.Corruptions)
+	out.plainCounter("brolga_replica_rebuilds_total", "Replicas whose log was replaced by a new copy from the leader.", &r.Rebuilds)
 	c, ok := r.Counts.call()
 	if !ok {
 		return
 	}
+	out.gauge("brolga_replica_corrupt_replicas", "Replicas with a corrupt log that has not been repaired.", c.Corrupt)
 	out.gauge(prefix+"partitioncount", "Replicas on this broker.", c.Partitions)
 	out.gauge(prefix+"leadercount", "Partitions this broker leads.", c.Leaders)
 	out.gauge(prefix+"underreplicatedpartitions", "Led partitions with replicas out of sync.", c.UnderReplicated)

@@ -46,7 +46,7 @@ func (n *Node) build() error {
 // has them too, and they stay empty.
 func (n *Node) buildBroker() {
 	o := replica.Options{
-		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Settings: n.topicSettings, RandomInt32: rand.Int32,
+		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Rebuilder: n.dirs, Settings: n.topicSettings, RandomInt32: rand.Int32,
 		MaxSessions:    n.cfg.Int("max.incremental.fetch.session.cache.slots"),
 		FetchLimits:    replica.FetchLimits{MaxBytes: n.cfg.Int("fetch.max.bytes")},
 		ReplicaMetrics: &n.metrics.Replica, Metrics: &n.metrics.Topics, Log: n.logger(logging.Replica), Admit: n.space.Admit,
@@ -59,6 +59,7 @@ func (n *Node) buildBroker() {
 	}
 	n.replicas = replica.NewSet(o)
 	n.dirs.SetHighWatermarks(n.watermark)
+	n.dirs.SetReplicas(n.replicas)
 	n.dirs.SetOnMoved(n.replicaMoved)
 	n.dirs.SetOnShortened(n.replicas.LogShortened)
 	n.buildShareGroups()

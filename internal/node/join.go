@@ -73,8 +73,8 @@ func (n *Node) join(ctx context.Context) error {
 	if err := n.awaitUnfenced(ctx); err != nil {
 		return err
 	}
+	n.dirs.StartScrubber()
 	if !n.cfg.Alone() {
-		n.dirs.Scrub(n.logDamaged)
 		n.hanging.Start()
 	}
 	return nil

@@ -80,6 +80,8 @@ var logKeys = []keyCheck{
 	{"log.cleaner.io.buffer.load.factor", passes("0.7", "dirs.cleaners.cfg.LoadFactor", "0.7")},
 	{"log.cleaner.io.buffer.size", passes("70000", "dirs.cleaners.cfg.BufferBytes", "70000")},
 	{"log.cleaner.io.max.bytes.per.second", passes("7000", "dirs.cleaners.cfg.MaxBytesPerSecond", "7000")},
+	{"log.scrub.interval.ms", passes("7000", "dirs.cfg.ScrubInterval", "7s")},
+	{"log.scrub.bytes.per.second", passes("7000", "dirs.cfg.ScrubBytesPerSecond", "7000")},
 	{"log.retention.check.interval.ms", withNode("20", deletesRepeatedly)},
 	{"log.retention.check.interval.ms", passes("7000", "dirs.cfg.RetentionInterval", "7s")},
 	{"log.flush.offset.checkpoint.interval.ms", passes("7000", "dirs.cfg.CheckpointEvery", "7s")},

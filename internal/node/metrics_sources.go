@@ -97,7 +97,7 @@ func (n *Node) replicaCounts() metrics.ReplicaCounts {
 	image, self := n.publisher.Image(), n.cfg.NodeID()
 	c := metrics.ReplicaCounts{
 		FetchSessions: n.replicas.Sessions().Len(), WaitingFetches: n.replicas.WaitingFetches(), WaitingProduces: n.server.WaitingResponses(),
-		LateTransaction: n.dirs.LateTransactions(),
+		LateTransaction: n.dirs.LateTransactions(), Corrupt: n.replicas.CorruptReplicas(),
 	}
 	for t := range image.Topics() {
 		minISR := -1 // looked up once per topic that needs it

@@ -58,6 +58,8 @@ func (n *Node) logDirConfig() logdir.Config {
 		ProducerIDCheckInterval: time.Duration(n.cfg.Int("producer.id.expiration.check.interval.ms")) * time.Millisecond,
 		CheckpointEvery:         checkpointEvery(n.cfg),
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
+		ScrubBytesPerSecond:     n.cfg.Long("log.scrub.bytes.per.second"),
+		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
 		Replicated:              !n.cfg.Alone(),
 		MaxOpenFiles:            n.descriptors.files,
 		Machine:                 n.o.Machine, OnFailure: n.directoryFailed, FlushTimes: &n.metrics.Log.Flush,

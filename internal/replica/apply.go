@@ -73,6 +73,9 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 		mp := t.Partition(number)
 		mine := mp != nil && slices.Contains(mp.Replicas, s.o.BrokerID)
 		have := int(number) < len(parts) && parts[number] != nil
+		if mine && have && s.retireForReopening(parts[number]) {
+			have = false
+		}
 		switch {
 		case mine && !have:
 			if topic == nil {
@@ -100,6 +103,18 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 	for _, p := range leaving {
 		s.leave(p)
 	}
+}
+
+// retireForReopening ends p, but keeps its files, if they have to be opened again: its log was rebuilt,
+// or is corrupt and no longer the only copy.
+func (s *Set) retireForReopening(p *Partition) bool {
+	if !p.Gone() && !(p.unopenable && s.othersMayLead(p)) {
+		return false
+	}
+	p.gone.Store(true)
+	p.endRole(ErrNotLeader, nil)
+	s.fetchers.assign(p)
+	return true
 }
 
 func growTo(parts []*Partition, n int) []*Partition {
@@ -165,16 +180,20 @@ func (s *Set) home(mp *metadata.Partition) logdir.Home {
 	return logdir.Home{Dir: mp.Directory(me), Old: s.first && counts}
 }
 
-// open creates the replica and opens its log. Of a damaged log it keeps what is readable: this
-// process has not claimed to be complete, so it is in an ISR only if no other replica has
-// more; otherwise it fetches what is missing.
+// open creates the replica and opens its log. Of a damaged log it keeps what is readable and fetches
+// the rest, if another replica has it: this process has not claimed to be complete, so it is not in
+// the ISR then.
 func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
 	p := &Partition{topic: t, number: number}
 	p.watermark.Store(unknownOffset)
 	home := s.home(mp)
 	log, err := s.o.Logs.Create(p.id(), t.ID, home, &settings.log)
 	if errors.Is(err, commitlog.ErrCorrupt) {
-		log, err = s.salvage(p, home, settings)
+		log, err = s.salvage(p, home, settings, err)
+	}
+	if p.unopenable {
+		s.logUnopenable(p, err)
+		return p
 	}
 	if err != nil {
 		s.log.Error("Opening the log of a replica failed", "topic", t.Name, "partition", number, "err", err)

@@ -3,10 +3,12 @@ package replica
 import (
 	"fmt"
 	"os"
+	"path"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -32,33 +34,101 @@ func (l *lab) spoil(broker int32, change func(b []byte) []byte) {
 	}
 }
 
-// NATS 7549: a log that has lost synced data continues with what is left and fetches the rest.
-// If no other replica has more, it leads with what is left.
-func TestNATS7549DamagedLogIsSalvaged(t *testing.T) {
-	for _, replicas := range [][]int32{{2, 1}, {2}} {
-		inLab(t, func(t *testing.T, l *lab) {
-			l.topic("t", replicas...)
-			for i := range 20 {
-				l.mustProduce(2, "t", fmt.Sprint(i))
-			}
-			l.kill(2)
-			l.spoil(2, func(b []byte) []byte { return b[:len(b)/2] })
-			l.brokers[2].flushed = 20
-			l.restart(2, false)
-			l.awaitIdle("t")
-			want := 20
-			if len(replicas) == 1 {
-				want = 9
-			}
-			if got := l.values(2, "t"); len(got) < want || got[8] != "8" {
-				t.Errorf("%v: the log is %v", replicas, got)
-			}
-			if n := l.brokers[2].metrics.SalvagedLogs.Value(); n != 1 {
-				t.Errorf("%v: %d logs were salvaged", replicas, n)
-			}
-			l.mustProduce(l.state("t").Leader, "t", "more")
-		}, 1, 2)
+// salvageFiles returns the names of the files that keep what salvaging has removed from topic t.
+func (l *lab) salvageFiles(broker int32) (names []string) {
+	entries, err := l.brokers[broker].logs.mem.ReadDir("/t-0")
+	if err != nil {
+		l.t.Fatal(err)
 	}
+	for _, e := range entries {
+		if ext := path.Ext(e.Name()); ext == ".kept" || ext == ".lost" {
+			names = append(names, ext)
+		}
+	}
+	return names
+}
+
+// NATS 7549: a log that has lost synced data continues with what is left and fetches the rest. The
+// removed bytes are kept until then.
+func TestNATS7549DamagedLogIsSalvaged(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 2, 1)
+		l.fill(2, 20)
+		l.kill(2)
+		l.spoil(2, func(b []byte) []byte { return b[:len(b)/2+10] })
+		l.brokers[2].flushed = 20
+		l.disconnect(2, 1)
+		l.restart(2, false)
+		time.Sleep(time.Minute)
+		if got := l.salvageFiles(2); !slices.Equal(got, []string{".kept"}) {
+			t.Errorf("before the replica has caught up: %v", got)
+		}
+		l.reconnect()
+		l.awaitIdle("t")
+		if got := l.values(2, "t"); len(got) != 20 || len(l.salvageFiles(2)) > 0 {
+			t.Errorf("the log is %v, with the files %v", got, l.salvageFiles(2))
+		}
+		if n := l.brokers[2].metrics.SalvagedLogs.Value(); n != 1 {
+			t.Errorf("%d logs were salvaged", n)
+		}
+		l.mustProduce(l.state("t").Leader, "t", "more")
+	}, 1, 2)
+}
+
+// The only copy is not truncated until the operator asks for it, and the removed bytes stay.
+func TestOnlyCopyIsSalvagedOnRequestOnly(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 2)
+		l.fill(2, 20)
+		l.kill(2)
+		l.spoil(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
+		before := l.segment(2)
+		l.brokers[2].flushed = 20
+		l.restart(2, false)
+		if err := l.fetchError(2, 0); err != wire.CorruptMessage || l.brokers[2].set.CorruptReplicas() != 1 {
+			t.Errorf("a fetch returns %v", err)
+		}
+		if !slices.Equal(l.segment(2), before) {
+			t.Fatal("the segment has changed")
+		}
+		l.kill(2)
+		signal := "/t-0/" + commitlog.SalvageSignal
+		if err := vfs.WriteFile(l.brokers[2].logs.mem, signal, nil); err != nil {
+			t.Fatal(err)
+		}
+		l.restart(2, false)
+		l.mustProduce(2, "t", "more")
+		if got := l.values(2, "t"); len(got) != 11 || !slices.Equal(l.salvageFiles(2), []string{".lost"}) {
+			t.Errorf("the log is %v, with the files %v", got, l.salvageFiles(2))
+		}
+		if _, err := l.brokers[2].logs.mem.Stat(signal); err == nil {
+			t.Error("the signal file would apply to later corruption too")
+		}
+	}, 2)
+}
+
+// A log that was left alone as the only copy is salvaged once another replica leads. What that replica
+// cannot supply stays on disk.
+func TestUnopenableLogFollowsAnotherLeader(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.topic("t", 2, 1)
+		l.fill(2, 15)
+		l.kill(1)
+		l.fill(2, 5)
+		l.kill(2)
+		l.spoil(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
+		l.brokers[2].flushed = 20
+		l.restart(2, false)
+		l.restart(1, false)
+		if err := l.fetchError(2, 0); err != wire.CorruptMessage {
+			t.Errorf("a fetch returns %v", err)
+		}
+		l.change("t", 1, 1)
+		l.awaitIdle("t")
+		if got := l.values(2, "t"); len(got) != 15 || !slices.Equal(l.salvageFiles(2), []string{".lost"}) {
+			t.Errorf("the log is %v, with the files %v", got, l.salvageFiles(2))
+		}
+	}, 1, 2)
 }
 
 // A log that has lost all its segments starts at its old start offset and is copied from
@@ -83,35 +153,25 @@ func TestLogWithoutSegmentsIsCopiedFromItsBeginning(t *testing.T) {
 	}, 1, 2)
 }
 
-// NATS 7549: if a follower only detects damage when it uses its log, the log is copied again,
-// but not while others may depend on this replica.
+// NATS 7549: a follower whose log is too corrupt to be truncated is rebuilt, once it has left the ISR.
 func TestNATS7549DamagedLogIsCopiedAnew(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
-		l.topic("t", 1, 2)
-		for i := range 20 {
-			l.mustProduce(1, "t", fmt.Sprint(i))
-		}
+		l.topic("t", 2, 1)
+		l.fill(2, 20)
+		l.disconnect(1, 2)
+		l.stageOnly(2, "t", "diverges")
+		l.stageOnly(2, "t", "diverges")
+		l.corrupt(2, 5, lengthField)
+		old := l.part(2, "t")
 		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection })
-		l.disconnect(2, 1)
-		time.Sleep(time.Second)
-		p := l.part(2, "t")
-		f := newFetcher(l.brokers[2].set, fetcherKey{leader: 1, index: 7}) // does not run
-		fails := func() {
-			fp := &followedPartition{p: p, role: p.follow.Load(), offset: 20}
-			for range 2 * quietFailures {
-				f.failPart(fp, fmt.Errorf("reading: %w", commitlog.ErrCorrupt))
-			}
+		l.change("t", 1)
+		time.Sleep(10 * time.Second)
+		if l.part(2, "t") != old || l.rebuilding(2) {
+			t.Fatal("a member of the ISR is being rebuilt")
 		}
-		if fails(); p.log.EndOffset() != 20 {
-			t.Fatal("a member of the ISR gave its copy up")
-		}
-		l.change("t", keepLeader, 1)
-		if fails(); p.log.EndOffset() != 0 || p.HighWatermark() != 0 {
-			t.Errorf("the log ends at %d", p.log.EndOffset())
-		}
-		l.change("t", 1) // so that its own fetcher determines the end of the log again
 		l.onAlter(nil)
 		l.reconnect()
 		l.awaitIdle("t")
+		l.wantRepaired(2)
 	}, 1, 2)
 }

@@ -19,7 +19,7 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	if _, err := p.leaderFor(-1); err != nil {
 		return unknownOffset, err
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return unknownOffset, err
 	}
 	if cfg := p.log.Config(); cfg.Compact && !cfg.Delete {

@@ -25,6 +25,8 @@ const (
 	ErrNotEnoughReplicas = wire.NotEnoughReplicas
 	// ErrNotEnoughReplicasAfterAppend: the same, but noticed after the records were appended.
 	ErrNotEnoughReplicasAfterAppend = wire.NotEnoughReplicasAfterAppend
+	// ErrCorrupt: the log is corrupt, and no intact replica can take over.
+	ErrCorrupt = wire.CorruptMessage
 	// ErrCompactedOnly: the topic does not allow deleting records by offset.
 	ErrCompactedOnly = wire.PolicyViolation
 )
@@ -42,5 +44,6 @@ var (
 	ErrUnguarded            = commitlog.ErrUnguarded
 	ErrTooManyTransactions  = commitlog.ErrTooManyTransactions
 	ErrStorage              = commitlog.ErrStorage
+	ErrLogCorrupt           = commitlog.ErrCorrupt
 	ErrClosed               = commitlog.ErrClosed
 )

@@ -108,7 +108,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if err != nil {
 		return err
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return err
 	}
 	r.LogStart = p.log.StartOffset()
@@ -130,10 +130,16 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 		}
 	}
 	limit = max(min(limit, int(fp.maxBytes)), 0)
-	if r.Records, err = p.log.Read(fp.offset, limit, end, first); err != nil {
-		return p.report(err)
+	r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
+	if err == nil && !fp.sequential && !p.spotCheck(&r.Records, true) {
+		r.Records, r.Purges, err = p.log.ReadForReplica(fp.offset, limit, end, first)
 	}
+	if err != nil {
+		return p.readError(err)
+	}
+	fp.noteRead(&r.Records)
 	r.Bytes = r.Records.Len()
+	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact
 	return nil
 }
 
@@ -159,7 +165,7 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 		return ErrOffsetOutOfRange
 	}
 	p.noteFetch(l, &fetchReport{replica: f.replica, brokerEpoch: f.brokerEpoch, endOffset: fp.offset,
-		durable: fp.durable, logStart: fp.logStart, feed: f.session.feed})
+		durable: fp.durable, logStart: fp.logStart, condition: fp.condition, feed: f.session.feed})
 	return nil
 }
 

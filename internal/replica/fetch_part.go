@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // FetchPart is a partition of a fetch request or of a fetch session.
 type FetchPart struct {
@@ -12,11 +15,14 @@ type FetchPart struct {
 	maxBytes    int32
 	leaderEpoch int32 // of the client, -1 for none
 	lastEpoch   int32 // leader epoch of the client's last batch, -1 for none
+	readTo      int64 // offset after the last records that were read for the client; 0 if there were none
+	sequential  bool  // offset continues those records
 
 	// Of followers only.
-	logStart  int64 // of the follower's log
-	durable   int64 // see Flusher
-	fresh     bool  // offset has not been recorded yet
+	condition wire.UUID // see reportCorrupt
+	logStart  int64     // of the follower's log
+	durable   int64     // see Flusher
+	fresh     bool      // offset has not been recorded yet
 	feedEntry *feedEntry
 
 	replica *Partition // the last replica found; checked before each use
@@ -44,6 +50,14 @@ func (fp *FetchPart) key() partKey {
 func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
 	fp.offset, fp.maxBytes, fp.leaderEpoch = p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch
 	fp.lastEpoch, fp.logStart, fp.durable, fp.fresh = p.LastFetchedEpoch, p.LogStartOffset, p.HighWatermark, true
+	fp.sequential, fp.condition = fp.readTo > 0 && fp.offset == fp.readTo, p.ReplicaDirectoryId
+}
+
+// noteRead records a read. A session that retries it does not name the partition again.
+func (fp *FetchPart) noteRead(records *commitlog.Slice) {
+	if records.Len() > 0 {
+		fp.readTo, fp.sequential = records.NextOffset, false
+	}
 }
 
 // partList is a list of partitions in the order in which they are read.

@@ -27,6 +27,10 @@ type FetchResult struct {
 	Diverging bool
 	Epoch     int32
 	EndOffset int64
+	// Purges tells a follower what compaction may have purged; set if HasPurges. It is sent as the
+	// SnapshotId, which otherwise only the metadata quorum uses.
+	Purges    commitlog.Purges
+	HasPurges bool
 
 	lead   *leadership
 	follow *followership
@@ -86,7 +90,7 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 	if err := f.checkRole(r, p); err != nil {
 		return false, err
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return false, err
 	}
 	r.HighWatermark, r.LogStart = p.HighWatermark(), p.log.StartOffset()
@@ -115,14 +119,12 @@ func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err 
 		return false, nil
 	}
 	limit = max(min(limit, int(r.Part.maxBytes)), 0)
-	if f.committedOnly {
-		r.Records, r.Aborted, err = p.log.ReadCommitted(offset, limit, end, first)
-	} else {
-		r.Records, err = p.log.Read(offset, limit, end, first)
-	}
+	r.Records, r.Aborted, err = p.read(clientRead{offset: offset, end: end, maxBytes: limit, minOne: first,
+		committedOnly: f.committedOnly, sequential: r.Part.sequential})
 	if err != nil {
-		return false, p.report(err)
+		return false, err
 	}
+	r.Part.noteRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	return r.Bytes > 0 && r.Bytes < limit && r.Records.NextOffset < end, nil
 }

@@ -39,6 +39,8 @@ type fetcher struct {
 type order struct {
 	p    *Partition
 	role *followership
+	// recheck only makes the fetcher fetch the partition now, because its log was found corrupt.
+	recheck bool
 }
 
 func newFetcher(s *Set, key fetcherKey) *fetcher {
@@ -48,8 +50,8 @@ func newFetcher(s *Set, key fetcherKey) *fetcher {
 	return f
 }
 
-func (f *fetcher) add(p *Partition, role *followership) { f.send(order{p, role}) }
-func (f *fetcher) remove(p *Partition)                  { f.send(order{p, nil}) }
+func (f *fetcher) add(p *Partition, role *followership) { f.send(order{p: p, role: role}) }
+func (f *fetcher) remove(p *Partition)                  { f.send(order{p: p}) }
 
 func (f *fetcher) send(o order) {
 	f.mu.Lock()
@@ -76,6 +78,11 @@ func (f *fetcher) runFetcher() {
 	timer := time.NewTimer(0)
 	<-timer.C
 	defer timer.Stop()
+	defer func() {
+		for _, fp := range f.parts {
+			f.cancelRebuild(fp)
+		}
+	}()
 	for {
 		select {
 		case <-f.stop:
@@ -127,6 +134,17 @@ func (f *fetcher) applyOrders() {
 	for _, o := range orders {
 		key := partKey{id: o.p.topic.ID, number: o.p.number}
 		fp := f.parts[key]
+		if o.recheck {
+			if fp != nil && fp.p == o.p && !fp.paused {
+				f.restart(fp)
+			}
+			continue
+		}
+		if fp != nil && fp.role != o.role {
+			// Another leader may have purged other tombstones, and may be intact.
+			f.cancelRebuild(fp)
+			fp.copiedSince, fp.repairFailed = nil, false
+		}
 		if fp != nil && fp.p != o.p {
 			f.drop(fp) // the topic's directory was created anew
 			fp = nil
@@ -158,7 +176,7 @@ func (f *fetcher) begin(fp *followedPartition) {
 
 // locate finds the end of the log. On an error the partition rests.
 func (f *fetcher) locate(fp *followedPartition) {
-	end, epoch, err := fp.p.log.BeginFollowing(fp.role.epoch)
+	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)
 	if err != nil {
 		f.failPart(fp, fp.p.report(err))
 		return

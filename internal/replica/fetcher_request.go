@@ -80,7 +80,7 @@ func (f *fetcher) askFor(fp *followedPartition) {
 	t.Partitions = append(t.Partitions, wire.FetchRequestFetchPartition{
 		Partition: fp.p.number, CurrentLeaderEpoch: fp.role.epoch, FetchOffset: fp.offset, LastFetchedEpoch: fp.lastEpoch,
 		LogStartOffset: fp.reportedStart, PartitionMaxBytes: f.s.o.Replication.FetchMaxBytes,
-		HighWatermark: f.durableEnd(fp),
+		HighWatermark: f.durableEnd(fp), ReplicaDirectoryId: fp.condition(),
 	})
 }
 

@@ -74,6 +74,7 @@ func (x *fetchers) assign(p *Partition) {
 		if had != nil {
 			had.remove(p)
 			delete(x.of, p)
+			p.fetcher.Store(nil)
 		}
 		return
 	}
@@ -91,6 +92,7 @@ func (x *fetchers) assign(p *Partition) {
 	if had != nil && had != f {
 		had.remove(p)
 	}
+	p.fetcher.Store(f)
 	f.add(p, role)
 	x.of[p] = f
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -46,6 +47,14 @@ func (s *Set) FindByID(img *metadata.Image, id wire.UUID, number int32) (*Partit
 		return nil, ErrUnknownTopicID
 	}
 	return nil, missing(t, number)
+}
+
+// partitionOf returns this broker's replica of a partition, or nil.
+func (s *Set) partitionOf(tp commitlog.TopicPartition) *Partition {
+	if t := s.TopicByName([]byte(tp.Topic)); t != nil {
+		return t.Partition(tp.Partition)
+	}
+	return nil
 }
 
 // missing returns the error for a partition that is not on this broker.

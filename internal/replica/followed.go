@@ -24,6 +24,12 @@ type followedPartition struct {
 	backoff   backoff
 
 	spacePauses int // pauses that are left before the next fetch, while the disk is full
+
+	rebuild      *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
+	repairFailed bool     // this leader could not supply an intact copy
+	// copiedSince is the leader's commitlog.Purges.Version when the log was last empty in this leader
+	// epoch, or nil.
+	copiedSince *int32
 }
 
 // handlePart processes the response for one partition: first it truncates what the leader does
@@ -32,6 +38,8 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 	switch {
 	case d.ErrorCode == wire.OffsetOutOfRange:
 		f.outOfRange(fp, d.LogStartOffset)
+	case d.ErrorCode == wire.CorruptMessage && fp.rebuild != nil:
+		f.handleCorruptLeader(fp)
 	case d.ErrorCode != wire.None:
 		f.failPart(fp, d.ErrorCode)
 	case d.DivergingEpoch.EndOffset >= 0:
@@ -43,17 +51,24 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 
 // appendFetched appends the leader's records and updates the high watermark and the log start.
 func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	log := fp.p.log
+	log := fp.log()
+	if log.Corrupt() && fp.rebuild == nil && !fp.repairFailed {
+		f.startRebuild(fp, rebuild{target: fp.offset, matched: true, optional: true}, "the log has a corrupt batch")
+		return
+	}
 	if len(d.Records) > 0 && !fp.p.admit(len(d.Records)) {
 		if d.Records = leadingMarkers(d.Records); len(d.Records) == 0 {
 			defer f.pauseForSpace(fp)
 		}
 	}
 	if len(d.Records) > 0 {
-		end, epoch, err := log.Replicate(fp.role.epoch, d.Records)
+		end, epoch, err := log.Replicate(fp.role.epoch, d.Records, fp.gapsAllowedFrom(d))
 		switch {
 		case errors.Is(err, commitlog.ErrStaleEpoch):
 			return // the role has changed, and an order about it is queued
+		case errors.Is(err, commitlog.ErrGap):
+			f.handleGap(fp)
+			return
 		case err != nil:
 			f.failPart(fp, fp.p.report(err))
 			return
@@ -66,8 +81,15 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 		f.makeDue(fp)
 	}
 	fp.backoff.reset()
-	fp.p.followWatermark(fp.role, d.HighWatermark, fp.offset)
 	f.throttle(fp, d)
+	if fp.rebuild != nil {
+		f.continueRebuild(fp, d)
+		return
+	}
+	fp.p.followWatermark(fp.role, d.HighWatermark, fp.offset)
+	if fp.offset >= d.HighWatermark {
+		fp.p.releaseSalvaged()
+	}
 	if d.LogStartOffset > log.StartOffset() {
 		start := min(d.LogStartOffset, fp.p.HighWatermark())
 		if err := log.AdvanceStartOffset(start); err != nil {
@@ -126,14 +148,14 @@ func (f *fetcher) throttle(fp *followedPartition, d *wire.FetchResponsePartition
 // rounds.
 func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) {
 	to := min(endOffset, fp.offset)
-	if mine, end := fp.p.log.EndOffsetForEpoch(epoch); end != unknownOffset {
+	if mine, end := fp.log().EndOffsetForEpoch(epoch); end != unknownOffset {
 		if mine == epoch {
 			to = min(to, end)
 		} else {
 			to = min(end, fp.offset)
 		}
 	}
-	f.cut(fp, to, fp.p.log.TruncateForLeader)
+	f.cut(fp, to, fp.log().TruncateForLeader)
 }
 
 // cut truncates the log to an offset and continues from there.
@@ -149,6 +171,10 @@ func (f *fetcher) cut(fp *followedPartition, to int64, how func(epoch int32, off
 		return
 	}
 	fp.offset, fp.lastEpoch = end, epoch
+	if fp.rebuild != nil {
+		f.restart(fp)
+		return
+	}
 	level := f.s.log.Info
 	lost := p.cutWatermark(end)
 	if lost {
@@ -165,7 +191,7 @@ func (f *fetcher) cut(fp *followedPartition, to int64, how func(epoch int32, off
 // and is truncated to the leader's end.
 func (f *fetcher) outOfRange(fp *followedPartition, leaderStart int64) {
 	if leaderStart > fp.offset {
-		f.cut(fp, leaderStart, fp.p.log.RestartForLeader)
+		f.cut(fp, leaderStart, fp.log().RestartForLeader)
 		return
 	}
 	end, err := f.leaderEnd(fp)
@@ -174,10 +200,10 @@ func (f *fetcher) outOfRange(fp *followedPartition, leaderStart int64) {
 		f.failPart(fp, err)
 	case end >= fp.offset:
 		f.failPart(fp, wire.OffsetOutOfRange) // it has moved in the meantime: ask again
-	case end < fp.p.log.StartOffset():
-		f.cut(fp, max(leaderStart, 0), fp.p.log.RestartForLeader)
+	case end < fp.log().StartOffset():
+		f.cut(fp, max(leaderStart, 0), fp.log().RestartForLeader)
 	default:
-		f.cut(fp, end, fp.p.log.TruncateForLeader)
+		f.cut(fp, end, fp.log().TruncateForLeader)
 	}
 }
 
@@ -206,9 +232,18 @@ func (f *fetcher) leaderEnd(fp *followedPartition) (int64, error) {
 
 // failPart pauses a failed partition. The others continue without it.
 func (f *fetcher) failPart(fp *followedPartition, err error) {
-	if fp.backoff.times >= quietFailures && errors.Is(err, commitlog.ErrCorrupt) && f.startOver(fp, err) {
+	switch {
+	case !errors.Is(err, commitlog.ErrCorrupt):
+	case fp.rebuild != nil:
+		f.cancelRebuild(fp) // the replacement is corrupt too
+	case fp.backoff.times >= quietFailures && f.rebuildUnusable(fp):
 		return
 	}
+	f.backOff(fp, err)
+}
+
+// backOff pauses a partition after a failure, and logs one that persists.
+func (f *fetcher) backOff(fp *followedPartition, err error) {
 	if fp.backoff.times == quietFailures {
 		f.s.log.Warn("Replicating a partition fails and is tried again", "topic", fp.p.topic.Name,
 			"partition", fp.p.number, "epoch", fp.role.epoch, "broker", f.key.leader, "err", err)

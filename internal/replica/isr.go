@@ -12,6 +12,8 @@ type isrChange struct {
 	// on. For one that leaves, it waits until the metadata confirms it.
 	joining int32
 	shrinks bool
+	// resigns is set if the leader itself leaves, because its log is corrupt.
+	resigns bool
 	// answered is set when the request need not be repeated: the metadata will show the result.
 	answered bool
 }
@@ -69,7 +71,8 @@ func (p *Partition) newChangeLocked(l *leadership, stays func(id int32) bool) *i
 }
 
 // reviewISR proposes to remove replicas that have lagged for longer than
-// replica.lag.time.max.ms, or else to add one that may join.
+// replica.lag.time.max.ms, or are being rebuilt, or else to add one that may join. A leader with a
+// corrupt log proposes to resign.
 func (p *Partition) reviewISR() {
 	s := p.topic.set
 	nowMs, lagMs := s.monotonicMs(), s.lagMs()
@@ -79,6 +82,10 @@ func (p *Partition) reviewISR() {
 	if l == nil || l.alone || p.pending != nil || s.o.AlterPartition == nil {
 		return
 	}
+	if p.proposeResignationLocked(l) {
+		s.isr.ask(p)
+		return
+	}
 	p.feedLocked() // an append may have happened whose advance has not run yet
 	end := p.seenEnd
 	stays := func(id int32) bool {
@@ -86,6 +93,8 @@ func (p *Partition) reviewISR() {
 		switch {
 		case r == nil:
 			return id == s.o.BrokerID
+		case r.rebuilding:
+			return false
 		case r.endOffset == unknownOffset:
 			return r.caughtUp(end, nowMs, s.silentMs())
 		}
@@ -134,6 +143,9 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 	s := p.topic.set
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if c.resigns && code == wire.NewLeaderElected {
+		code = wire.None
+	}
 	if m := s.o.ReplicaMetrics; code != wire.None {
 		m.FailedIsrUpdates.Inc()
 	} else if c.shrinks {
@@ -143,6 +155,12 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 	}
 	if p.pending != c {
 		return false, false // the metadata arrived first
+	}
+	if c.resigns && code == wire.InvalidRequest {
+		s.log.Warn("The controller does not support moving leadership away from a corrupt replica; upgrade it",
+			"topic", p.topic.Name, "partition", p.number)
+		p.pending, p.resignAfterMs = nil, s.monotonicMs()+resignRetryMs
+		return false, true
 	}
 	switch code {
 	case wire.None:

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -151,6 +152,9 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 		}
 		d := wire.AlterPartitionRequestPartitionData{PartitionIndex: p.number, LeaderEpoch: c.leaderEpoch,
 			PartitionEpoch: c.partitionEpoch, NewIsrWithEpochs: c.isr}
+		if c.resigns {
+			d.LeaderRecoveryState = metadata.Recovering
+		}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, d)
 		asked = append(asked, askedChange{p, c})
 	}

@@ -48,6 +48,11 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 	if r.Err() != nil {
 		return r.Err()
 	}
+	for _, t := range c.req.Topics {
+		for i := 0; c.lab.oldLeaders && i < len(t.Partitions); i++ {
+			t.Partitions[i].ReplicaDirectoryId = wire.UUID{}
+		}
+	}
 	var answer wire.FetchResponse
 	answer.SetDefaults()
 	f, err := set.BeginFetch(set.image.Load(), fetchVersion, &c.req, testNowMs)
@@ -60,6 +65,7 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 		c.lab.waited.Add(int64(f.Waited()))
 		answer.SessionId = f.SessionID()
 		for i := range f.Results {
+			f.Results[i].HasPurges = f.Results[i].HasPurges && !c.lab.oldLeaders
 			fillAnswer(&answer, &f.Results[i])
 		}
 		f.Finish(testNowMs)
@@ -87,6 +93,9 @@ func fillAnswer(answer *wire.FetchResponse, r *FetchResult) {
 	p.Records = []byte{}
 	if r.Diverging {
 		p.DivergingEpoch.Epoch, p.DivergingEpoch.EndOffset = r.Epoch, r.EndOffset
+	}
+	if r.HasPurges {
+		p.SnapshotId.EndOffset, p.SnapshotId.Epoch = r.Purges.End, r.Purges.Version
 	}
 	if r.Err != nil {
 		p.ErrorCode = wire.KafkaStorageError

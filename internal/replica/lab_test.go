@@ -22,9 +22,11 @@ import (
 // lab is a cluster of replica sets in one process with in-memory files and connections. Its
 // controller makes the same decisions as Kafka's. Use it in a synctest bubble.
 type lab struct {
-	t       testing.TB
-	unclean bool // unclean.leader.election.enable
-	fsync   bool // log.durability=fsync
+	t             testing.TB
+	unclean       bool // unclean.leader.election.enable
+	fsync         bool // log.durability=fsync
+	oldController bool // it rejects resignations
+	oldLeaders    bool // they neither see the condition of a follower nor report purges
 
 	mu      sync.Mutex
 	image   *metadata.Image
@@ -104,6 +106,25 @@ func (l *labLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.Home,
 	return log, err
 }
 
+func (l *labLogs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	dir := "/" + tp.String() + "-delete"
+	if err := l.mem.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	return commitlog.Open(dir, commitlog.Options{Env: l.env, Config: l.open[tp].Config(), CleanShutdown: true})
+}
+
+func (l *labLogs) CancelRebuild(log *commitlog.Log) {
+	log.Close(false)
+	l.mem.RemoveAll(log.Dir())
+}
+
+func (l *labLogs) FinishRebuild(tp commitlog.TopicPartition, log *commitlog.Log) error {
+	return errors.Join(log.Close(true), l.Delete(tp, wire.UUID{}), l.mem.Rename(log.Dir(), "/"+tp.String()))
+}
+
 func (l *labLogs) Delete(tp commitlog.TopicPartition, _ [16]byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -179,7 +200,7 @@ func (b *labBroker) start(mem *vfs.Mem, watermarks map[commitlog.TopicPartition]
 		flusher = b.logs
 	}
 	set := NewSet(Options{
-		BrokerID: b.id, Logs: b.logs, Flusher: flusher,
+		BrokerID: b.id, Logs: b.logs, Rebuilder: b.logs, Flusher: flusher,
 		Settings: func(img *metadata.Image, topic string) config.TopicSettings {
 			return config.ResolveTopic(img.Config(2, topic), unset)
 		},
@@ -338,6 +359,13 @@ func (l *lab) decide(topic wire.UUID, d *wire.AlterPartitionRequestPartitionData
 			return wire.IneligibleReplica, nil
 		}
 		r.Isr = append(r.Isr, s.BrokerId)
+	}
+	if !slices.Contains(r.Isr, p.Leader) {
+		if l.oldController {
+			return wire.InvalidRequest, nil
+		}
+		r.Leader, r.LeaderRecoveryState = r.Isr[0], metadata.Recovered
+		return wire.NewLeaderElected, r
 	}
 	return wire.None, r
 }

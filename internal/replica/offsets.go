@@ -38,7 +38,7 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 	if err != nil {
 		return nothingFound, err
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return nothingFound, err
 	}
 	watermark := p.HighWatermark() // read once, because it moves
@@ -63,6 +63,7 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 	found, ok, err := p.lookUp(q.Timestamp)
 	switch {
 	case err != nil:
+		p.noteCorrupt(err)
 		return nothingFound, err
 	case ok && found.Offset < end:
 		return found, nil
@@ -100,7 +101,7 @@ func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset
 	if err != nil {
 		return -1, unknownOffset, err
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return -1, unknownOffset, err
 	}
 	if epoch == l.epoch {

@@ -16,6 +16,8 @@ type Partition struct {
 	topic  *Topic
 	number int32
 	log    *commitlog.Log // nil if it could not be opened; then there is no leader role
+	// unopenable is set if log is nil because it is corrupt and may be the only copy.
+	unopenable bool
 
 	// At most one of lead and follow is set.
 	lead   atomic.Pointer[leadership]   // nil while another broker leads
@@ -24,8 +26,11 @@ type Partition struct {
 	// is unknownOffset until it is needed.
 	watermark atomic.Int64
 	throttled atomic.Uint32
-	gone      atomic.Bool // deleted or moved away: look it up again
+	gone      atomic.Bool // deleted, moved away or rebuilt: look it up again
 	refused   refused
+	fetcher   atomic.Pointer[fetcher] // nil unless it follows a leader
+	// The times from which the next spot checks are due, in monotonicMs.
+	consumerCheckMs, followerCheckMs atomic.Int64
 
 	mu          sync.Mutex
 	remotes     []remoteReplica // leader only: what the other replicas have
@@ -38,6 +43,8 @@ type Partition struct {
 	startMoved chan struct{}
 	onCommit   func() // called without mu when the high watermark has moved
 	watchers   []*watcher
+	// resignAfterMs is the monotonicMs before which the leader does not try to resign.
+	resignAfterMs int64
 }
 
 // leadership is the leader role in one epoch. It is immutable; an ISR change creates a new
@@ -66,9 +73,10 @@ func (p *Partition) id() commitlog.TopicPartition {
 }
 
 // report passes a log's error on to the data directories: a failed disk affects more than this
-// partition.
+// partition. Corruption starts a repair.
 func (p *Partition) report(err error) error {
 	if err != nil {
+		p.noteCorrupt(err)
 		p.topic.set.o.Logs.Report(p.log, err)
 	}
 	return err
@@ -104,6 +112,8 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	switch {
 	case l == nil && p.gone.Load():
 		return nil, ErrUnknownPartition
+	case p.unopenable:
+		return nil, ErrCorrupt
 	case p.log == nil:
 		return nil, ErrStorage
 	case l == nil:
@@ -118,6 +128,8 @@ func (p *Partition) followerFor(clientEpoch int32) (*followership, error) {
 	switch {
 	case f == nil && p.gone.Load():
 		return nil, ErrUnknownPartition
+	case p.unopenable:
+		return nil, ErrCorrupt
 	case p.log == nil:
 		return nil, ErrStorage
 	case f == nil:

@@ -1,6 +1,10 @@
 package replica
 
-import "math"
+import (
+	"math"
+
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // remoteReplica is what the leader knows about another replica in its epoch.
 type remoteReplica struct {
@@ -17,6 +21,11 @@ type remoteReplica struct {
 	logStart int64
 	// brokerEpoch is the epoch of the process that fetched last (KIP-903).
 	brokerEpoch int64
+	// corrupt and rebuilding are what its last fetch reported. During a rebuild endOffset is that of the
+	// replacement log, which a crash discards, so nothing counts.
+	corrupt, rebuilding bool
+	// movedMs is when endOffset last changed.
+	movedMs int64
 
 	// caughtUpMs is the last time at which the replica is known to have had everything.
 	caughtUpMs int64
@@ -54,6 +63,9 @@ func (r *remoteReplica) note(offset, end, nowMs int64) {
 	case offset >= r.fetchEnd:
 		r.caughtUpMs = max(r.caughtUpMs, r.fetchMs)
 	}
+	if offset != r.endOffset {
+		r.movedMs = nowMs
+	}
 	r.endOffset, r.fetchMs, r.fetchEnd = offset, nowMs, end
 }
 
@@ -61,6 +73,8 @@ func (r *remoteReplica) note(offset, end, nowMs int64) {
 // nothing if it does not report that.
 func (r *remoteReplica) count(fsync bool) {
 	switch {
+	case r.rebuilding:
+		r.ackedOffset = unknownOffset
 	case !fsync:
 		r.ackedOffset = r.endOffset
 	case r.durable == noHighWatermark:
@@ -69,6 +83,9 @@ func (r *remoteReplica) count(fsync bool) {
 		r.ackedOffset = min(r.durable, r.endOffset)
 	}
 }
+
+// intact reports whether the replica has reported no problem with its log.
+func (r *remoteReplica) intact() bool { return !r.corrupt && !r.rebuilding }
 
 // caughtUp reports whether the replica has everything up to end, or had everything at most
 // lagMs ago.
@@ -97,6 +114,7 @@ type fetchReport struct {
 	endOffset   int64 // exclusive end of its log
 	durable     int64 // what is on its disk; noHighWatermark if it does not report it
 	logStart    int64
+	condition   wire.UUID // see reportCorrupt
 	feed        *feed
 }
 
@@ -116,16 +134,19 @@ func (p *Partition) noteFetch(lead *leadership, n *fetchReport) {
 	p.feedLocked()
 	end := p.seenEnd
 	r.note(n.endOffset, end, nowMs)
-	r.durable = n.durable
+	r.durable, r.corrupt, r.rebuilding = n.durable, n.condition == reportCorrupt, n.condition == reportRebuilding
 	r.count(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
 	}
 	r.logStart, r.brokerEpoch, r.feed = n.logStart, n.brokerEpoch, n.feed
 	joins := p.proposeJoinLocked(l, r)
+	review := r.rebuilding && contains(l.isr, r.id) || p.log.Corrupt()
 	p.mu.Unlock()
 	if joins {
 		p.topic.set.isr.ask(p)
+	} else if review {
+		p.reviewISR()
 	}
 	p.advance()
 }

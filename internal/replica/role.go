@@ -51,6 +51,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 	if !next.alone {
 		p.initWatermark()
 	}
+	p.releaseSalvaged()
 	p.becomeLeader(next, sameEpoch, mp.Replicas)
 	if !next.alone {
 		p.topic.set.isr.start()
@@ -62,7 +63,7 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		switch {
 		case mp.LeaderRecoveryState == metadata.Recovering:
 			p.recovered()
-		case len(mp.ISR) < len(mp.Replicas):
+		case len(mp.ISR) < len(mp.Replicas) || p.log.Corrupt():
 			p.reviewISR() // another replica may join now: only one can join at a time
 		}
 	}

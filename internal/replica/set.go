@@ -48,6 +48,8 @@ type Options struct {
 	// Connect returns a connection to a leader broker, which is dialled on first use. nil for a
 	// broker that never follows.
 	Connect func(brokerID int32) Leader
+	// Rebuilder is required with Connect.
+	Rebuilder Rebuilder
 	// AlterPartition sends a request to the active controller and blocks; after an error the
 	// outcome is unknown. nil for a broker that never changes an ISR.
 	AlterPartition func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error)
@@ -199,11 +201,7 @@ func (s *Set) Sessions() *Sessions { return s.sessions }
 // HighWatermarkOf returns the high watermark of a replica for the checkpoint, or false if it
 // is unknown. It does not load logs.
 func (s *Set) HighWatermarkOf(tp commitlog.TopicPartition) (int64, bool) {
-	t := s.TopicByName([]byte(tp.Topic))
-	if t == nil {
-		return 0, false
-	}
-	p := t.Partition(tp.Partition)
+	p := s.partitionOf(tp)
 	if p == nil {
 		return 0, false
 	}

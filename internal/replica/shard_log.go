@@ -162,6 +162,7 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 	if log == nil {
 		return from, ErrStorage
 	}
+	defer func() { s.p.noteCorrupt(err) }()
 	if err := log.Load(); err != nil {
 		return from, err
 	}
@@ -180,6 +181,9 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 			return end, nil // compaction has removed the rest
 		}
 		b, err := slice.Bytes()
+		if err == nil {
+			err = log.VerifyBytes(&slice, b)
+		}
 		after := slice.NextOffset
 		slice.Release()
 		if err != nil {

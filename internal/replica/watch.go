@@ -43,7 +43,7 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 	if !p.topic.set.alive() {
 		return l.epoch, 0, 0, ErrNotLeader
 	}
-	if err := p.log.Load(); err != nil {
+	if err := p.load(); err != nil {
 		return -1, 0, 0, err
 	}
 	end = p.HighWatermark()

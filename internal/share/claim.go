@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // Records are batches of a log, as they are in its file.
@@ -52,16 +53,13 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 	}
 	p.reading = true
 	p.mu.Unlock()
-	var records Records
-	var aborted []commitlog.AbortedTxn
-	if f.c.CommittedOnly {
-		records, aborted, err = p.source.Log().ReadCommitted(from, maxBytes, end, true)
-	} else {
-		records, err = p.source.Log().Read(from, maxBytes, end, true)
-	}
+	records, aborted, err := p.source.Read(from, maxBytes, end, f.c.CommittedOnly)
 	p.mu.Lock()
 	if err != nil {
 		p.unclaimLocked(&f.waiter, false)
+		if errors.Is(err, wire.CorruptMessage) {
+			return c, false, err
+		}
 		p.closeLocked(err)
 		return c, false, nil
 	}

@@ -22,6 +22,9 @@ type Source interface {
 	// OffsetAt returns the first offset with that timestamp or one of ListOffsets' special ones.
 	OffsetAt(timestamp int64, committedOnly bool) (int64, error)
 	Log() *commitlog.Log
+	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise
+	// at most maxBytes. With committedOnly it also returns their aborted transactions.
+	Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error)
 	// Sent counts bytes that a member gets.
 	Sent(bytes int)
 	// Watch calls moved when there may be more to read, or when Readable's epoch changes.

@@ -301,6 +301,14 @@ func (s *fakeSource) Readable(committedOnly bool) (epoch int32, start, end int64
 	return s.epoch, s.log.StartOffset(), end, nil
 }
 
+func (s *fakeSource) Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error) {
+	if committedOnly {
+		return s.log.ReadCommitted(offset, maxBytes, end, true)
+	}
+	records, err := s.log.Read(offset, maxBytes, end, true)
+	return records, nil, err
+}
+
 func (s *fakeSource) OffsetAt(timestamp int64, _ bool) (int64, error) {
 	if timestamp == -2 {
 		return s.log.StartOffset(), nil

@@ -171,7 +171,7 @@ func (p *process) newGroups() *group.Coordinator {
 
 func (p *process) buildReplicas() {
 	o := replica.Options{
-		BrokerID: p.node.id, Logs: replicaLogs{p.dirs}, Settings: p.topicSettings, MaxSessions: 100,
+		BrokerID: p.node.id, Logs: replicaLogs{p.dirs}, Rebuilder: p.dirs, Settings: p.topicSettings, MaxSessions: 100,
 		RandomInt32: p.rng.Int32, Connect: func(id int32) replica.Leader { return leaderConn{p, id} },
 		AlterPartition: func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 			panic("BUG: the set is stepped")
@@ -184,6 +184,7 @@ func (p *process) buildReplicas() {
 		o.Flusher = flusher{p}
 	}
 	p.replicas = replica.NewSet(o)
+	p.dirs.SetReplicas(p.replicas)
 	p.dirs.SetOnShortened(func(tp commitlog.TopicPartition) {
 		p.replicas.LogShortened(tp)
 		p.news()

@@ -1,0 +1,130 @@
+package commitlog
+
+import (
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Salvaging a log truncates it at the first corrupt batch. The removed bytes stay in its directory, in
+// files named "<segment base>.<position in the segment>.<recovery point>" with one of these suffixes.
+const (
+	// keptSuffix: the file is removed when the log has been replicated up to that recovery point.
+	keptSuffix = ".kept"
+	// lostSuffix: no replica has supplied these records again. Only an operator removes the file.
+	lostSuffix = ".lost"
+)
+
+// SalvageSignal is the name of a file that an operator creates in a log's directory to have the next
+// load salvage the log. It is removed afterwards.
+const SalvageSignal = "salvage.signal"
+
+// noteSalvageFilesLocked looks for the operator's signal and for the files of an earlier salvage.
+func (l *Log) noteSalvageFilesLocked(entries []fs.DirEntry) {
+	has := func(match func(name string) bool) bool {
+		return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return match(e.Name()) })
+	}
+	l.anyKept.Store(has(func(name string) bool { return strings.HasSuffix(name, keptSuffix) }))
+	if has(func(name string) bool { return name == SalvageSignal }) {
+		l.opts.signalled, l.opts.salvage, l.opts.clean = true, true, false
+	}
+}
+
+// removeSignalLocked removes the operator's signal, which applies to one load only.
+func (l *Log) removeSignalLocked() error {
+	if err := l.removeIfExists(l.join(SalvageSignal)); err != nil {
+		return l.storage("remove "+SalvageSignal+" in", err)
+	}
+	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+}
+
+// keepSalvagedLocked durably saves what a truncation of the segments in list, the first one at position
+// at, is about to remove.
+func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
+	suffix := keptSuffix
+	if l.opts.signalled {
+		suffix = lostSuffix
+	}
+	name := func(s *segment, at int64) string {
+		return l.path(s.base, fmt.Sprintf(".%d.%d%s", at, max(l.opts.recoveryPoint, 0), suffix))
+	}
+	l.anyKept.Store(true)
+	// Newest first, so that a crash leaves no gap. The corrupt batch goes last, and so is found again.
+	for i := len(list) - 1; i >= 0; i-- {
+		s := list[i]
+		var err error
+		if i > 0 || at < 0 {
+			l.closeSegment(s)
+			err = l.env.FS.Rename(l.path(s.base, logSuffix), name(s, 0))
+		} else {
+			err = l.copyTail(s, at, name(s, at))
+		}
+		if err == nil {
+			err = l.env.FS.SyncDir(l.Dir())
+		}
+		if err != nil {
+			return l.storage("keep the corrupt part of", err)
+		}
+	}
+	return nil
+}
+
+// copyTail copies the bytes of s from position at on to a new file, and syncs it.
+func (l *Log) copyTail(s *segment, at int64, path string) error {
+	src, err := l.openLog(s)
+	if err != nil {
+		return err
+	}
+	defer src.release()
+	dst, err := l.env.FS.Open(path, os.O_CREATE|os.O_RDWR, 0o644)
+	if err != nil {
+		return err
+	}
+	defer dst.Close()
+	if _, err := io.Copy(io.NewOffsetWriter(dst, 0), io.NewSectionReader(src.f, at, s.size.Load()-at)); err != nil {
+		return err
+	}
+	return dst.Sync()
+}
+
+// ReleaseSalvaged decides about the bytes that salvaging has removed from the log. Call it when the log
+// has everything that other replicas can supply. Files whose offsets the log has again are deleted; the
+// others get the suffix ".lost", and their paths are returned. Without such files it does no I/O.
+func (l *Log) ReleaseSalvaged() (lost []string, err error) {
+	if !l.anyKept.Load() || !l.anyKept.Swap(false) {
+		return nil, nil
+	}
+	if err := l.Sync(); err != nil {
+		return nil, err
+	}
+	l.layoutMu.RLock() // the directory must not move
+	defer l.layoutMu.RUnlock()
+	if l.isClosed() {
+		return nil, ErrClosed
+	}
+	entries, err := l.readDir()
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range entries {
+		stem, ok := strings.CutSuffix(e.Name(), keptSuffix)
+		if !ok {
+			continue
+		}
+		point, err := strconv.ParseInt(stem[strings.LastIndexByte(stem, '.')+1:], 10, 64)
+		if err == nil && point <= l.recoveryPoint.Load() {
+			err = l.env.FS.Remove(l.join(e.Name()))
+		} else {
+			lost = append(lost, l.join(stem+lostSuffix))
+			err = l.env.FS.Rename(l.join(e.Name()), l.join(stem+lostSuffix))
+		}
+		if err != nil {
+			return lost, l.storage("release salvaged files in", err)
+		}
+	}
+	return lost, l.storage("sync", l.env.FS.SyncDir(l.Dir()))
+}

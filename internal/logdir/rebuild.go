@@ -1,0 +1,176 @@
+package logdir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// ErrMoved means that a partition was deleted or moved to another data directory during its rebuild.
+var ErrMoved = errors.New("the partition has left its data directory")
+
+// BeginRebuild returns an empty log that is to replace the log of a partition, in the same data
+// directory. The partition keeps its log until FinishRebuild. The caller must end with FinishRebuild or
+// CancelRebuild. The new directory is named like a deleted partition's, so a restart removes it.
+func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error) {
+	defer d.exclusive(tp)()
+	old, err := d.Get(tp)
+	if err != nil {
+		return nil, err
+	}
+	topicID, err := d.TopicID(tp)
+	if err != nil {
+		return nil, err
+	}
+	dd := d.dirOf(old)
+	path := filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+	err = d.fs.MkdirAll(path, 0o750)
+	if err == nil {
+		err = commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true)
+	}
+	if err != nil {
+		d.fail(dd, err)
+		return nil, err
+	}
+	return commitlog.Open(path, commitlog.Options{Env: &d.env, Config: old.Config(), CleanShutdown: true})
+}
+
+// CancelRebuild discards a log that BeginRebuild has returned.
+func (d *Dirs) CancelRebuild(replacement *commitlog.Log) {
+	d.closeQuietly(replacement)
+	d.dirOf(replacement).removeLater(filepath.Base(replacement.Dir()), d.now())
+}
+
+// closeQuietly closes a log without syncing it, and waits for a running sync, which writes files by path.
+func (d *Dirs) closeQuietly(l *commitlog.Log) {
+	l.Close(false)
+	_ = l.Sync() // returns ErrClosed
+	d.forgetDirty(l)
+}
+
+// FinishRebuild makes a log that BeginRebuild has returned the partition's log, and closes both. Get
+// returns a new Log afterwards. The old files are deleted after file.delete.delay.ms. After a crash the
+// partition has the complete old log or the complete new one. On an error the replacement is discarded,
+// and either the old log is still usable or the data directory is offline.
+func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
+	defer d.exclusive(tp)()
+	d.mu.RLock()
+	p := d.partitions[tp]
+	d.mu.RUnlock()
+	if p == nil || p.log == nil || p.dir != d.dirOf(replacement) || p.dir.offline() {
+		d.CancelRebuild(replacement)
+		return fmt.Errorf("%s: %w", tp, ErrMoved)
+	}
+	move := d.futures.of(tp)
+	if move != nil {
+		d.cancelMove(move)
+	}
+	next, err := d.exchange(p, replacement)
+	if err != nil {
+		d.fail(p.dir, err)
+		return err
+	}
+	if move != nil {
+		if err := d.beginMove(next, move.dir); err != nil {
+			d.cfg.Logger.Error("Restarting the move of a rebuilt partition failed", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+		}
+	}
+	return nil
+}
+
+// exchange replaces the directory of p by that of the replacement, and returns the new partition.
+// recoverRebuild finds one of these after a crash:
+//
+//	no replacedName                    the exchange has not begun, or has ended
+//	replacedName, without partition    it is renamed back
+//	replacedName and the partition     it is deleted
+func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, error) {
+	dd := p.dir
+	dd.rebuildMu.Lock()
+	defer dd.rebuildMu.Unlock()
+	live, replaced := filepath.Join(dd.path, p.tp.String()), filepath.Join(dd.path, replacedName)
+	start, end := replacement.StartOffset(), replacement.EndOffset()
+	err := replacement.Close(true)
+	d.closeQuietly(replacement)
+	if err != nil {
+		return nil, err
+	}
+	d.closeQuietly(p.log)
+	// The new log may have duplicate keys below the old one's cleaner checkpoint.
+	dd.checkpointMu.Lock()
+	p.cleaned = commitlog.Unknown
+	dd.checkpointMu.Unlock()
+	for _, step := range []func() error{
+		func() error { return d.writeCleanerPoints(dd) },
+		func() error { return d.fs.SyncDir(replacement.Dir()) },
+		func() error {
+			return vfs.WriteFileAtomic(d.fs, filepath.Join(live, partitionNameFile), []byte(p.tp.String()))
+		},
+		func() error { return d.renameDurably(dd, live, replaced) },
+		func() error { return d.renameDurably(dd, replacement.Dir(), live) },
+	} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	log, err := commitlog.Open(live, commitlog.Options{Env: &d.env, Config: p.log.Config(), RecoveryPoint: end,
+		LogStartOffset: start, CleanShutdown: true})
+	if err == nil {
+		err = log.Load()
+	}
+	if err != nil {
+		return nil, err
+	}
+	next := &partition{tp: p.tp, dir: dd, log: log, watermark: commitlog.Unknown, cleaned: commitlog.Unknown}
+	dd.checkpointMu.Lock()
+	next.written = p.written
+	dd.checkpointMu.Unlock()
+	d.mu.Lock()
+	next.topicID, next.idKnown, next.watermark = p.topicID, p.idKnown, min(p.watermark, end)
+	d.setLocked(p.tp, next)
+	d.mu.Unlock()
+	if err := errors.Join(d.writeRecoveryPoints(dd, nil), d.writeStarts(dd), d.writeCleanerPoints(dd)); err != nil {
+		return nil, err
+	}
+	name := retiredName(p.tp, d.cfg.NewID(), deleteSuffix)
+	if err := d.renameDurably(dd, replaced, filepath.Join(dd.path, name)); err != nil {
+		return nil, err
+	}
+	dd.removeLater(name, d.now()+log.Config().FileDeleteDelayMs)
+	return next, nil
+}
+
+func (d *Dirs) renameDurably(dd *dataDir, from, to string) error {
+	if err := d.fs.Rename(from, to); err != nil {
+		return err
+	}
+	return d.fs.SyncDir(dd.path)
+}
+
+// recoverRebuild completes or undoes an exchange that a crash has interrupted.
+func (d *Dirs) recoverRebuild(dd *dataDir) error {
+	replaced := filepath.Join(dd.path, replacedName)
+	name, err := vfs.ReadFile(d.fs, filepath.Join(replaced, partitionNameFile), maxDirName)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	tp, ok := commitlog.ParseTopicPartition(string(name))
+	if !ok {
+		return fmt.Errorf("%s does not name a partition: rename the directory to the partition's name if that is missing, "+
+			"and otherwise remove it", filepath.Join(replaced, partitionNameFile))
+	}
+	to := filepath.Join(dd.path, tp.String())
+	if _, err := d.fs.Stat(to); err == nil {
+		to = filepath.Join(dd.path, retiredName(tp, d.cfg.NewID(), deleteSuffix))
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return d.renameDurably(dd, replaced, to)
+}

@@ -1,0 +1,107 @@
+package logdir
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// beginRebuild returns a replacement with n records for partition t-0.
+func (w *world) beginRebuild(d *Dirs, n int) *commitlog.Log {
+	w.t.Helper()
+	l, err := d.BeginRebuild(tp("t", 0))
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	w.fill(l, n)
+	return l
+}
+
+// TestRebuildSurvivesCrashes: after a power failure at any file operation, the partition has the whole old
+// log or the whole new one. The new one is never paired with the old one's cleaner checkpoint.
+func TestRebuildSurvivesCrashes(t *testing.T) {
+	w := newWorld(t)
+	var crashes []*vfs.Mem
+	recording := false
+	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+		if recording && op.Changes() {
+			crashes = append(crashes, w.mem.CrashClone(vfs.CrashOptions{}), w.mem.CrashClone(vfs.RandomCrash(uint64(len(crashes)))))
+		}
+		return nil
+	})
+	w.cfg.Stepped = true
+	d := w.open()
+	w.fill(w.create(d, tp("t", 0), id(1)), 5)
+	d.Flush()
+	d.setCleaned(d.partitions[tp("t", 0)], 3)
+	recording = true
+	if err := d.FinishRebuild(tp("t", 0), w.beginRebuild(d, 8)); err != nil {
+		t.Fatal(err)
+	}
+	recording = false
+	w.end(d, tp("t", 0), 8)
+	crashes = append(crashes, w.mem.CrashClone(vfs.CrashOptions{}))
+	w.abandon(d)
+
+	var end int64
+	for i, mem := range crashes {
+		w.mem, w.fs = mem, mem
+		d := w.open()
+		end = w.get(d, tp("t", 0)).EndOffset()
+		topicID, err := d.TopicID(tp("t", 0))
+		cleaned := d.partitions[tp("t", 0)].cleanedTo()
+		if end != 5 && end != 8 || end == 8 && cleaned != commitlog.Unknown || topicID != id(1) || err != nil {
+			t.Fatalf("crash %d: end offset %d, cleaned to %d, topic id %v: %v", i, end, cleaned, topicID, err)
+		}
+		w.end(d, tp("t", 0), end)
+		d.StepHousekeeper()
+		entries, _ := mem.ReadDir("data")
+		for _, e := range entries {
+			if e.IsDir() && e.Name() != "t-0" {
+				t.Errorf("crash %d leaves %s", i, e.Name())
+			}
+		}
+		w.abandon(d)
+	}
+	if end != 8 {
+		t.Error("the finished rebuild is not durable")
+	}
+}
+
+// TestRebuildAndDirectoryMove: a pending move continues with the new log. A completed one ends the rebuild.
+func TestRebuildAndDirectoryMove(t *testing.T) {
+	for _, moved := range []bool{false, true} {
+		w := newWorld(t, "a", "b")
+		w.cfg.Stepped = true
+		d := w.open()
+		w.fill(w.create(d, tp("t", 0), id(1)), 5)
+		replacement := w.beginRebuild(d, 8)
+		move := func() {
+			if err := d.move(d.futures.claim()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := d.MoveTo(tp("t", 0), "b"); err != nil {
+			t.Fatal(err)
+		}
+		if moved {
+			move()
+		}
+		err := d.FinishRebuild(tp("t", 0), replacement)
+		if moved && errors.Is(err, ErrMoved) {
+			w.end(d, tp("t", 0), 5)
+		} else if !moved && err == nil {
+			move()
+			w.end(d, tp("t", 0), 8)
+		} else {
+			t.Errorf("moved=%v: %v", moved, err)
+		}
+		if dir := w.get(d, tp("t", 0)).Dir(); !strings.HasPrefix(dir, "b/") {
+			t.Errorf("moved=%v: the log is in %s", moved, dir)
+		}
+		w.close(d, true)
+	}
+}

@@ -1,0 +1,164 @@
+package replica
+
+import (
+	"errors"
+
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// ReportCorrupt handles corruption that the scrubber or the cleaner has found in the log of a partition.
+func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
+	if p := s.partitionOf(tp); p != nil && p.log != nil {
+		p.noteCorrupt(err)
+	}
+}
+
+// CorruptReplicas returns the number of replicas on this broker that are known to be corrupt.
+func (s *Set) CorruptReplicas() (n int) {
+	s.All(func(p *Partition) {
+		if p.unopenable || p.log != nil && p.log.Corrupt() {
+			n++
+		}
+	})
+	return n
+}
+
+// noteCorrupt logs and counts a corrupt segment once, and starts the repair: a leader hands over to an
+// intact replica, and a follower rebuilds its log.
+func (p *Partition) noteCorrupt(err error) {
+	if !p.log.MarkCorrupt(err) {
+		return
+	}
+	s := p.topic.set
+	s.o.ReplicaMetrics.Corruptions.Inc()
+	if !p.log.Loaded() {
+		s.logUnopenable(p, err)
+		return
+	}
+	s.log.Error("A log has a corrupt batch. It is repaired if an intact in-sync replica exists; otherwise fetches of the batch fail "+
+		"with CORRUPT_MESSAGE, and nothing is deleted. Check the disk", "topic", p.topic.Name, "partition", p.number, "err", err)
+	p.reviewISR()
+	if f := p.fetcher.Load(); f != nil {
+		f.send(order{p: p, recheck: true})
+	}
+}
+
+// load loads the log.
+func (p *Partition) load() error {
+	err := p.log.Load()
+	if err != nil {
+		p.noteCorrupt(err)
+	}
+	return err
+}
+
+// readError reports the error of a read and returns the one for the client. Java consumers fail on
+// CORRUPT_MESSAGE, so they get a retriable error as long as another replica can take over.
+func (p *Partition) readError(err error) error {
+	if !errors.Is(p.report(err), commitlog.ErrCorrupt) {
+		return err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.lead.Load()
+	if l == nil {
+		return ErrNotLeader
+	}
+	for i := range p.remotes {
+		if r := &p.remotes[i]; p.mayResignLocked() && contains(l.isr, r.id) && r.intact() {
+			return ErrNotLeader
+		}
+	}
+	return ErrCorrupt
+}
+
+// spotCheckMs is the minimum time between two spot checks for the consumers of a partition, and between
+// two for its followers.
+const spotCheckMs = 1000
+
+// spotCheck verifies the records of a read, unless that was done recently according to due, and returns
+// false if they are corrupt. The caller then reads again, and gets the batches before the corrupt one or
+// an error.
+//
+// Records go from the file to the socket unchecked. A client that receives a corrupt batch fetches the
+// same offset again, so it is enough to check reads that do not continue the previous one.
+func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact bool) {
+	due := &p.consumerCheckMs
+	if follower {
+		due = &p.followerCheckMs
+	}
+	nowMs, dueMs := p.topic.set.monotonicMs(), due.Load()
+	if nowMs < dueMs || !due.CompareAndSwap(dueMs, nowMs+spotCheckMs) {
+		return true
+	}
+	if err := p.report(p.log.VerifySlice(records)); err != nil {
+		records.Release()
+		return false
+	}
+	return true
+}
+
+// Read returns whole batches for a client, from the one that contains offset up to the exclusive offset
+// end; at least one, and otherwise at most maxBytes. With committedOnly it also returns their aborted
+// transactions. A corrupt batch yields ErrNotLeader or ErrCorrupt; other errors are those of the log.
+func (p *Partition) Read(offset int64, maxBytes int, end int64, committedOnly bool) (commitlog.Slice, []commitlog.AbortedTxn, error) {
+	return p.read(clientRead{offset: offset, end: end, maxBytes: maxBytes, minOne: true, committedOnly: committedOnly})
+}
+
+// clientRead holds the arguments of a read for a consumer.
+type clientRead struct {
+	offset, end   int64
+	maxBytes      int
+	minOne        bool
+	committedOnly bool
+	sequential    bool // it begins where the client's previous read ended
+}
+
+func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
+	if q.committedOnly {
+		records, aborted, err = p.log.ReadCommitted(q.offset, q.maxBytes, q.end, q.minOne)
+	} else {
+		records, err = p.log.Read(q.offset, q.maxBytes, q.end, q.minOne)
+	}
+	if err != nil {
+		return records, nil, p.readError(err)
+	}
+	if q.sequential || records.Len() == 0 || p.spotCheck(&records, false) {
+		return records, aborted, nil
+	}
+	q.sequential = true
+	return p.read(q)
+}
+
+// resignRetryMs is the pause after a controller of an earlier release has rejected a resignation.
+const resignRetryMs = 60_000
+
+func (p *Partition) mayResignLocked() bool {
+	s := p.topic.set
+	return s.o.AlterPartition != nil && s.monotonicMs() >= p.resignAfterMs
+}
+
+// proposeResignationLocked proposes an ISR of the intact followers, without this leader, if its log is
+// corrupt and there are any. The controller elects one of them.
+func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
+	if !p.log.Corrupt() || !p.mayResignLocked() {
+		return false
+	}
+	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica, shrinks: true, resigns: true}
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		switch {
+		case !contains(l.isr, r.id) || !r.intact():
+		case r.endOffset == unknownOffset:
+			return false // its first fetch reports its condition, or else it leaves the ISR
+		case p.topic.set.eligible(r):
+			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
+		}
+	}
+	if len(c.isr) == 0 {
+		return false
+	}
+	p.pending = c
+	return true
+}

@@ -1,0 +1,193 @@
+package replica
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/batch"
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// compactedTopic creates topic t, in which every batch has its own segment.
+func (l *lab) compactedTopic(replicas ...int32) {
+	l.topic("t", replicas...)
+	for key, value := range map[string]string{"cleanup.policy": "compact", "delete.retention.ms": "1000", "segment.ms": "1"} {
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: key, Value: &value})
+	}
+}
+
+// put appends a record to topic t and waits for the followers. An empty value is a tombstone, and a
+// producer above 0 begins a transaction.
+func (l *lab) put(producer int64, key, value string) {
+	l.t.Helper()
+	p := l.part(l.state("t").Leader, "t")
+	o := batch.NoProducer()
+	if producer > 0 {
+		o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = producer, 0, 0, true
+	}
+	var v []byte
+	if value != "" {
+		v = []byte(value)
+	}
+	b := batch.NewBuilder(o)
+	b.Append(testNowMs+10*p.log.EndOffset(), []byte(key), v)
+	if _, err := p.log.Append(l.state("t").LeaderEpoch, b.Build(nil), commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
+		l.t.Fatal(err)
+	}
+	p.advance()
+	time.Sleep(2 * time.Second)
+}
+
+// compact does what the cleaner does for topic t, at a time in seconds.
+func (l *lab) compact(broker int32, second int64) {
+	l.t.Helper()
+	p, nowMs := l.part(broker, "t"), testNowMs+1000*second
+	err := p.log.Sync()
+	var dirt commitlog.Dirt
+	if err == nil {
+		dirt, err = p.log.Dirt(commitlog.Unknown, p.HighWatermark(), nowMs)
+	}
+	if err == nil {
+		dirt.NoPurge = l.brokers[broker].set.CatchingUp(p.id(), dirt.To)
+		_, err = commitlog.NewCompactor(commitlog.CompactorOptions{MapBytes: 1 << 16, MapLoad: 0.9}).Compact(p.log, dirt, nowMs)
+	}
+	if err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+// purge compacts topic t until its tombstones and markers are gone.
+func (l *lab) purge(broker int32) {
+	for i := range int64(4) {
+		l.part(broker, "t").log.ExpireProducers(i << 40) // the last batch of an active producer is kept
+		l.compact(broker, 10*i)
+	}
+}
+
+// missPurge stops broker 3, which then misses an abort marker and a tombstone.
+func (l *lab) missPurge() {
+	l.compactedTopic(1, 2, 3)
+	l.put(0, "a", "deleted")
+	l.put(7, "b", "aborted")
+	l.kill(3)
+	if _, _, err := l.part(1, "t").AppendMarker(Marker{ProducerID: 7}, testNowMs); err != nil {
+		l.t.Fatal(err)
+	}
+	l.put(0, "a", "")
+	for i := range 6 {
+		l.put(0, fmt.Sprint("c", i), "filler")
+	}
+	l.purge(1)
+	if got := l.values(1, "t"); len(got) != 6 {
+		l.t.Fatalf("a dead replica blocks compaction: %q", got)
+	}
+}
+
+// TestReplicaThatMissedAPurgeIsRebuilt, whatever has happened to the leader in the meantime.
+func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
+	for name, meanwhile := range map[string]func(l *lab){
+		"same leader":    func(*lab) {},
+		"old release":    func(*lab) {},
+		"another leader": func(l *lab) { l.purge(2); l.change("t", 2) },
+		"restarted leader": func(l *lab) {
+			l.kill(1)
+			l.restart(1, false)
+			time.Sleep(5 * time.Second)
+			l.change("t", 1)
+		},
+		"leader that copied the gap": func(l *lab) {
+			l.kill(2)
+			if err := l.brokers[2].logs.mem.RemoveAll("/t-0"); err != nil {
+				t.Fatal(err)
+			}
+			l.restart(2, false)
+			time.Sleep(5 * time.Second)
+			l.change("t", 2)
+		},
+		"compaction disabled": func(l *lab) {
+			l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "cleanup.policy"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.oldLeaders = name == "old release"
+				l.missPurge()
+				meanwhile(l)
+				l.restart(3, false)
+				time.Sleep(10 * time.Second)
+				l.wantRepaired(3)
+				open, err := l.part(3, "t").log.OpenTransactions()
+				if got := l.values(3, "t"); len(got) != 6 || len(open) > 0 || err != nil || len(l.state("t").ISR) != 3 {
+					t.Errorf("records %q, open transactions %v, ISR %v: %v", got, open, l.state("t").ISR, err)
+				}
+			}, 1, 2, 3)
+		})
+	}
+}
+
+// TestShortOutageNeedsNoRebuild: the replica has missed compaction, but no purge.
+func TestShortOutageNeedsNoRebuild(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		l.compactedTopic(1, 2)
+		l.put(0, "old", "")
+		l.put(0, "a", "1")
+		l.put(0, "b", "1")
+		l.compact(1, 0)
+		l.kill(2)
+		for i := range 6 {
+			l.put(0, "c", fmt.Sprint(i))
+		}
+		l.compact(1, 10) // purges the tombstone that the replica has
+		l.restart(2, false)
+		time.Sleep(10 * time.Second)
+		if n := l.brokers[2].metrics.Rebuilds.Value(); n > 0 || len(l.state("t").ISR) != 2 {
+			t.Errorf("%d rebuilds, ISR %v", n, l.state("t").ISR)
+		}
+	}, 1, 2)
+}
+
+// TestPurgeDuringCatchUp: a replica has copied a record but not yet its tombstone. While it runs, the
+// leader keeps the tombstone. If the tombstone is purged anyway, the replica starts again.
+func TestPurgeDuringCatchUp(t *testing.T) {
+	for _, event := range []string{"none", "stall", "leader change"} {
+		t.Run(event, func(t *testing.T) {
+			inLab(t, func(t *testing.T, l *lab) {
+				l.slowFetches()
+				l.compactedTopic(1, 2, 3)
+				l.kill(3)
+				l.put(0, "a", "deleted")
+				for i := range 8 {
+					l.put(0, fmt.Sprint("b", i), "filler")
+				}
+				l.put(0, "a", "")
+				l.put(0, "c", "filler")
+				l.put(0, "d", "filler")
+				l.restart(3, false)
+				time.Sleep(2500 * time.Millisecond)
+				wantRebuilds := 1
+				switch event {
+				case "none":
+					wantRebuilds = 0
+					l.purge(1)
+				case "stall":
+					l.disconnect(3, 1)
+					time.Sleep(catchUpStallMs*time.Millisecond + time.Minute)
+					l.purge(1)
+					l.reconnect()
+				case "leader change":
+					l.purge(2)
+					l.change("t", 2)
+				}
+				time.Sleep(time.Minute)
+				l.purge(3)
+				got, rebuilds := l.values(3, "t"), int(l.brokers[3].metrics.Rebuilds.Value())
+				if slices.Contains(got, "deleted") || len(got) != 10 || rebuilds != wantRebuilds {
+					t.Errorf("%q after %d rebuilds", got, rebuilds)
+				}
+			}, 1, 2, 3)
+		})
+	}
+}

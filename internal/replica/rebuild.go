@@ -1,0 +1,246 @@
+package replica
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/commitlog"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// Rebuilder replaces the log of a replica by a new copy; *logdir.Dirs implements it and documents the
+// methods.
+type Rebuilder interface {
+	BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
+	FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error
+	CancelRebuild(replacement *commitlog.Log)
+}
+
+// rebuild is a follower's second log, which is fetched from the start and then replaces the first. Until
+// then the first log remains the replica: it is what an election or a restart finds. A rebuild belongs to
+// one leader epoch.
+type rebuild struct {
+	log *commitlog.Log
+	// target is the offset that log must reach, besides the high watermark. A new leader's high watermark
+	// can be below committed records that the old log has.
+	target int64
+	// matched is set if the leader has confirmed that the old log is a prefix of its own.
+	matched bool
+	// optional is set if the old log can still follow this leader, should the rebuild fail.
+	optional bool
+}
+
+// Followers report their condition in the ReplicaDirectoryId of a fetch, which otherwise only the
+// metadata quorum uses. Leaders of earlier releases ignore it.
+var (
+	reportCorrupt    = metadata.LostDir       // the log is complete, but has a corrupt batch
+	reportRebuilding = metadata.UnassignedDir // the fetch offset is that of a replacement log
+)
+
+// log returns the log that fetched batches are appended to.
+func (fp *followedPartition) log() *commitlog.Log {
+	if fp.rebuild != nil {
+		return fp.rebuild.log
+	}
+	return fp.p.log
+}
+
+// condition returns the ReplicaDirectoryId of the next fetch.
+func (fp *followedPartition) condition() wire.UUID {
+	switch {
+	case fp.rebuild != nil:
+		return reportRebuilding
+	case fp.p.log.Corrupt():
+		return reportCorrupt
+	}
+	return wire.UUID{}
+}
+
+// startRebuild begins to copy the partition again.
+func (f *fetcher) startRebuild(fp *followedPartition, r rebuild, reason string) {
+	var err error
+	if r.log, err = f.s.o.Rebuilder.BeginRebuild(fp.p.id()); err != nil {
+		f.backOff(fp, err)
+		return
+	}
+	f.s.log.Warn("Rebuilding a replica from its leader; the old log is kept until the new one has caught up",
+		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "reason", reason)
+	fp.rebuild = &r
+	f.restart(fp)
+}
+
+// restart adds the partition to the session again, so that the leader responds even without news.
+func (f *fetcher) restart(fp *followedPartition) {
+	f.drop(fp)
+	f.begin(fp)
+}
+
+// cancelRebuild discards the replacement log, if there is one.
+func (f *fetcher) cancelRebuild(fp *followedPartition) {
+	if fp.rebuild != nil {
+		f.s.o.Rebuilder.CancelRebuild(fp.rebuild.log)
+		fp.rebuild, fp.copiedSince = nil, nil
+	}
+}
+
+// rebuildUnusable starts a rebuild for a log that is too corrupt to be appended to or compared with the
+// leader's. It waits until the replica has left the ISR, because a leader of an earlier release would
+// count the replacement's offsets as replicated.
+func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
+	mp := f.s.metadataOf(fp.p)
+	if mp == nil || mp.LeaderEpoch != fp.role.epoch || slices.Contains(mp.ISR, f.s.o.BrokerID) {
+		return false
+	}
+	end, err := f.leaderEnd(fp)
+	if err != nil {
+		return false
+	}
+	f.startRebuild(fp, rebuild{target: end}, "the log is corrupt")
+	return true
+}
+
+// gapsAllowedFrom returns the offset from which the batches of a response may have gaps. Below it a gap
+// may be a purged tombstone or marker, whose records this log has.
+func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
+	leader := commitlog.Purges{End: d.SnapshotId.EndOffset, Version: d.SnapshotId.Epoch}
+	if fp.log().StartOffset() == fp.offset {
+		fp.copiedSince = new(leader.Version)
+	}
+	switch {
+	case fp.copiedSince != nil && *fp.copiedSince == leader.Version:
+		return 0 // everything here was fetched from this leader after its last purge
+	case leader.End < 0:
+		return math.MaxInt64 // the leader does not report its purges
+	}
+	return leader.End
+}
+
+// handleGap handles a response that does not safely continue the log.
+func (f *fetcher) handleGap(fp *followedPartition) {
+	if fp.rebuild != nil {
+		f.cut(fp, 0, fp.rebuild.log.RestartForLeader)
+		return
+	}
+	f.startRebuild(fp, rebuild{target: fp.offset, matched: true},
+		"compaction may have removed tombstones or transaction markers that this replica has not fetched")
+}
+
+// bridgeBytes is how much of the old log is copied before the leader is tried again.
+const bridgeBytes = 64 << 10
+
+// handleCorruptLeader handles a leader that cannot read the batch that a rebuild needs, and has no
+// intact replica to hand over to.
+func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
+	r := fp.rebuild
+	if r.matched && f.bridge(fp) {
+		return
+	}
+	if !r.optional {
+		f.backOff(fp, wire.CorruptMessage)
+		return
+	}
+	f.s.log.Error("A corrupt replica cannot be rebuilt because its leader is corrupt too; it keeps its log and continues to replicate",
+		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
+	f.cancelRebuild(fp)
+	fp.repairFailed = true
+	f.restart(fp)
+}
+
+// bridge copies the next batches from the old log, which may be corrupt at other offsets than the
+// leader's. Compacted logs cannot be mixed: one may have a record whose tombstone the other has purged.
+func (f *fetcher) bridge(fp *followedPartition) bool {
+	old := fp.p.log
+	if old.Config().Compact {
+		return false
+	}
+	s, err := old.Read(fp.offset, bridgeBytes, fp.rebuild.target, true)
+	if err != nil {
+		return false
+	}
+	b, err := s.Bytes()
+	s.Release()
+	if err != nil {
+		return false
+	}
+	end, epoch, err := fp.rebuild.log.Replicate(fp.role.epoch, b, math.MaxInt64) // checks the CRCs
+	if err != nil || end == fp.offset {
+		return false
+	}
+	fp.offset, fp.lastEpoch = end, epoch
+	f.restart(fp)
+	return true
+}
+
+// continueRebuild handles a successful response during a rebuild. The logs are exchanged before the next
+// fetch can report an offset that the old log does not cover.
+func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
+	r := fp.rebuild
+	err := r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
+	if err == nil && (fp.offset < d.HighWatermark || fp.offset < r.target) {
+		return
+	}
+	if err == nil {
+		err = r.log.Sync() // before the metadata has to wait
+	}
+	if err != nil {
+		f.backOff(fp, fp.p.report(err))
+		return
+	}
+	fp.rebuild, fp.copiedSince = nil, nil
+	if err := f.s.finishRebuild(fp.p, fp.role, r.log, d.HighWatermark); err != nil {
+		f.backOff(fp, err)
+		return
+	}
+	f.drop(fp) // the new Partition has its own order
+}
+
+// errRoleChanged ends a rebuild that new metadata has overtaken.
+var errRoleChanged = errors.New("the replica's role has changed")
+
+// finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
+func (s *Set) finishRebuild(p *Partition, role *followership, replacement *commitlog.Log, watermark int64) error {
+	s.applyMu.Lock()
+	defer s.applyMu.Unlock()
+	if s.closed || p.follow.Load() != role {
+		s.o.Rebuilder.CancelRebuild(replacement)
+		return errRoleChanged
+	}
+	end := replacement.EndOffset()
+	if err := s.o.Rebuilder.FinishRebuild(p.id(), replacement); err != nil {
+		return err
+	}
+	p.gone.Store(true)
+	img := s.image.Load()
+	s.update(img, img.TopicByID(p.topic.ID), []int32{p.number})
+	if next := p.topic.Partition(p.number); next.log != nil {
+		next.followWatermark(next.follow.Load(), watermark, end)
+	}
+	s.o.ReplicaMetrics.Rebuilds.Inc()
+	s.log.Info("Rebuilt a replica", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
+	return nil
+}
+
+// catchUpStallMs is how long a follower that makes no progress delays purges.
+const catchUpStallMs = 10 * 60 * 1000
+
+// CatchingUp reports whether this broker leads the partition and a running follower is still fetching
+// below offset. Compaction then purges no tombstones and markers, or the follower would have to start
+// again. A fenced or stalled follower does not count.
+func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
+	p := s.partitionOf(tp)
+	if p == nil {
+		return false
+	}
+	nowMs := s.monotonicMs()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for i := range p.remotes {
+		r := &p.remotes[i]
+		if r.endOffset != unknownOffset && r.endOffset < offset && nowMs-r.movedMs < catchUpStallMs && s.eligible(r) {
+			return true
+		}
+	}
+	return false
+}
