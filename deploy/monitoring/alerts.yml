@@ -105,6 +105,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} had to drop committed records that its leader does not have"
 
+      - alert: BrolgaCorruptionFound
+        expr: increase(brolga_replica_corruptions_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} found a corrupt batch"
+          description: "The disk may be failing. The log of the broker names the file."
+
+      - alert: BrolgaReplicaCorrupt
+        expr: brolga_replica_corrupt_replicas > 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a corrupt replica that has not been repaired"
+          description: "Without an intact in-sync replica, consumers of the partition fail with CORRUPT_MESSAGE."
+
       - alert: BrolgaLogDamaged
         expr: increase(brolga_replica_salvagedlogs_total[10m]) > 0
         labels: {severity: warning}
