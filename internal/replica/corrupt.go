@@ -11,6 +11,7 @@ import (
 func (s *Set) ReportCorrupt(tp commitlog.TopicPartition, err error) {
 	if p := s.partitionOf(tp); p != nil && p.log != nil {
 		p.noteCorrupt(err)
+		p.wakeFetcher() // retries a postponed rebuild of an idle partition
 	}
 }
 
@@ -39,6 +40,11 @@ func (p *Partition) noteCorrupt(err error) {
 	s.log.Error("A log has a corrupt batch. It is repaired if an intact in-sync replica exists; otherwise fetches of the batch fail "+
 		"with CORRUPT_MESSAGE, and nothing is deleted. Check the disk", "topic", p.topic.Name, "partition", p.number, "err", err)
 	p.reviewISR()
+	p.wakeFetcher()
+}
+
+// wakeFetcher makes a follower check whether it has to rebuild its log.
+func (p *Partition) wakeFetcher() {
 	if f := p.fetcher.Load(); f != nil {
 		f.send(order{p: p, recheck: true})
 	}

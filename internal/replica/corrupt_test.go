@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -318,4 +319,28 @@ func TestCorruptionWithEarlierReleases(t *testing.T) {
 		l.awaitIdle("t")
 		l.wantRepaired(1)
 	}, 1, 2, 3)
+}
+
+// TestRebuildThatDoesNotFit is discarded, and the replica continues with its old log until there is space.
+func TestRebuildThatDoesNotFit(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		var full atomic.Bool
+		l.brokers[2].set.o.Admit = func(string, int) bool { return !full.Load() || !l.rebuilding(2) }
+		l.slowFetches()
+		l.topic("t", 1, 2)
+		l.fill(1, 10)
+		l.corrupt(2, 4, recordBytes)
+		l.scrub(2)
+		time.Sleep(3500 * time.Millisecond)
+		full.Store(true)
+		time.Sleep(5 * time.Second)
+		if isr := l.state("t").ISR; l.rebuilding(2) || len(isr) != 2 {
+			t.Fatalf("the replacement is still there, or the ISR is %v", isr)
+		}
+		full.Store(false)
+		time.Sleep(noSpaceRetry)
+		l.scrub(2)
+		l.awaitIdle("t")
+		l.wantRepaired(2)
+	}, 1, 2)
 }

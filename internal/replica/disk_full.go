@@ -26,6 +26,14 @@ func (p *Partition) admit(bytes int) bool {
 	return admit == nil || p.topic.Internal || admit(p.log.Dir(), bytes)
 }
 
+// admit is Partition.admit for fetched bytes. A rebuild never uses the reserve.
+func (fp *followedPartition) admit(bytes int) bool {
+	if admit := fp.p.topic.set.o.Admit; admit != nil && fp.rebuild != nil {
+		return admit(fp.p.log.Dir(), bytes)
+	}
+	return fp.p.admit(bytes)
+}
+
 // leadingMarkers returns the control batches at the start of records. A follower appends them even on a full disk, so that
 // transactions can end.
 func leadingMarkers(records []byte) []byte {
@@ -53,7 +61,7 @@ func (fp *followedPartition) extendSpacePause() {
 	if fp.spacePauses == 0 || !fp.backoff.over() {
 		return
 	}
-	if fp.spacePauses--; fp.p.admit(0) {
+	if fp.spacePauses--; fp.admit(0) {
 		fp.spacePauses = 0
 	}
 	if fp.spacePauses > 0 {

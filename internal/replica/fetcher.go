@@ -143,7 +143,7 @@ func (f *fetcher) applyOrders() {
 		if fp != nil && fp.role != o.role {
 			// Another leader may have purged other tombstones, and may be intact.
 			f.cancelRebuild(fp)
-			fp.copiedSince, fp.repairFailed = nil, false
+			fp.copiedSince, fp.repairAfterMs = nil, 0
 		}
 		if fp != nil && fp.p != o.p {
 			f.drop(fp) // the topic's directory was created anew

@@ -25,8 +25,8 @@ type followedPartition struct {
 
 	spacePauses int // pauses that are left before the next fetch, while the disk is full
 
-	rebuild      *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
-	repairFailed bool     // this leader could not supply an intact copy
+	rebuild       *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
+	repairAfterMs int64    // monotonicMs before which a corrupt log is not rebuilt in this leader epoch
 	// copiedSince is the leader's commitlog.Purges.Version when the log was last empty in this leader
 	// epoch, or nil.
 	copiedSince *int32
@@ -52,11 +52,15 @@ func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartiti
 // appendFetched appends the leader's records and updates the high watermark and the log start.
 func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	log := fp.log()
-	if log.Corrupt() && fp.rebuild == nil && !fp.repairFailed {
+	if log.Corrupt() && fp.rebuild == nil && f.s.monotonicMs() >= fp.repairAfterMs {
 		f.startRebuild(fp, rebuild{target: fp.offset, matched: true, optional: true}, "the log has a corrupt batch")
 		return
 	}
-	if len(d.Records) > 0 && !fp.p.admit(len(d.Records)) {
+	if len(d.Records) > 0 && !fp.admit(len(d.Records)) {
+		if fp.rebuild != nil && fp.rebuild.log.Size() > 0 {
+			f.postponeRebuild(fp)
+			return
+		}
 		if d.Records = leadingMarkers(d.Records); len(d.Records) == 0 {
 			defer f.pauseForSpace(fp)
 		}

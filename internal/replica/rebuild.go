@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -85,6 +86,25 @@ func (f *fetcher) cancelRebuild(fp *followedPartition) {
 	}
 }
 
+// noSpaceRetry is the pause after a rebuild has run out of disk space.
+const noSpaceRetry = 10 * time.Minute
+
+// postponeRebuild discards a replacement that does not fit on the disk. It would otherwise keep the disk
+// full, and block the writes of all other partitions.
+func (f *fetcher) postponeRebuild(fp *followedPartition) {
+	f.s.log.Error("The disk has no space for a second copy of a replica, so its rebuild is postponed. Free some space, "+
+		"or reassign the partition", "topic", fp.p.topic.Name, "partition", fp.p.number, "oldLogBytes", fp.p.log.Size())
+	optional := fp.rebuild.optional
+	f.cancelRebuild(fp)
+	if optional {
+		fp.repairAfterMs = f.s.monotonicMs() + noSpaceRetry.Milliseconds()
+		f.restart(fp)
+		return
+	}
+	fp.backoff.pause(noSpaceRetry)
+	f.pause(fp)
+}
+
 // rebuildUnusable starts a rebuild for a log that is too corrupt to be appended to or compared with the
 // leader's. It waits until the replica has left the ISR, because a leader of an earlier release would
 // count the replacement's offsets as replicated.
@@ -144,7 +164,7 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	f.s.log.Error("A corrupt replica cannot be rebuilt because its leader is corrupt too; it keeps its log and continues to replicate",
 		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
 	f.cancelRebuild(fp)
-	fp.repairFailed = true
+	fp.repairAfterMs = math.MaxInt64
 	f.restart(fp)
 }
 
