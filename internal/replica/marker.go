@@ -19,7 +19,8 @@ type Marker struct {
 
 // AppendMarker ends the producer's transaction in this partition. It has ended when everything
 // below required is committed; use Await. A marker that is already in the log is not appended
-// again, and is awaited like the first.
+// again, and is awaited like the first. Below min.insync.replicas nothing is committed, so the marker
+// is appended and the result is ErrNotEnoughReplicasAfterAppend: the coordinator retries, and does not wait.
 func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch int32, err error) {
 	l, err := p.leaderFor(-1)
 	if err != nil {
@@ -32,11 +33,16 @@ func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch i
 	info, err := p.log.Append(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator, Bumped: m.Bumped})
 	switch {
 	case errors.Is(err, commitlog.ErrRepeatedMarker):
-		return p.log.EndOffset(), l.epoch, nil
+		required = p.log.EndOffset()
 	case err != nil:
 		return 0, 0, p.report(err)
+	default:
+		required = info.LastOffset + 1
+		p.advance()
+		p.syncSoon()
 	}
-	p.advance()
-	p.syncSoon()
-	return info.LastOffset + 1, l.epoch, nil
+	if len(l.isr) < l.minISR {
+		return 0, 0, ErrNotEnoughReplicasAfterAppend
+	}
+	return required, l.epoch, nil
 }
