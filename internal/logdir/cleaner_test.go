@@ -291,14 +291,15 @@ func TestCleanerDirtyRatioAndDynamicSettings(t *testing.T) {
 	limited := w.cfg.Cleaner
 	limited.MaxBytesPerSecond = 1e6
 	w.d.SetCleaner(limited)
-	before := l.Size()
+	before, first := l.Size(), w.d.Cleaner()
 	w.clean()
 	s := w.d.Cleaner()
 	if s.Compactions != 2 || l.Size() >= before-500_000 {
 		t.Fatalf("%+v, size %d, before %d", s, l.Size(), before)
 	}
-	if ms := w.waits.Load(); ms < 1000 {
-		t.Fatalf("waited %d ms for some megabytes at 1 MB/s", ms)
+	bytes := s.ReadBytes + s.WrittenBytes - first.ReadBytes - first.WrittenBytes
+	if ms := w.waits.Load(); ms < max(1000, bytes/1000-ioWindow.Milliseconds()-50) {
+		t.Fatalf("waited %d ms for %d bytes at 1 MB/s", ms, bytes)
 	}
 	if err := w.d.Close(true); err != nil {
 		t.Fatal(err)

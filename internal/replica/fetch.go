@@ -32,10 +32,11 @@ type Fetch struct {
 	maxBytes      int
 	maxWait       time.Duration
 
-	replica     int32 // the follower's broker id, negative for others
-	brokerEpoch int64 // of the follower
-	looks       []*feedEntry
-	held        time.Duration // how long a throttle delays partitions of a follower
+	replica        int32 // the follower's broker id, negative for others
+	brokerEpoch    int64 // of the follower
+	looks          []*feedEntry
+	held           time.Duration // how long a throttle delays partitions of a follower
+	throttledBytes int           // of the results; the throttle counts them when the response is final
 
 	session   *Session    // nil without a session
 	requested []FetchPart // the partitions of a fetch without a session

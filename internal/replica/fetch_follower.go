@@ -66,7 +66,7 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 // readRound reads the partitions with news. It returns done if the response leaves now, or else
 // whether there are new high watermarks and how long the response may still wait.
 func (f *Fetch) readRound(begin time.Time, expired bool) (done, news bool, left time.Duration) {
-	f.looks, f.held = f.session.feed.takeReady(f.looks), 0
+	f.looks, f.held, f.throttledBytes = f.session.feed.takeReady(f.looks), 0, 0
 	bytes, urgent, news := f.readNews()
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
 	if f.held > 0 && f.held < left {
@@ -123,10 +123,14 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	if fp.offset >= end || limit <= 0 && !first {
 		return nil
 	}
-	if p.throttles(f.replica) {
+	throttled := p.throttles(f.replica)
+	if throttled {
 		if held := f.set.leaderThrottle.delay(); held > 0 {
 			f.held = held
 			return nil
+		}
+		if f.throttledBytes > f.set.leaderThrottle.limiter.Available() {
+			return nil // this response uses up the rate
 		}
 	}
 	limit = max(min(limit, int(fp.maxBytes)), 0)
@@ -140,6 +144,9 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 	fp.noteRead(&r.Records)
 	r.Bytes = r.Records.Len()
 	r.HasPurges = r.Purges.Version > 0 || p.log.Config().Compact
+	if throttled {
+		f.throttledBytes += r.Bytes
+	}
 	return nil
 }
 

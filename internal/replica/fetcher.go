@@ -21,13 +21,14 @@ type fetcher struct {
 	wake    chan struct{} // capacity 1
 
 	// Owned by the fetcher's goroutine.
-	parts   map[partKey]*followedPartition
-	due     []*followedPartition // the leader does not know their offset or epoch yet
-	paused  []*followedPartition // failed, and wait for their next attempt
-	forget  []*followedPartition // to be removed from the leader's session
-	filled  []*followedPartition // got records with this response
-	shorter []*followedPartition // whose log start moved with this response
-	session fetcherSession
+	parts     map[partKey]*followedPartition
+	due       []*followedPartition // the leader does not know their offset or epoch yet
+	paused    []*followedPartition // failed, and wait for their next attempt
+	throttled []*followedPartition // wait for their turn under the follower throttle
+	forget    []*followedPartition // to be removed from the leader's session
+	filled    []*followedPartition // got records with this response
+	shorter   []*followedPartition // whose log start moved with this response
+	session   fetcherSession
 	// reportsDurable is set if the session reports what is on disk.
 	reportsDurable bool
 	failed         backoff // backoff of the connection
@@ -110,6 +111,9 @@ func (f *fetcher) runFetcher() {
 func (f *fetcher) prepare() (ask bool, wait time.Duration) {
 	f.applyOrders()
 	rest := f.resumePaused()
+	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
+		rest = next
+	}
 	f.syncFilled()
 	if f.session.count+len(f.due) > 0 && f.failed.over() {
 		f.buildRequest(rest)
@@ -171,6 +175,7 @@ func (f *fetcher) applyOrders() {
 // begin fetches the partition from the end of its log.
 func (f *fetcher) begin(fp *followedPartition) {
 	fp.backoff.reset()
+	fp.caughtUp = false
 	f.locate(fp)
 }
 

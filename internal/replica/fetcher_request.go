@@ -124,7 +124,7 @@ func (f *fetcher) dueAgain() {
 	f.forget = f.forget[:0]
 	for _, fp := range f.parts {
 		fp.inSession = false
-		if fp.located && !fp.paused {
+		if fp.located && !fp.paused && !fp.isThrottled {
 			f.makeDue(fp)
 		}
 	}
@@ -147,6 +147,15 @@ func (f *fetcher) drop(fp *followedPartition) {
 		f.paused = without(f.paused, fp)
 		fp.paused = false
 	}
+	if fp.isThrottled {
+		f.throttled = without(f.throttled, fp)
+		fp.isThrottled = false
+	}
+	f.leaveSession(fp)
+}
+
+// leaveSession removes a partition from the leader's session with the next request.
+func (f *fetcher) leaveSession(fp *followedPartition) {
 	if fp.inSession {
 		fp.inSession = false
 		f.session.count--

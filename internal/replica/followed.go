@@ -18,10 +18,12 @@ type followedPartition struct {
 	lastEpoch     int32 // leader epoch of the last batch, -1 for none
 	reportedStart int64 // log start that the leader was told last
 
-	inSession bool // in the leader's session
-	isDue     bool // in fetcher.due
-	paused    bool // in fetcher.paused
-	backoff   backoff
+	inSession   bool // in the leader's session
+	isDue       bool // in fetcher.due
+	paused      bool // in fetcher.paused
+	isThrottled bool // in fetcher.throttled
+	caughtUp    bool // the last response brought it up to the high watermark
+	backoff     backoff
 
 	spacePauses int // pauses that are left before the next fetch, while the disk is full
 
@@ -85,7 +87,7 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 		f.makeDue(fp)
 	}
 	fp.backoff.reset()
-	f.throttle(fp, d)
+	f.recordThrottled(fp, len(d.Records), d.HighWatermark)
 	if fp.rebuild != nil {
 		f.continueRebuild(fp, d)
 		return
@@ -130,20 +132,6 @@ func (f *fetcher) saveStarts() {
 	}
 	clear(f.shorter)
 	f.shorter = f.shorter[:0]
-}
-
-// throttle pauses a throttled partition when too much was copied, as long as it is not in
-// sync.
-func (f *fetcher) throttle(fp *followedPartition, d *wire.FetchResponsePartitionData) {
-	if fp.p.throttled.Load()&throttledFollower == 0 || fp.offset >= d.HighWatermark {
-		return
-	}
-	t := &f.s.followerThrottle
-	t.record(len(d.Records))
-	if wait := t.delay(); wait > 0 {
-		fp.backoff.pause(wait)
-		f.pause(fp)
-	}
 }
 
 // truncate cuts the log back to what it can have in common with the leader's, which has no

@@ -1,9 +1,13 @@
 package replica
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // TestThrottleWindow: a burst may be as large as the rate allows for the whole window.
@@ -21,4 +25,75 @@ func TestThrottleWindow(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The rate holds for any number and size of partitions, and from the first fetch on. Removing the
+// throttle releases them.
+func TestReplicationThrottleHoldsAcrossPartitions(t *testing.T) {
+	const rate, fetchBytes, seconds = 2000, 8000, 30
+	for _, side := range []string{"leader", "follower"} {
+		for _, size := range []struct{ partitions, records int }{{4, 40}, {40, 4}} {
+			t.Run(fmt.Sprint(side, size), func(t *testing.T) {
+				inLab(t, func(t *testing.T, l *lab) {
+					for _, b := range l.brokers {
+						limit := func() int64 { return rate }
+						b.set.leaderThrottle.rate, b.set.followerThrottle.rate = limit, limit
+						b.set.o.Replication.FetchMaxBytes = fetchBytes
+					}
+					var topics []string
+					throttle := func(replicas *string) {
+						for _, name := range topics {
+							l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: name, Name: side + ".replication.throttled.replicas", Value: replicas})
+						}
+					}
+					for i := range size.partitions {
+						topics = append(topics, fmt.Sprint("t", i))
+						l.topic(topics[i], 1)
+						for range size.records {
+							l.mustProduce(1, topics[i], strings.Repeat("x", 1000))
+						}
+					}
+					throttle(new("*"))
+					for _, name := range topics {
+						l.moveTo(name, keepLeader, nil, 1, 2)
+					}
+					copied := func(broker int32) (bytes int64) {
+						for _, name := range topics {
+							bytes += l.part(broker, name).log.Size()
+						}
+						return bytes
+					}
+					for s := int64(1); s <= seconds; s++ {
+						<-time.After(time.Second)
+						if got := copied(2); got > rate*(s+1)+2*fetchBytes || got < rate*(s-1) {
+							t.Fatalf("%d bytes in %d s at %d per second", got, s, rate)
+						}
+					}
+					throttle(nil)
+					<-time.After(2 * time.Second)
+					if copied(2) != copied(1) {
+						t.Errorf("%d of %d bytes without the throttle", copied(2), copied(1))
+					}
+				}, 1, 2)
+			})
+		}
+	}
+}
+
+func TestFollowerThrottleDoesNotDelayInSyncReplicas(t *testing.T) {
+	inLab(t, func(t *testing.T, l *lab) {
+		follower := l.brokers[2].set
+		follower.followerThrottle.rate = func() int64 { return 1 }
+		follower.followerThrottle.record(1 << 20)
+		l.topic("t", 1, 2)
+		l.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "t", Name: "follower.replication.throttled.replicas", Value: new("*")})
+		l.change("t", 1, 1, 2) // the follower starts again in a new leader epoch
+		begin := time.Now()
+		for range 5 {
+			l.mustProduce(1, "t", "x")
+		}
+		if took := time.Since(begin); took > 900*time.Millisecond {
+			t.Errorf("five records took %v", took)
+		}
+	}, 1, 2)
 }
