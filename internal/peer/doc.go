@@ -1,7 +1,7 @@
 // Package peer connects a node to other nodes. It sends requests in the newest version that
 // both nodes support, and decodes the responses in place. Conn sends one request at a time and
 // reconnects by itself; Pipe is a single connection that sends requests without waiting for
-// earlier responses.
+// earlier responses; Pool opens more Conns on demand, so that a slow request delays no others.
 //
 // Invariants. The correlation id of a response must match its request, or the connection is
 // closed. No response may exceed the size limit, and no memory is allocated before its length
