@@ -38,7 +38,7 @@ func (f *fakeCoordinator) AddPartitionsToTxn(_ int32, req *wire.AddPartitionsToT
 }
 
 // WriteTxnMarkers implements txn.Sender.
-func (f *fakeCoordinator) WriteTxnMarkers(int32, *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+func (f *fakeCoordinator) WriteTxnMarkers(int32, int32, *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
 	return nil, errors.New("nobody sends markers")
 }
 

@@ -43,7 +43,7 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 			Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
 		}}}
 	resp := new(wire.ProduceResponse)
-	if err := n.shareSender.ask(leader, "dead letters", req, resp); err != nil {
+	if err := n.shareSender.ask(leader, "dead letters", fmt.Sprint(topic, "-", number), req, resp); err != nil {
 		return wire.NetworkException // perhaps written, and written again
 	}
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
@@ -67,7 +67,7 @@ func (d deadLetters) create(topic string) error {
 		Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: deadLettersKey, Value: &yes}},
 	}}}
 	resp := new(wire.CreateTopicsResponse)
-	if err := n.shareSender.ask(n.cfg.NodeID(), "dead letters", req, resp); err != nil {
+	if err := n.shareSender.ask(n.cfg.NodeID(), "dead letters", topic, req, resp); err != nil {
 		return wire.NetworkException
 	}
 	for _, t := range resp.Topics {

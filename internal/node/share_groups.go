@@ -2,7 +2,6 @@ package node
 
 import (
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -52,15 +51,11 @@ const shareRequestTimeout = 5 * time.Second
 type shareSender struct {
 	n *Node
 	*brokerConns
-	asked atomic.Uint32
 }
 
-// shareConns are the connections to each broker: what leaders of different partitions write need not
-// wait for each other.
-const shareConns = 4
-
-func (s *shareSender) purpose() string {
-	return "share state " + strconv.Itoa(int(s.asked.Add(1)%shareConns))
+// statePartition returns the partition of __share_group_state that a request about a share partition waits for.
+func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
+	return strconv.Itoa(int(s.n.shareStates.PartitionFor(share.KeyOf(group, topic, partition))))
 }
 
 // listOffsets asks the leaders of partitions for their ends.
@@ -99,7 +94,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		answer := new(wire.ListOffsetsResponse)
 		if leader == n.cfg.NodeID() {
 			answer = n.api.ListOffsets(q)
-		} else if err := n.shareSender.ask(leader, "offsets", q, answer); err != nil {
+		} else if err := n.shareSender.ask(leader, "offsets", "", q, answer); err != nil {
 			for _, t := range q.Topics {
 				for _, p := range t.Partitions {
 					unknown(t.Name, p.PartitionIndex)
@@ -120,7 +115,7 @@ func (s *shareSender) InitializeShareGroupState(
 		return s.n.shareStates.Initialize(q), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
-	return resp, s.ask(broker, s.purpose(), q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupState implements share.Sender.
@@ -129,7 +124,7 @@ func (s *shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupSt
 		return s.n.shareStates.Read(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
-	return resp, s.ask(broker, s.purpose(), q, resp)
+	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // WriteShareGroupState implements share.Sender.
@@ -138,7 +133,7 @@ func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroup
 		return s.n.shareStates.Write(q), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
-	return resp, s.ask(broker, s.purpose(), q, resp)
+	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // DeleteShareGroupState implements share.Sender.
@@ -149,7 +144,7 @@ func (s *shareSender) DeleteShareGroupState(
 		return s.n.shareStates.Delete(q), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
-	return resp, s.ask(broker, s.purpose(), q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
@@ -160,5 +155,5 @@ func (s *shareSender) ReadShareGroupStateSummary(
 		return s.n.shareStates.ReadSummary(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
-	return resp, s.ask(broker, s.purpose(), q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"strconv"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/config"
@@ -51,20 +52,20 @@ func (n *Node) buildTransactions() {
 // txnRequestTimeout limits a request about transactions between brokers.
 const txnRequestTimeout = 5 * time.Second
 
-// txnSender implements txn.Sender. Each broker has one connection for markers and one for
-// verification, so that neither delays the other.
+// txnSender implements txn.Sender.
 type txnSender struct {
 	n *Node
 	*brokerConns
 }
 
 // WriteTxnMarkers implements txn.Sender.
-func (s *txnSender) WriteTxnMarkers(broker int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
 	if broker == s.n.cfg.NodeID() {
 		return s.n.api.WriteTxnMarkers(s.n.nowMs(), req), nil
 	}
 	resp := new(wire.WriteTxnMarkersResponse)
-	return resp, s.ask(broker, "markers", req, resp)
+	// The purpose is part of the client id, by which the leader recognizes replaced connections.
+	return resp, s.ask(broker, "markers-"+strconv.Itoa(int(lane)), "", req, resp)
 }
 
 // AddPartitionsToTxn implements txn.Sender.
@@ -73,7 +74,7 @@ func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTx
 		return s.n.api.AddPartitionsForLeaders(req), nil
 	}
 	resp := new(wire.AddPartitionsToTxnResponse)
-	return resp, s.ask(broker, "transactions", req, resp)
+	return resp, s.ask(broker, "transactions", req.Transactions[0].TransactionalId, req, resp)
 }
 
 // verifyPauses returns the pauses for asking coordinators again.

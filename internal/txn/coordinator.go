@@ -31,11 +31,12 @@ type Config struct {
 }
 
 // Sender sends requests to brokers, this one included. Its methods block until the response
-// arrives; after an error it is unknown whether the request was processed. There is at most
-// one request of each kind in flight to a broker.
+// arrives; after an error it is unknown whether the request was processed. They are called
+// concurrently, and a call must not wait for those of other lanes or transactional ids.
 type Sender interface {
-	// WriteTxnMarkers asks the leader of partitions to write markers.
-	WriteTxnMarkers(broker int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error)
+	// WriteTxnMarkers asks the leader of partitions to write markers. A lane (0 to 4) has one request
+	// in flight at a time. Once a request has a response, no earlier one of its lane may take effect.
+	WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error)
 	// AddPartitionsToTxn asks a coordinator on behalf of a partition leader.
 	AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error)
 }
@@ -62,7 +63,7 @@ type Options struct {
 type Coordinator struct {
 	o          Options
 	partitions *shard.Partitions[*machine]
-	markers    *outbox[*markerJob]
+	markers    *markerChannel
 }
 
 // New returns a Coordinator that leads no partition yet.
@@ -71,7 +72,7 @@ func New(o Options) *Coordinator {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	c := &Coordinator{o: o}
-	c.markers = newOutbox(o.Runtime, c.sendMarkerRequest)
+	c.markers = newMarkerChannel(o.Runtime, o.Sender)
 	c.partitions = shard.NewPartitions(shard.PartitionsOptions[*machine]{
 		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.CommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o, c.markers) },
@@ -102,5 +103,5 @@ func (c *Coordinator) Resigned(number int32) { c.partitions.Resigned(number) }
 // Sender first, so that no request in flight delays it.
 func (c *Coordinator) Close() {
 	c.partitions.Close()
-	c.markers.close()
+	c.markers.outbox.close()
 }

@@ -21,7 +21,8 @@
 //
 // Concurrency. The methods of Coordinator and Verifier block and may be called from any number
 // of goroutines. Everything about a partition runs on the loop of its shard. An outbox sends
-// the requests to other brokers, with one goroutine for each broker that has something queued.
+// the requests to other brokers, with one goroutine for each lane to a broker that has something
+// queued. Lanes keep a partition that cannot commit from delaying others (marker_channel.go, verify.go).
 //
 // It deliberately does not know how brokers are reached (Sender), writes nothing to the logs
 // of topics, and keeps no offsets of groups.

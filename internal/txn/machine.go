@@ -27,7 +27,7 @@ type machine struct {
 	shard.Turns
 
 	o       *Options
-	markers *outbox[*markerJob]
+	markers *markerChannel
 	log     *slog.Logger
 
 	limitWarnings *ratelimit.Limiter // about maxIDs
@@ -57,7 +57,7 @@ type waitingRequest struct {
 	retry func(t *shard.Turn)
 }
 
-func newMachine(number int32, o *Options, markers *outbox[*markerJob]) *machine {
+func newMachine(number int32, o *Options, markers *markerChannel) *machine {
 	m := &machine{o: o, markers: markers, log: o.Log.With("topic", Topic, "partition", number)}
 	m.limitWarnings = ratelimit.New(o.Runtime.Now, 1/time.Minute.Seconds(), 0)
 	m.reset()

@@ -30,7 +30,10 @@ type Marker struct {
 type ending struct {
 	marker    Marker
 	remaining []Partition // ordered
-	pauseMs   int64
+	// inFlight are the remaining partitions that wait for a response. They are not sent again: a
+	// duplicate could arrive after the transaction is complete, and end the next one.
+	inFlight map[Partition]bool
+	pauseMs  int64
 }
 
 // markerJob is the part of a transaction's markers that goes to one broker.
@@ -38,7 +41,7 @@ type markerJob struct {
 	marker     Marker
 	partitions []Partition
 	// done gets a code for each partition, on any goroutine.
-	done func(codes []wire.ErrorCode)
+	done func(partitions []Partition, codes []wire.ErrorCode)
 }
 
 // writeMarkers starts to write the markers of an ended transaction.
@@ -49,7 +52,7 @@ func (m *machine) writeMarkers(id string) {
 	}
 	e := &ending{
 		marker:    Marker{tx.producer, tx.status.commits(), m.Shard.Epoch(), tx.bumped},
-		remaining: slices.Clone(tx.partitions), pauseMs: firstMarkerPauseMs,
+		remaining: slices.Clone(tx.partitions), inFlight: map[Partition]bool{}, pauseMs: firstMarkerPauseMs,
 	}
 	m.softStateOf(id).ending = e
 	m.sendMarkers(id, e)
@@ -60,6 +63,9 @@ func (m *machine) writeMarkers(id string) {
 func (m *machine) sendMarkers(id string, e *ending) {
 	byLeader, image := map[int32][]Partition{}, m.o.Image()
 	e.remaining = slices.DeleteFunc(e.remaining, func(p Partition) bool {
+		if e.inFlight[p] {
+			return false
+		}
 		t := image.TopicByName(p.Topic)
 		if t == nil || t.Partition(p.Number) == nil {
 			return true
@@ -71,10 +77,12 @@ func (m *machine) sendMarkers(id string, e *ending) {
 	homeless := len(byLeader[noLeader]) > 0
 	delete(byLeader, noLeader)
 	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
-		partitions := byLeader[leader]
-		m.markers.add(leader, &markerJob{marker: e.marker, partitions: partitions, done: func(codes []wire.ErrorCode) {
+		for _, p := range byLeader[leader] {
+			e.inFlight[p] = true
+		}
+		m.markers.add(leader, e.marker, byLeader[leader], func(partitions []Partition, codes []wire.ErrorCode) {
 			m.Shard.Submit(m.Decision(nil, func(t *shard.Turn) { m.markersWritten(t, id, e, partitions, codes) }), nil)
-		}})
+		})
 	}
 	if homeless {
 		m.retryMarkers(id, e)
@@ -109,6 +117,7 @@ func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions
 	}
 	again, written := false, map[Partition]bool{}
 	for i, p := range partitions {
+		delete(e.inFlight, p)
 		switch codes[i] {
 		case wire.None:
 		case wire.TransactionCoordinatorFenced:
@@ -148,33 +157,6 @@ func (m *machine) complete(t *shard.Turn, id string, e *ending) {
 		}
 	})
 	m.wake(id) // they run after this decision and wait for its commit
-}
-
-// sendMarkerRequest sends the markers of any number of transactions to a broker.
-func (c *Coordinator) sendMarkerRequest(broker int32, jobs []*markerJob) {
-	req := &wire.WriteTxnMarkersRequest{Markers: make([]wire.WriteTxnMarkersRequestWritableTxnMarker, len(jobs))}
-	for i, j := range jobs {
-		out := &req.Markers[i]
-		out.ProducerId, out.ProducerEpoch = j.marker.Producer.ID, j.marker.Producer.Epoch
-		out.TransactionResult, out.CoordinatorEpoch = j.marker.Commit, j.marker.CoordinatorEpoch
-		if j.marker.Bumped {
-			out.TransactionVersion = 2
-		}
-		for _, t := range byTopic(j.partitions) {
-			out.Topics = append(out.Topics, wire.WriteTxnMarkersRequestWritableTxnMarkerTopic{Name: t.name, PartitionIndexes: t.numbers})
-		}
-	}
-	resp, err := c.o.Sender.WriteTxnMarkers(broker, req)
-	for i, j := range jobs {
-		codes := make([]wire.ErrorCode, len(j.partitions))
-		for k, p := range j.partitions {
-			codes[k] = wire.RequestTimedOut // unknown: sent again, and harmless if it was written
-			if err == nil && i < len(resp.Markers) {
-				codes[k] = markerCode(&resp.Markers[i], p)
-			}
-		}
-		j.done(codes)
-	}
 }
 
 func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p Partition) wire.ErrorCode {

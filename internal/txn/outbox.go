@@ -6,54 +6,88 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// outbox sends queued items to brokers, one request at a time per broker: the next request
-// carries everything queued in the meantime. Idle brokers cost nothing.
+// route is a lane to a broker. Lanes do not wait for each other.
+type route struct {
+	broker, lane int32
+}
+
+// outbox sends queued items to brokers, one request at a time per route: the next request
+// carries everything queued in the meantime. Idle routes cost nothing.
 type outbox[T any] struct {
 	// send sends the items in one request. It blocks until the response arrives and reports each
 	// item's result.
-	send func(broker int32, items []T)
+	send func(to route, items []T)
 	rt   *shard.Runtime
 
-	mu      sync.Mutex
-	waiting map[int32][]T // an entry exists while a goroutine sends to the broker
-	closed  bool
-	running sync.WaitGroup
+	mu       sync.Mutex
+	queues   map[route]*queue[T] // an entry exists while a goroutine sends on the route
+	requests uint64              // number of requests so far
+	closed   bool
+	running  sync.WaitGroup
 }
 
-func newOutbox[T any](rt *shard.Runtime, send func(broker int32, items []T)) *outbox[T] {
-	return &outbox[T]{send: send, rt: rt, waiting: map[int32][]T{}}
+// queue holds the items that wait for a route.
+type queue[T any] struct {
+	items   []T
+	request uint64 // number of the request in flight
+}
+
+func newOutbox[T any](rt *shard.Runtime, send func(to route, items []T)) *outbox[T] {
+	return &outbox[T]{send: send, rt: rt, queues: map[route]*queue[T]{}}
+}
+
+// pickLane returns the first idle one of a broker's first lanes. If all are busy, it returns
+// the one with the newest request, which is the least likely to be stuck.
+func (o *outbox[T]) pickLane(broker, lanes int32) route {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	best := route{broker, 0}
+	for lane := range lanes {
+		r := route{broker, lane}
+		q := o.queues[r]
+		if q == nil {
+			return r
+		}
+		if q.request > o.queues[best].request {
+			best = r
+		}
+	}
+	return best
 }
 
 // add queues an item; false after close.
-func (o *outbox[T]) add(broker int32, item T) bool {
+func (o *outbox[T]) add(to route, item T) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.closed {
 		return false
 	}
-	items, sending := o.waiting[broker]
-	o.waiting[broker] = append(items, item)
-	if !sending {
+	q := o.queues[to]
+	if q == nil {
+		q = &queue[T]{request: o.requests + 1}
+		o.queues[to] = q
 		o.running.Add(1)
-		o.rt.Go(func() { o.run(broker) })
+		o.rt.Go(func() { o.run(to, q) })
 	}
+	q.items = append(q.items, item)
 	return true
 }
 
-// run sends until nothing is queued for the broker.
-func (o *outbox[T]) run(broker int32) {
+// run sends until nothing is queued for the route.
+func (o *outbox[T]) run(to route, q *queue[T]) {
 	defer o.running.Done()
 	for {
 		o.mu.Lock()
-		items := o.waiting[broker]
+		items := q.items
 		if len(items) == 0 {
-			delete(o.waiting, broker)
+			delete(o.queues, to)
 			o.mu.Unlock()
 			return
 		}
-		o.waiting[broker] = nil
+		o.requests++
+		q.items, q.request = nil, o.requests
 		o.mu.Unlock()
-		o.send(broker, items)
+		o.send(to, items)
 	}
 }
 

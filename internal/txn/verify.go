@@ -71,8 +71,8 @@ func (v *Verifier) Ask(add Addition) []wire.ErrorCode {
 
 func (v *Verifier) ask(add Addition) []wire.ErrorCode {
 	q := &verification{Addition: add, answer: make(chan []wire.ErrorCode, 1)}
-	leader, known := v.coordinatorOf(add.TransactionalID)
-	if known && v.asking.add(leader, q) {
+	to, known := v.coordinatorOf(add.TransactionalID)
+	if known && v.asking.add(to, q) {
 		shard.Await(v.o.Runtime, q.answer)
 		if codes := <-q.answer; codes != nil {
 			return codes
@@ -85,18 +85,20 @@ func (v *Verifier) ask(add Addition) []wire.ErrorCode {
 	return codes
 }
 
-// coordinatorOf returns the broker that coordinates a transactional id.
-func (v *Verifier) coordinatorOf(id string) (broker int32, known bool) {
+// coordinatorOf returns the route to the coordinator of a transactional id. Each partition of
+// __transaction_state has its own lane, because a response waits for the partition's commits.
+func (v *Verifier) coordinatorOf(id string) (to route, known bool) {
 	t := v.o.Image().TopicByName(Topic)
 	if t == nil {
-		return 0, false
+		return route{}, false
 	}
-	leader := t.Partition(shard.PartitionOf(id, int32(t.PartitionCount()))).Leader
-	return leader, leader != noLeader
+	number := shard.PartitionOf(id, int32(t.PartitionCount()))
+	leader := t.Partition(number).Leader
+	return route{leader, number}, leader != noLeader
 }
 
 // send sends all queued questions to one coordinator.
-func (v *Verifier) send(broker int32, questions []*verification) {
+func (v *Verifier) send(to route, questions []*verification) {
 	req := &wire.AddPartitionsToTxnRequest{
 		Transactions: make([]wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction, len(questions)),
 	}
@@ -108,7 +110,7 @@ func (v *Verifier) send(broker int32, questions []*verification) {
 			out.Topics = append(out.Topics, wire.AddPartitionsToTxnRequestAddPartitionsToTxnTopic{Name: t.name, Partitions: t.numbers})
 		}
 	}
-	resp, err := v.o.Sender.AddPartitionsToTxn(broker, req)
+	resp, err := v.o.Sender.AddPartitionsToTxn(to.broker, req)
 	for i, q := range questions {
 		if err != nil || resp.ErrorCode != wire.None || i >= len(resp.ResultsByTransaction) {
 			q.answer <- nil

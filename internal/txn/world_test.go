@@ -117,7 +117,7 @@ func (w *world) advance(d time.Duration) {
 }
 
 // WriteTxnMarkers implements Sender.
-func (w *world) WriteTxnMarkers(broker int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+func (w *world) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.lost {

@@ -49,7 +49,7 @@ const transactionPartitions = 2
 type txnSender struct{ p *process }
 
 // WriteTxnMarkers implements txn.Sender.
-func (s txnSender) WriteTxnMarkers(broker int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+func (s txnSender) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
 	return roundTrip[*wire.WriteTxnMarkersResponse](s.p, broker, "markers", func(to *process, reply func(any)) { to.serveMarkers(req, reply) })
 }
 
