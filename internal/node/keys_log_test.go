@@ -94,7 +94,7 @@ var logKeys = []keyCheck{
 		"producer.id.expiration.check.interval.ms=1", "log.flush.offset.checkpoint.interval.ms=20")},
 	{"producer.id.expiration.check.interval.ms",
 		withNode("1", expiresProducerID, "producer.id.expiration.ms=1", "log.flush.offset.checkpoint.interval.ms=20")},
-	{"replica.alter.log.dirs.io.max.bytes.per.second", passes("7", "dirs.futures.rate.v", "7")},
+	{"replica.alter.log.dirs.io.max.bytes.per.second", passes("7", "dirs.futures.limiter.perSecond", "7")},
 	{"num.replica.alter.log.dirs.threads", passes("7", "dirs.cfg.MoveThreads", "7")},
 	{"alter.log.dirs.replication.quota.window.num", passes("7", "dirs.cfg.MoveWindow", "7s")},
 	{"alter.log.dirs.replication.quota.window.size.seconds", passes("2", "dirs.cfg.MoveWindow", "22s")},
