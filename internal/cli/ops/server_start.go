@@ -42,7 +42,7 @@ func RunServerStart(env *process.Env, args []string) int {
 		return 1
 	}
 	env.RunsServer()
-	return env.Server(args, env.Stdout, env.Stderr)
+	return env.Server(args, env.UnbufferedStdout(), env.Stderr) // a crash must not lose the last log lines
 }
 
 // startDaemon starts the server in a session of its own, so that it survives the terminal. As

@@ -70,6 +70,19 @@ func (e *Env) Flush() error {
 	return nil
 }
 
+// UnbufferedStdout returns a writer that flushes stdout after every write.
+func (e *Env) UnbufferedStdout() io.Writer { return flushEach{e} }
+
+type flushEach struct{ env *Env }
+
+func (f flushEach) Write(p []byte) (int, error) {
+	n, err := f.env.Stdout.Write(p)
+	if err == nil {
+		err = f.env.Flush()
+	}
+	return n, err
+}
+
 // Run runs a tool and buffers its output. Tools that run for long flush it themselves.
 func Run(env *Env, run func(*Env) int) int {
 	out := newOutputBuffer(env.Stdout)
