@@ -368,3 +368,28 @@ func record(key string) []byte {
 	b.Append(1, []byte(key), []byte("v"))
 	return b.Build(nil)
 }
+
+// TestCleanerKeepsTombstonesForAFollower that is catching up, and purges them afterwards.
+func TestCleanerKeepsTombstonesForAFollower(t *testing.T) {
+	w := newCleanerWorld(t)
+	w.cfg.Stepped, w.log.DeleteRetentionMs, w.log.MinCleanableDirtyRatio = true, 0, 0
+	w.open()
+	defer w.d.Close(true)
+	r := &fakeReplicas{}
+	w.d.SetReplicas(r)
+	l := w.create("t")
+	b := batch.NewBuilder(batch.NoProducer())
+	b.Append(w.nowMs.Load(), []byte("deleted"), nil)
+	if _, err := l.Append(1, b.Build(nil), commitlog.AppendCheck{}); err != nil {
+		t.Fatal(err)
+	}
+	for _, r.catchingUp = range []bool{true, true, false} {
+		w.fill(l, 1200_000)
+		w.d.StepCleaner()
+		s, purges, err := l.ReadForReplica(0, 1, l.EndOffset(), true)
+		if kept := s.FirstOffset == 0; err != nil || kept != r.catchingUp || kept != (purges == commitlog.Purges{}) {
+			t.Errorf("catching up: %v; first offset %d, %+v: %v", r.catchingUp, s.FirstOffset, purges, err)
+		}
+		s.Release()
+	}
+}

@@ -205,3 +205,30 @@ func TestIdleConnectionIsLean(t *testing.T) {
 		t.Logf("%d bytes per idle connection, client end included", perConn)
 	}
 }
+
+// changingRange is a fileRange whose file changes after the first calls of Region.
+type changingRange struct {
+	fileRange
+	calls int
+}
+
+func (r *changingRange) Region() (uintptr, int64, bool) {
+	r.calls++
+	return r.f.Fd(), r.pos, r.calls <= 3
+}
+
+// TestFileChangesDuringTransfer: the connection is closed before the response is complete.
+func TestFileChangesDuringTransfer(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("sendfile is used on Linux only")
+	}
+	f, content := testFile(t, 2<<20)
+	h := newTestHandler()
+	h.file = &changingRange{fileRange: fileRange{f: f, n: len(content)}}
+	_, addr := startTCP(t, Config{}, h)
+	c := dialTCP(t, addr)
+	mustWrite(t, c, frame(keyFile, 1))
+	if n, err := io.CopyN(io.Discard, c, int64(len(content))); err == nil {
+		t.Errorf("received all %d bytes", n)
+	}
+}

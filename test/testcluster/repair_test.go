@@ -176,3 +176,45 @@ func TestCorruptBatchOfOnlyCopy(t *testing.T) {
 		}
 	})
 }
+
+// TestCrashDuringRebuild corrupts one replica at a time under load. While it is being rebuilt, its broker or
+// another one is killed or loses power.
+func TestCrashDuringRebuild(t *testing.T) {
+	overrides := []string{"log.scrub.interval.ms=500", "replica.fetch.max.bytes=2000", "log.segment.delete.delay.ms=0"}
+	runScenario(t, scenario{overrides: overrides, want: []string{"interrupted"}, happens: func(w *Workload, did faultCounts) {
+		c := w.c
+		for i := range 3 {
+			<-time.After(6 * time.Second) // until the log is flushed, and the last repair's directories are removed
+			m := c.randomMember()
+			good := m.readFirstSegment()[:100]
+			m.overwrite(firstSegment, 66, ^good[66])
+			rebuilding := func() bool {
+				entries, _ := m.files.ReadDir(dataDir)
+				return slices.ContainsFunc(entries, func(e os.DirEntry) bool { return strings.HasSuffix(e.Name(), "-delete") })
+			}
+			for end := time.Now().Add(5 * time.Second); !rebuilding() && time.Now().Before(end); {
+				<-time.After(time.Millisecond)
+			}
+			if m.readFirstSegment()[:100] != good {
+				did["interrupted"]++
+			}
+			switch i {
+			case 0:
+				m.Kill()
+			case 1:
+				c.Members[c.newestImage().TopicByName("t").Partition(0).Leader-1].Kill()
+			default:
+				m.LosePower()
+			}
+			<-time.After(c.randomDuration(0, 5*time.Second))
+			c.Heal(w.topic)
+			c.Eventually(30*time.Second, "the repair", func() error {
+				if !strings.HasPrefix(m.readFirstSegment(), good) {
+					return fmt.Errorf("node %d is corrupt", m.ID)
+				}
+				return nil
+			})
+			c.Heal(w.topic)
+		}
+	}})
+}
