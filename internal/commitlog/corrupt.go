@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/batch"
@@ -26,7 +28,74 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 		return false
 	}
 	l.anyCorrupt.Store(true)
-	return e.seg.corrupt.CompareAndSwap(nil, e)
+	if !e.seg.corrupt.CompareAndSwap(nil, e) {
+		return false
+	}
+	// Only a hint for RecheckCorrupt: without it, scrubbing or a read finds the batch again.
+	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+hintSuffix), nil)
+	return true
+}
+
+// hintSuffix ends the name of an empty file, "<segment base>.<position>.corrupt", that points the next
+// process to a corrupt batch.
+const hintSuffix = ".corrupt"
+
+// RecheckCorrupt checks the batches that an earlier process has marked. It returns ErrCorrupt for the first
+// that is still corrupt, and forgets those before it. It does no I/O if there are none, or if the log is not
+// loaded.
+func (l *Log) RecheckCorrupt() error {
+	if !l.loaded.Load() || !l.anyHint.Swap(false) {
+		return nil
+	}
+	entries, err := l.readDir()
+	if err != nil {
+		return err
+	}
+	list := l.segmentList()
+	for _, e := range entries {
+		base, suffix, _ := parseOffsetName(e.Name())
+		position, ok := strings.CutSuffix(suffix, hintSuffix)
+		if !ok {
+			continue
+		}
+		pos, err := strconv.ParseInt(strings.TrimPrefix(position, "."), 10, 64)
+		if i := segmentFor(list, base); err == nil && i >= 0 && list[i].base == base {
+			if err := l.checkBatchAt(list[i], pos); err != nil {
+				return err
+			}
+		}
+		if err := l.removeIfExists(l.join(e.Name())); err != nil {
+			return l.storage("remove a corruption hint in", err)
+		}
+	}
+	return nil
+}
+
+// checkBatchAt checks the batch of s that contains position pos, if there is one. The segment may have been
+// rewritten since pos was recorded, so the batch is found from the start.
+func (l *Log) checkBatchAt(s *segment, pos int64) error {
+	v := view{l: l, s: s, size: s.size.Load(), bound: noTruncation}
+	if pos < 0 || pos >= v.size {
+		return nil
+	}
+	h, err := l.openLog(s)
+	if err != nil {
+		return l.storage("open segment in", err)
+	}
+	defer h.release()
+	if _, _, err := v.intactPrefix(h.f, pos, s.base, 0); !errors.Is(err, ErrCorrupt) {
+		return err
+	}
+	at, offset := int64(0), s.base
+	_, err = l.eachHeader(s, h.f, 0, v.size, func(b *batch.Header, start int64) {
+		if start <= pos {
+			at, offset = start, b.BaseOffset
+		}
+	})
+	if err == nil {
+		_, _, err = v.intactPrefix(h.f, at, offset, 0)
+	}
+	return err
 }
 
 // Corrupt reports whether the log still has a segment that MarkCorrupt has marked. It does not load

@@ -48,6 +48,7 @@ type Log struct {
 	seen          hints
 	txnState      atomic.Int32
 	anyCorrupt    atomic.Bool   // MarkCorrupt has marked something
+	anyHint       atomic.Bool   // there may be files for RecheckCorrupt
 	anyKept       atomic.Bool   // there may be files for ReleaseSalvaged
 	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge replaces segments
 	purgedTo      atomic.Int64  // Purges.End

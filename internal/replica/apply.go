@@ -201,6 +201,7 @@ func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *top
 	}
 	log.SetConfig(&settings.log) // it may have been opened with older ones
 	p.log = log
+	_ = p.report(log.RecheckCorrupt()) // before the replica can claim to be intact
 	return p
 }
 

@@ -344,3 +344,24 @@ func TestRebuildThatDoesNotFit(t *testing.T) {
 		l.wantRepaired(2)
 	}, 1, 2)
 }
+
+// TestCorruptionIsRememberedAcrossARestart, without waiting for the scrubber, unless the file was restored.
+func TestCorruptionIsRememberedAcrossARestart(t *testing.T) {
+	for _, restored := range []bool{false, true} {
+		inLab(t, func(t *testing.T, l *lab) {
+			l.topic("t", 1)
+			l.fill(1, 20)
+			l.corrupt(1, 4, recordBytes)
+			l.scrub(1)
+			l.kill(1)
+			if restored {
+				l.corrupt(1, 4, recordBytes)
+			}
+			l.brokers[1].flushed = 20 // so that recovery does not read the batch
+			l.restart(1, false)
+			if n := l.brokers[1].set.CorruptReplicas(); (n == 0) != restored {
+				t.Errorf("restored=%v: %d corrupt replicas", restored, n)
+			}
+		}, 1)
+	}
+}
