@@ -21,6 +21,8 @@ type dataDir struct {
 	brokerEpoch int64
 	before      *incarnation // of the previous process, nil if unknown
 	machine     string
+	files       string                // identifies this copy of meta.properties, and so of the directory; "" if unknown
+	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
 	allSynced   bool                  // SyncAll has succeeded
 	failure     atomic.Pointer[error] // set once, when the directory goes offline
 	cordoned    atomic.Bool           // accepts no new partitions

@@ -70,7 +70,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 	}
 	if isNew {
 		m.Version, m.DirectoryID = 1, NewDirectoryID(cfg.NewID)
-		dd.id = m.DirectoryID
+		dd.id, dd.replaced = m.DirectoryID, true
 		return dd.format(fsys, m, unsynced)
 	}
 	if m.DirectoryID == (UUID{}) {

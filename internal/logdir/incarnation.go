@@ -5,7 +5,10 @@ import (
 	"errors"
 	"io/fs"
 	"path/filepath"
+	"slices"
+	"strings"
 
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -17,6 +20,8 @@ type incarnation struct {
 	BrokerEpoch int64 `json:"brokerEpoch"`
 	// Machine is the result of Config.Machine for the directory.
 	Machine string `json:"machine"`
+	// Files is dataDir.files at the time; "" from earlier releases.
+	Files string `json:"files,omitempty"`
 	// Fsync means that everything acknowledged had been synced before.
 	Fsync bool `json:"fsync"`
 	// Registering is the incarnation id with which a later process has begun to register, "" if
@@ -52,7 +57,7 @@ func (d *Dirs) Registered(epoch int64, fsync bool) error {
 		if dd.offline() {
 			continue
 		}
-		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dd.machine, Fsync: fsync})
+		b, err := json.Marshal(incarnation{Version: 1, BrokerEpoch: epoch, Machine: dd.machine, Files: dd.files, Fsync: fsync})
 		if err == nil {
 			err = vfs.WriteFileAtomic(d.fs, filepath.Join(dd.path, incarnationName), b)
 		}
@@ -77,7 +82,7 @@ func (d *Dirs) SetBrokerEpoch(epoch int64) {
 // so that its writes were not lost and SyncAll has synced them.
 func (d *Dirs) intactSince(dd *dataDir) int64 {
 	last := dd.before
-	if dd.offline() {
+	if dd.offline() || dd.replaced {
 		return UnknownBrokerEpoch
 	}
 	for _, p := range d.inDir(dd) {
@@ -92,6 +97,34 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 		return UnknownBrokerEpoch
 	}
 	return last.BrokerEpoch
+}
+
+// checkReplaced finds out whether the clean-shutdown or incarnation file of dd describes other files than those beside
+// it, because somebody has deleted files or restored a copy. It runs after all partitions were found.
+func (d *Dirs) checkReplaced(dd *dataDir) error {
+	info, err := d.fs.Stat(filepath.Join(dd.path, metaName))
+	if err != nil {
+		return err
+	}
+	dd.files = vfs.FileIdentity(info)
+	switch {
+	case dd.clean: // which leaves a recovery point checkpoint, and the incarnation file of the same epoch
+		dd.replaced = dd.replaced || dd.points == nil || dd.before != nil && dd.before.BrokerEpoch != dd.brokerEpoch
+	case dd.before != nil && dd.before.Files != "": // a copy of a running broker's directory has the right broker epoch
+		dd.replaced = dd.replaced || dd.before.Files != dd.files
+	}
+	for tp, watermark := range dd.watermarks {
+		if watermark > 0 && d.partitions[tp] == nil && !dd.wasRetired(tp) {
+			d.cfg.Logger.Warn("The directory of a partition is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
+			dd.replaced = true
+		}
+	}
+	return nil
+}
+
+// wasRetired reports whether a killed process may have deleted a partition after its last checkpoint.
+func (dd *dataDir) wasRetired(tp commitlog.TopicPartition) bool {
+	return !dd.clean && slices.ContainsFunc(dd.removed, func(r removedDir) bool { return strings.HasPrefix(r.name, tp.String()+".") })
 }
 
 // lostRecords reports whether a partition has certainly lost records: it is damaged, or ends below

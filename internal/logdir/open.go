@@ -23,7 +23,7 @@ import (
 // Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := newDirs(cfg, fsys, now)
-	if err := d.openAll(d.findLogs, d.openLogs); err != nil {
+	if err := d.openAll(d.findLogs, d.checkReplaced, d.openLogs); err != nil {
 		d.unlockAll()
 		return nil, err
 	}

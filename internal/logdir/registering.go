@@ -26,7 +26,7 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	}
 	var errs []error
 	for _, dd := range d.dirs {
-		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Fsync: true} // it was closed cleanly
+		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true} // closed cleanly
 		if !dd.clean {
 			claim = *dd.before
 		}

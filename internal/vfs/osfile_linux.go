@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"runtime"
+	"syscall"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -129,4 +130,13 @@ func fallocate(f *os.File, size int64) error {
 			return os.NewSyscallError("fallocate", err)
 		}
 	}
+}
+
+// FileIdentity returns a text that differs between a file and any copy of it, even one that was written in its place:
+// its inode number and change time. It also changes with the file's owner or mode. It is "" if unknown.
+func FileIdentity(info os.FileInfo) string {
+	if s, ok := info.Sys().(*syscall.Stat_t); ok {
+		return fmt.Sprintf("%d %d.%09d", s.Ino, s.Ctim.Sec, s.Ctim.Nsec)
+	}
+	return ""
 }

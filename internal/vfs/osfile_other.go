@@ -35,3 +35,6 @@ func lockFile(path string) (io.Closer, error) {
 }
 
 func fallocate(*os.File, int64) error { return errors.ErrUnsupported }
+
+// FileIdentity returns "": it is only known on Linux.
+func FileIdentity(os.FileInfo) string { return "" }

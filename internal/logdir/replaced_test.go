@@ -1,0 +1,70 @@
+package logdir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"testing"
+
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// After each of these mistakes the broker must not claim to have every record, although the file that proves it is there.
+func TestReplacedFilesAreNotComplete(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("vfs.FileIdentity needs Linux")
+	}
+	remove := func(pattern string) func(dir, _ string) error {
+		return func(dir, _ string) error {
+			names, err := filepath.Glob(filepath.Join(dir, pattern))
+			for _, name := range names {
+				err = errors.Join(err, os.RemoveAll(name))
+			}
+			return err
+		}
+	}
+	for name, mistake := range map[string]func(dir, backup string) error{
+		"none":                         func(string, string) error { return nil },
+		"a partition deleted":          remove("t-0"),
+		"its segments deleted":         remove("t-0/*"),
+		"all but hidden files deleted": remove("[^.]*"),
+		"deleted and formatted again": func(dir, _ string) error {
+			m, err := ReadMetaProperties(vfs.OS, dir)
+			return errors.Join(err, remove("[^.]*")(dir, ""), WriteMetaProperties(vfs.OS, dir, m))
+		},
+		"an older copy written over it": func(dir, _ string) error {
+			return os.WriteFile(filepath.Join(dir, incarnationName), []byte(`{"version":1,"brokerEpoch":6,"machine":"m"}`), 0o600)
+		},
+		"a copy from the same process restored": func(dir, backup string) error {
+			return errors.Join(os.Rename(dir, dir+".old"), os.CopyFS(dir, os.DirFS(backup)))
+		},
+	} {
+		for _, killed := range []bool{false, true} {
+			dir, backup := filepath.Join(t.TempDir(), "data"), t.TempDir()
+			w := newWorld(t, dir)
+			w.fs, w.cfg.Replicated, w.cfg.Machine = vfs.OS, true, func(string) string { return "m" }
+			d := w.open()
+			watch(d)
+			l := w.create(d, tp("t", 0), id(1))
+			w.fill(l, 3)
+			err := errors.Join(d.Registered(7, false), os.CopyFS(backup, os.DirFS(dir)))
+			w.fill(l, 3)
+			d.Flush()
+			if err = errors.Join(err, d.checkpoint(d.dirs[0])); killed {
+				w.abandon(d)
+			} else {
+				w.close(d, true)
+			}
+			err = errors.Join(err, mistake(dir, backup))
+			d = w.open()
+			if err = errors.Join(err, d.SyncAll()); err != nil {
+				t.Fatal(err)
+			}
+			if got := d.PreviousBrokerEpoch(); (got == 7) != (name == "none") {
+				t.Errorf("%s, killed %v: the previous broker epoch is %d", name, killed, got)
+			}
+			w.close(d, true)
+		}
+	}
+}
