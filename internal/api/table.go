@@ -103,5 +103,6 @@ func table() []row {
 		{91, 0, 0, here, typed(authorized(authorizeAlterShareGroupOffsets, (*API).alterShareGroupOffsets))},
 		{92, 0, 0, here, typed(authorized(authorizeDeleteShareGroupOffsets, (*API).deleteShareGroupOffsets))},
 		{wire.APIKeyRaftMessages, 0, 0, here, typed(onCluster(auth.ClusterAction, (*API).raftMessages))},
+		{wire.APIKeyReportLogEnds, 0, 0, here, typed(onCluster(auth.ClusterAction, (*API).reportLogEnds))},
 	}
 }

@@ -76,6 +76,7 @@ func (m *machine) continueElections(id int32, epoch int64) {
 // electLeaderless elects leaders for partitions that could have one but have none: an earlier
 // controller may have been interrupted, or the topic now allows unclean elections.
 func (d *decision) electLeaderless() (more bool) {
+	d.forgetUncleanElections()
 	return d.changePartitions(func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader && slices.ContainsFunc(p.Replicas, d.active)
 	}, func(*change) {})

@@ -32,6 +32,12 @@ type decision struct {
 	resolved      electionSettings
 	defaults      *electionSettings
 	changing      change // used again for each partition
+
+	// choices explains the records that are unclean elections.
+	choices map[*wire.PartitionChangeRecord]string
+	// awaitsLogEnds is set by a requested unclean election that should wait for a reachable replica. With
+	// waitedForLogEnds, it is held all the same.
+	awaitsLogEnds, waitedForLogEnds bool
 }
 
 // electionSettings are the topic settings that decide who may lead.
@@ -130,6 +136,7 @@ func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 			return nil, value, err
 		}
 		made = d
+		d.logUncleanElections()
 		return d.encode(d.image.Feature(metadata.MetadataVersion)), value, nil
 	})
 	c.machine.performance.observe(eventOf[T](), began, rt.Monotonic())

@@ -43,6 +43,10 @@ type change struct {
 	elr bool
 	// unclean allows a leader that may lack records if there is no other.
 	unclean bool
+	// requested is set if an ElectLeaders request asks for an unclean election.
+	requested bool
+	// choice describes the replicas among which an unclean election chose.
+	choice string
 	// preferred elects the first replica, if it may lead, instead of the current leader.
 	preferred bool
 
@@ -145,18 +149,14 @@ func (c *change) elect() (leader int32, unclean bool) {
 			return b, false
 		}
 	}
-	// The last leader has at least everything that was acknowledged while it led.
-	if last := c.lastLeader(); c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last) {
-		return last, true
+	// Unless its disk has lost something, the last leader has everything that was acknowledged.
+	last := c.lastLeader()
+	lastIsBack := c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last)
+	if !lastIsBack && !c.unclean {
+		return metadata.NoLeader, false
 	}
-	if c.unclean {
-		for _, b := range c.replicas {
-			if c.acceptable(b) {
-				return b, true
-			}
-		}
-	}
-	return metadata.NoLeader, false
+	leader = c.electUnclean(lastIsBack)
+	return leader, leader != metadata.NoLeader
 }
 
 // lastLeader returns the last leader of a leaderless partition if it is still a replica.
@@ -179,6 +179,10 @@ func (c *change) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean 
 	r.Leader = leader
 	switch {
 	case unclean:
+		if c.d.choices == nil {
+			c.d.choices = map[*wire.PartitionChangeRecord]string{}
+		}
+		c.d.choices[r] = c.choice
 		c.isr, c.eligible = []int32{leader}, nil
 		if c.from.LeaderRecoveryState != metadata.Recovering {
 			r.LeaderRecoveryState = metadata.Recovering

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"time"
+
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -11,11 +13,23 @@ const (
 	electUnclean   int8 = 1
 )
 
-// ElectLeaders elects the preferred replicas or, for partitions without a leader, any replica
+// ElectLeaders elects the preferred replicas or, for partitions without a leader, the most complete available replica
 // even if records are lost (KIP-183, KIP-460). Null topics mean all partitions; then only
-// those that need an election are in the response.
+// those that need an election are in the response. An unclean election waits up to 5 s for running
+// brokers that have not reported their log ends.
 func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wire.ElectLeadersResponse, error) {
+	for waitedMs := 0; ; waitedMs += uncleanRetryMs {
+		if resp, err := c.tryElections(req, waitedMs >= uncleanWaitMs); resp != nil || err != nil {
+			return resp, err
+		}
+		c.machine.Runtime.Sleep(uncleanRetryMs * time.Millisecond)
+	}
+}
+
+// tryElections holds the elections. Unless it is the last attempt, it holds none and returns nil if one has to wait.
+func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wire.ElectLeadersResponse, error) {
 	return decide(c, func(d *decision) (*wire.ElectLeadersResponse, error) {
+		d.waitedForLogEnds = last
 		resp := &wire.ElectLeadersResponse{}
 		if req.TopicPartitions != nil && len(req.TopicPartitions) == 0 {
 			return resp, nil
@@ -30,6 +44,10 @@ func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wir
 			d.electAll(req.ElectionType, resp)
 		} else {
 			d.electNamed(req, resp, func(topic string, id int32) *fault { return d.electOne(req.ElectionType, topic, id) })
+		}
+		if d.awaitsLogEnds && !last {
+			d.records = nil
+			return nil, nil
 		}
 		if f := d.tooLarge(); f != nil {
 			d.records = nil
@@ -96,6 +114,7 @@ func (d *decision) electOne(kind int8, topic string, id int32) *fault {
 	var c change
 	c.begin(d, settings, t.ID, id, p)
 	c.unclean, c.preferred = kind == electUnclean, kind == electPreferred
+	c.requested = c.unclean
 	r := c.record()
 	switch {
 	case r != nil:

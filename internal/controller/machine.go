@@ -33,6 +33,9 @@ type machine struct {
 	clock    sessionClock
 	// watching reports whether the session timer runs. It need not while no session can expire.
 	watching bool
+	// uncleanElections has the reported log ends; retryingElections is set while uncleanTimer runs.
+	uncleanElections  map[partitionKey]*uncleanElection
+	retryingElections bool
 	// batchRecords is the number of records that a batch of work may have.
 	batchRecords int
 	// indexFrom is the number of partitions from which the index is kept.
@@ -53,6 +56,7 @@ func (m *machine) reset() {
 	m.brokerIndex = nil
 	m.sessions = make(map[int32]*session)
 	m.clock, m.watching = sessionClock{}, false
+	m.uncleanElections, m.retryingElections = make(map[partitionKey]*uncleanElection), false
 }
 
 // Replay implements shard.Machine.

@@ -117,6 +117,8 @@ func (c *change) cancelReassignment(topic string) *fault {
 	case !c.unclean:
 		return refuse(wire.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because it would require "+
 			"an unclean leader election.", topic, c.partition)
+	case c.elr && c.reportsLogEnds():
+		return nil // the partition has no leader until the unclean election has compared the logs
 	}
 	c.isr = []int32{c.replicas[0]}
 	c.recovery = metadata.Recovering

@@ -26,6 +26,7 @@ func (m *machine) workStep(w work) shard.Result {
 		return shard.Result{}
 	}
 	more := w(d)
+	d.logUncleanElections()
 	return shard.Result{
 		Records: d.encode(d.image.Feature(metadata.MetadataVersion)),
 		Done:    func(err error) { m.workDone(w, more, err) },

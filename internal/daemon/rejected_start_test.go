@@ -111,7 +111,9 @@ var rejectedStarts = []struct {
 		v.replace("b/meta.properties", "provisional=true", "provisional=false")
 		v.clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 	}},
-	{"cluster id: second directory", "belongs to cluster", func(v *volume) { v.replace("b/meta.properties", "\ncluster.id=", "\ncluster.id=x") }},
+	{"cluster id: second directory", "belongs to cluster", func(v *volume) {
+		v.replace("b/meta.properties", "\ncluster.id=", "\ncluster.id=x")
+	}},
 	{"newer format: second directory", "newer release", func(v *volume) { v.replace("b/meta.properties", "#", "brolga.format=2") }},
 	{"newer metadata record", "newer release", appendUnknownRecord},
 	{"damaged raft state", "raft-state", func(v *volume) { v.write(metadataLog+"/raft-state", "x") }},

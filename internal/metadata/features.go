@@ -22,6 +22,9 @@ const ConsumerGroupsServed = "brolga.consumer.groups"
 // ShareGroupsServed is the same for share groups, and for partitions of __share_group_state.
 const ShareGroupsServed = "brolga.share.groups"
 
+// LogEndsReported is the same for brokers that send wire.ReportLogEndsRequest.
+const LogEndsReported = "brolga.log.ends"
+
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
 const (
 	MinMetadataVersion  int16 = 7

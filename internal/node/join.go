@@ -38,10 +38,13 @@ func (n *Node) join(ctx context.Context) error {
 		n.assigner = directories.NewAssigner(directories.AssignerOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), Dirs: n.dirs, Epoch: n.brokerEpoch, Send: n.channel.AssignDirs,
 		})
+		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
+			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
+		})
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, directories.NewStrays(n.log, n.dirs, n.cfg.NodeID()).Step, n.replicas.Apply, n.coordinate,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
-			n.assigner.Step, n.logIneffectiveConfigs,
+			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs,
 		}
 	}
 	switch {

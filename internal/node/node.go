@@ -80,6 +80,7 @@ type Node struct {
 	registrar *membership.Registrar
 	// heartbeatWanted, of capacity 1, sends the next heartbeat at once.
 	heartbeatWanted chan struct{}
+	logEnds         *membership.LogEndReporter
 	assigner        *directories.Assigner
 	hanging         *directories.HangingDisk // nil for a broker that nobody can replace
 	durability      *durability

@@ -41,7 +41,9 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
-	for _, name := range []string{metadata.TransactionsServed, metadata.ConsumerGroupsServed, metadata.ShareGroupsServed} {
+	for _, name := range []string{
+		metadata.TransactionsServed, metadata.ConsumerGroupsServed, metadata.ShareGroupsServed, metadata.LogEndsReported,
+	} {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}
 	return req

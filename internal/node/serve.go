@@ -128,6 +128,9 @@ func (n *Node) Close() error {
 	if n.unobserve != nil {
 		n.stopBroker()
 	}
+	if n.logEnds != nil {
+		n.logEnds.Close()
+	}
 	if n.groups != nil {
 		n.groups.Close()
 	}

@@ -59,7 +59,7 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 	}
 	theirs, known := (*spoken)[key]
 	ours, _ := wire.LookupAPI(key)
-	if !known && key >= wire.PrivateAPIKeys {
+	if !known && key == wire.APIKeyRaftMessages {
 		theirs, known = versionRange{}, true // the first releases list public APIs only
 	}
 	v := min(newest, theirs.max)

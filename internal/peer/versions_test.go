@@ -74,3 +74,12 @@ func TestVersionsAreNegotiated(t *testing.T) {
 		}
 	}
 }
+
+func TestUnlistedPrivateAPIIsNotSent(t *testing.T) {
+	var asked []int16
+	conn := NewConn(Options{Dial: serveVersions(t, 0, 0, &asked), Negotiate: true}, at("x"))
+	defer conn.Close()
+	if err := conn.RoundTrip(&wire.ReportLogEndsRequest{}, 0, &wire.ReportLogEndsResponse{}); !errors.Is(err, ErrVersion) || len(asked) > 0 {
+		t.Errorf("got %v after %d requests", err, len(asked))
+	}
+}

@@ -14,6 +14,9 @@ const NodeSoftwareName = "brolga-node"
 
 // privateAPI returns the private API with that key.
 func privateAPI(key int16) (API, bool) {
+	if key == APIKeyReportLogEnds {
+		return API{Key: key, Name: "ReportLogEnds", Listeners: ControllerListener}, true
+	}
 	if key != APIKeyRaftMessages {
 		return API{}, false
 	}

@@ -1,0 +1,271 @@
+package controller
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// An unclean election chooses the replica with the highest leader epoch and end offset (the idea of KIP-966's unclean
+// recovery). A log is only stable while its partition has no leader, so the partition first becomes leaderless, its
+// brokers then report their log ends, and the election follows. The reports are soft state: brokers repeat them.
+
+const (
+	// uncleanWaitMs is how long an unclean election waits for replicas that have not reported or cannot lead yet.
+	uncleanWaitMs = 5000
+	// longUncleanWaitMs replaces it if the best replica so far is empty, or if the topic does not allow unclean elections.
+	longUncleanWaitMs = 15_000
+	// uncleanRetryMs is how often a waiting election is reconsidered.
+	uncleanRetryMs = 500
+)
+
+// uncleanElection is what is known about a partition during one leaderless epoch.
+type uncleanElection struct {
+	leaderEpoch int32
+	reports     map[int32]logEndReport // by broker
+	// The wait began at sinceMs, when the process with the broker epoch firstCandidate could have been elected. It starts
+	// again if that process is gone.
+	sinceMs, firstCandidate int64
+	warned                  bool
+}
+
+type logEndReport struct {
+	brokerEpoch int64
+	lastEpoch   int32
+	end         int64
+}
+
+// ReportLogEnds records where a broker's logs of leaderless partitions end, and holds the elections that waited for that.
+// Entries for other partitions or epochs are ignored, so the memory is bounded by the number of replicas.
+func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*wire.ReportLogEndsResponse, error) {
+	if len(req.Partitions) > wire.MaxLogEnds {
+		return &wire.ReportLogEndsResponse{ErrorCode: wire.InvalidRequest}, nil
+	}
+	return decide(c, func(d *decision) (*wire.ReportLogEndsResponse, error) {
+		if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
+			return &wire.ReportLogEndsResponse{ErrorCode: f.code}, nil
+		}
+		changed := false
+		for _, e := range req.Partitions {
+			key := partitionKey{e.TopicId, e.Partition}
+			if p := d.leaderlessAt(key, e.CurrentLeaderEpoch); p != nil && slices.Contains(p.Replicas, req.BrokerId) {
+				reports, r := d.uncleanElection(key, p).reports, logEndReport{req.BrokerEpoch, e.LastEpoch, e.EndOffset}
+				changed = changed || reports[req.BrokerId] != r
+				reports[req.BrokerId] = r
+			}
+		}
+		if changed {
+			d.begin((*decision).electLeaderless)
+		}
+		return &wire.ReportLogEndsResponse{}, nil
+	})
+}
+
+// leaderlessAt returns a partition if it has no leader and is in the given leader epoch.
+func (d *decision) leaderlessAt(key partitionKey, leaderEpoch int32) *metadata.Partition {
+	if t := d.image.TopicByID(key.topic); t != nil {
+		if p := t.Partition(key.partition); p != nil && p.Leader == metadata.NoLeader && p.LeaderEpoch == leaderEpoch {
+			return p
+		}
+	}
+	return nil
+}
+
+func (d *decision) uncleanElection(key partitionKey, p *metadata.Partition) *uncleanElection {
+	e := d.uncleanElections[key]
+	if e == nil || e.leaderEpoch != p.LeaderEpoch {
+		e = &uncleanElection{leaderEpoch: p.LeaderEpoch, reports: map[int32]logEndReport{}, firstCandidate: -1}
+		d.uncleanElections[key] = e
+	}
+	return e
+}
+
+// forgetUncleanElections drops the state of partitions that have a leader again or were deleted.
+func (d *decision) forgetUncleanElections() {
+	maps.DeleteFunc(d.uncleanElections, func(key partitionKey, e *uncleanElection) bool { return d.leaderlessAt(key, e.leaderEpoch) == nil })
+}
+
+// uncleanTimer is the key of the timer for waiting elections.
+type uncleanTimer struct{}
+
+// retryElectionsSoon reconsiders the leaderless partitions after uncleanRetryMs at the latest.
+func (m *machine) retryElectionsSoon() {
+	if m.retryingElections {
+		return
+	}
+	m.retryingElections = true
+	m.shard.Schedule(uncleanTimer{}, uncleanRetryMs, func(int64) shard.Result {
+		m.retryingElections = false
+		m.begin((*decision).electLeaderless)
+		return shard.Result{}
+	})
+}
+
+// contender is a replica in an unclean election.
+type contender struct {
+	id          int32
+	brokerEpoch int64
+	electable   bool // may lead now
+	reachable   bool // its broker sends heartbeats
+	legacy      bool // its broker's release does not report log ends
+	reported    bool
+	log         logEndReport
+}
+
+// empty reports whether the replica is known to have nothing.
+func (a *contender) empty() bool { return a.reported && a.log.end <= 0 }
+
+// beats reports whether a is a better leader than b. A log of unknown length ranks between empty logs and all others.
+func (a *contender) beats(b *contender) bool {
+	switch {
+	case a.reported != b.reported:
+		return a.reported && !a.empty() || b.empty()
+	case a.log.lastEpoch != b.log.lastEpoch && a.log.lastEpoch >= 0 && b.log.lastEpoch >= 0:
+		return a.log.lastEpoch > b.log.lastEpoch
+	}
+	return a.log.end > b.log.end // a log that retention has emptied has no epoch
+}
+
+func (a *contender) String() string {
+	text := fmt.Sprintf("%d: log end unknown", a.id)
+	if a.reported {
+		text = fmt.Sprintf("%d: epoch %d, end offset %d", a.id, a.log.lastEpoch, a.log.end)
+	}
+	if !a.electable {
+		text += ", unavailable"
+	}
+	return text
+}
+
+// reportsLogEnds reports whether there is a choice between replicas, and one of their brokers reports log ends.
+func (c *change) reportsLogEnds() bool {
+	return len(c.replicas) > 1 && slices.ContainsFunc(c.replicas, func(id int32) bool {
+		b := c.d.image.Broker(id)
+		return b != nil && b.Supports(metadata.LogEndsReported)
+	})
+}
+
+// contenders returns the replicas that are registered and whose directory works, in the order that breaks ties.
+func (c *change) contenders(e *uncleanElection) []*contender {
+	var all []*contender
+	for _, id := range c.replicas {
+		b := c.d.image.Broker(id)
+		if b == nil || !b.HasOnlineDir(c.directory(id)) {
+			continue
+		}
+		a := &contender{id: id, brokerEpoch: b.Epoch, electable: c.acceptable(id), reachable: c.d.sessionAlive(b),
+			legacy: !b.Supports(metadata.LogEndsReported)}
+		if r, ok := e.reports[id]; ok && r.brokerEpoch == b.Epoch {
+			a.reported, a.log = true, r
+		}
+		if id == c.lastLeader() {
+			all = slices.Insert(all, 0, a)
+		} else {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// electUnclean chooses among replicas that may lack records. It is called if the topic or the request allows that, or if
+// the last leader is back and nobody is known to be complete. It returns metadata.NoLeader to wait.
+func (c *change) electUnclean(lastIsBack bool) int32 {
+	first := slices.IndexFunc(c.replicas, c.acceptable)
+	switch {
+	case first < 0:
+		return metadata.NoLeader
+	case lastIsBack && (!c.reportsLogEnds() || !c.d.image.Broker(c.lastLeader()).Supports(metadata.LogEndsReported)):
+		c.choice = "the last leader; log ends are not reported"
+		return c.lastLeader()
+	case !c.reportsLogEnds():
+		c.choice = "the first available replica; log ends are not reported"
+		return c.replicas[first]
+	case c.from.Leader != metadata.NoLeader:
+		c.d.retryElectionsSoon()
+		return metadata.NoLeader
+	}
+	e := c.d.uncleanElection(partitionKey{c.topic, c.partition}, c.from)
+	all := c.contenders(e)
+	var best *contender
+	for _, a := range all {
+		if a.electable && (best == nil || a.beats(best)) {
+			best = a
+		}
+	}
+	if c.mustWait(e, all, best) {
+		return metadata.NoLeader
+	}
+	c.choice = describeContenders(all)
+	return best.id
+}
+
+// mustWait reports whether the election of best has to wait for a replica that may be better.
+func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender) bool {
+	known, missing, missingReachable, outranked := 0, false, false, false
+	for _, a := range all {
+		settled := a.reported || a.legacy && a.electable // nothing more will be learned about it
+		better := a.reported && !a.electable && a.beats(best)
+		if settled {
+			known++
+		}
+		outranked = outranked || better
+		missing = missing || !settled || better
+		missingReachable = missingReachable || a.reachable && (!settled || better)
+	}
+	if c.requested { // the operator has given up on brokers that are down
+		c.d.awaitsLogEnds = c.d.awaitsLogEnds || missingReachable
+		return missingReachable && !c.d.waitedForLogEnds
+	}
+	if !missing {
+		return false
+	}
+	nowMs, waitMs := c.d.Runtime.MonotonicMs(), int64(uncleanWaitMs)
+	if !slices.ContainsFunc(all, func(a *contender) bool { return a.electable && a.brokerEpoch == e.firstCandidate }) {
+		e.sinceMs, e.firstCandidate = nowMs, best.brokerEpoch
+	}
+	if best.empty() || !c.unclean {
+		waitMs = longUncleanWaitMs
+	}
+	if nowMs-e.sinceMs < waitMs {
+		c.d.retryElectionsSoon()
+		return true
+	}
+	// Without permission to lose records, compare at least as many logs as an acknowledged record was in, and never trust
+	// an empty log alone: its directory may have been deleted.
+	if c.unclean || !outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty()) {
+		return false
+	}
+	if !e.warned {
+		e.warned = true
+		c.d.Log.Warn("A partition stays without a leader, because the available replicas may lack acknowledged records. Start the other "+
+			"replicas, or accept the loss with kafka-leader-election --election-type unclean",
+			"topic", c.d.image.TopicByID(c.topic).Name, "partition", c.partition, "replicas", describeContenders(all))
+	}
+	return true
+}
+
+func describeContenders(all []*contender) string {
+	texts := make([]string, len(all))
+	for i, a := range all {
+		texts[i] = a.String()
+	}
+	return strings.Join(texts, "; ")
+}
+
+// logUncleanElections logs the choices among the decision's records.
+func (d *decision) logUncleanElections() {
+	if len(d.choices) == 0 {
+		return
+	}
+	for _, record := range d.records {
+		if r, ok := record.(*wire.PartitionChangeRecord); ok && d.choices[r] != "" {
+			d.Log.Warn("Unclean leader election: records that the new leader lacks are lost", "topic", d.image.TopicByID(r.TopicId).Name,
+				"partition", r.PartitionId, "leader", r.Leader, "replicas", d.choices[r])
+		}
+	}
+}

@@ -1,0 +1,17 @@
+package replica
+
+import "github.com/brolga-io/brolga/internal/wire"
+
+// LogEnd returns the leader epoch of the last batch of this broker's replica, -1 if there is none, and the end offset of
+// its log, -1 if there is no usable log.
+func (s *Set) LogEnd(topicID wire.UUID, number int32) (lastEpoch int32, end int64) {
+	var p *Partition
+	if t := s.TopicByID(topicID); t != nil {
+		p = t.Partition(number)
+	}
+	if p == nil || p.log == nil || p.log.Load() != nil {
+		return -1, unknownOffset
+	}
+	end = p.log.EndOffset()
+	return p.log.EpochAt(end - 1), end
+}
