@@ -2,6 +2,7 @@ package commitlog
 
 import (
 	"errors"
+	"io/fs"
 	"math"
 )
 
@@ -45,10 +46,22 @@ func (l *Log) Close(clean bool) error {
 	if l.inUse != nil {
 		l.staged = staged{}
 	}
+	// Another log may take the directory's name, so running readers must not open files any more.
+	l.indexMu.Lock()
+	defer l.indexMu.Unlock()
 	for _, s := range l.segmentList() {
-		l.closeSegment(s)
+		l.retireSegment(s)
 	}
 	l.seen.clear()
+	return err
+}
+
+// unlessClosed returns ErrClosed instead of an error of a reader that Close has overtaken. The files may
+// have been renamed since, which is no failure of the disk.
+func (l *Log) unlessClosed(err error) error {
+	if errors.Is(err, fs.ErrNotExist) && l.Closed() {
+		return ErrClosed
+	}
 	return err
 }
 

@@ -90,7 +90,7 @@ func (c *Compactor) Compact(l *Log, d Dirt, nowMs int64) (Compaction, error) {
 	switch {
 	case err == nil:
 		l.truncatedTo.CompareAndSwap(cut, noTruncation)
-	case l.isClosed():
+	case l.Closed():
 		err = ErrClosed
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
 		err = fmt.Errorf("%w: %w", ErrOvertaken, err)
@@ -232,8 +232,8 @@ func (p *pass) replace(group []source) error {
 	return nil
 }
 
-// isClosed reports whether the log was closed.
-func (l *Log) isClosed() bool {
+// Closed reports whether the log was closed.
+func (l *Log) Closed() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.closed

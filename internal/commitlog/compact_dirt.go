@@ -104,7 +104,7 @@ func (l *Log) MayCompact() (bool, error) {
 	}
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return false, l.storage("list", err)
+		return false, l.unlessClosed(l.storage("list", err))
 	}
 	n := 0
 	for _, e := range entries {

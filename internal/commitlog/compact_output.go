@@ -97,7 +97,7 @@ func (o *cleaned) change() error {
 func (o *cleaned) create() error {
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
-	if o.l.isClosed() {
+	if o.l.Closed() {
 		return ErrClosed
 	}
 	f, err := o.l.env.FS.Open(o.path(logSuffix), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
@@ -142,7 +142,7 @@ func (o *cleaned) finish() error {
 	}
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
-	if o.l.isClosed() {
+	if o.l.Closed() {
 		return ErrClosed
 	}
 	if err := o.writeTxns(); err != nil {
@@ -184,7 +184,7 @@ func (o *cleaned) discard() {
 	o.f.Close()
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
-	if o.l.isClosed() {
+	if o.l.Closed() {
 		return
 	}
 	_ = o.l.removeIfExists(o.path(logSuffix))

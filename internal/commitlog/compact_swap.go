@@ -108,11 +108,7 @@ func (l *Log) exchange(group []source, s *segment, purged int64) error {
 	}
 	l.segments.Store(&list)
 	for _, g := range group {
-		g.log.retire(l)
-		if ix := g.ix.Load(); ix != nil {
-			ix.offsets.file.retire(l)
-			ix.times.file.retire(l)
-		}
+		l.retireSegment(g.segment)
 	}
 	return nil
 }

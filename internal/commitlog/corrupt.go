@@ -18,7 +18,7 @@ import (
 // segment was already marked, or if err does not describe corrupt bytes in a segment.
 func (l *Log) MarkCorrupt(err error) (first bool) {
 	var e *CorruptError
-	if !errors.As(err, &e) {
+	if !errors.As(err, &e) || l.Closed() {
 		return false
 	}
 	if !l.loaded.Load() {

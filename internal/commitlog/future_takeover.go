@@ -149,11 +149,7 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	l.segments.Store(&moved)
 	l.publish(l.end.Load(), tail, size)
 	for _, s := range list {
-		s.log.retire(l)
-		if ix := s.ix.Load(); ix != nil {
-			ix.offsets.file.retire(l)
-			ix.times.file.retire(l)
-		}
+		l.retireSegment(s)
 	}
 	l.seen.clear()
 	l.flush = flushState{truncations: l.flush.truncations, sinceSnapshot: l.flush.sinceSnapshot}

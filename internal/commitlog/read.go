@@ -33,7 +33,7 @@ func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 		if again && attempt < maxRereads {
 			continue
 		}
-		return s, err
+		return s, l.unlessClosed(err)
 	}
 }
 

@@ -135,3 +135,35 @@ func TestReadCommittedAfterTruncation(t *testing.T) {
 		t.Errorf("read %d bytes of an open transaction: %v", s.Len(), err)
 	}
 }
+
+// TestCloseDuringRead: a read that is about to open a segment when the log is closed neither reports a
+// storage error nor reads the file of a log that has taken the directory's name.
+func TestCloseDuringRead(t *testing.T) {
+	for _, replaced := range []bool{false, true} {
+		w := newWorld(t)
+		var during func()
+		w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
+			if fn := during; fn != nil && op == vfs.OpOpen {
+				during = nil
+				fn()
+			}
+			return nil
+		})
+		l := w.open()
+		w.append(l, 1, records(1, 10, w.nowMs))
+		if err := l.Quiesce(); err != nil {
+			t.Fatal(err)
+		}
+		during = func() {
+			if err := errors.Join(l.Close(false), w.mem.Rename(testDir, "data/old"), w.mem.MkdirAll(testDir, 0o755)); err != nil {
+				t.Fatal(err)
+			}
+			if replaced {
+				w.append(w.open(), 2, records(1, 10, w.nowMs))
+			}
+		}
+		if s, err := l.Read(0, 1<<20, 1, true); !errors.Is(err, ErrClosed) {
+			t.Errorf("replaced=%v: %d bytes, %v", replaced, s.Len(), err)
+		}
+	}
+}

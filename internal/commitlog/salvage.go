@@ -105,7 +105,7 @@ func (l *Log) ReleaseSalvaged() (lost []string, err error) {
 	}
 	l.layoutMu.RLock() // the directory must not move
 	defer l.layoutMu.RUnlock()
-	if l.isClosed() {
+	if l.Closed() {
 		return nil, ErrClosed
 	}
 	entries, err := l.readDir()

@@ -48,6 +48,15 @@ func (l *Log) closeSegment(s *segment) {
 	}
 }
 
+// retireSegment closes all descriptors of s for good. The caller holds indexMu.
+func (l *Log) retireSegment(s *segment) {
+	s.log.retire(l)
+	if ix := s.ix.Load(); ix != nil {
+		ix.offsets.file.retire(l)
+		ix.times.file.retire(l)
+	}
+}
+
 // createSegmentLocked creates an empty active segment that starts at base. It empties leftover
 // files with the same base.
 func (l *Log) createSegmentLocked(base int64) (*segment, error) {

@@ -2,15 +2,17 @@ package logdir
 
 import (
 	"errors"
+	"io/fs"
 	"syscall"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
 // Report handles an error that a log returned to its user. A storage error takes the log's
-// whole directory offline; others are ignored here.
+// whole directory offline; others are ignored here. So is a missing file of a closed log,
+// whose directory was renamed by a deletion or a rebuild.
 func (d *Dirs) Report(l *commitlog.Log, err error) {
-	if !errors.Is(err, commitlog.ErrStorage) {
+	if !errors.Is(err, commitlog.ErrStorage) || errors.Is(err, fs.ErrNotExist) && l.Closed() {
 		return
 	}
 	if dd := d.dirOf(l); dd != nil {

@@ -2,6 +2,7 @@ package logdir
 
 import (
 	"errors"
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -104,4 +105,34 @@ func TestRebuildAndDirectoryMove(t *testing.T) {
 		}
 		w.close(d, true)
 	}
+}
+
+// TestBackgroundWorkDuringRebuild: the cleaner, retention and the scrubber may use the old log while its
+// directory is being exchanged. A missing directory is then no disk failure.
+func TestBackgroundWorkDuringRebuild(t *testing.T) {
+	w := newWorld(t)
+	w.cfg.Stepped, w.cfg.Cleaner, w.cfg.Log.Compact = true, DefaultCleanerConfig(), true
+	var during func()
+	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
+		if during != nil && op == vfs.OpSyncDir && name == "data" && w.exists("data/"+replacedName) && !w.exists("data/t-0") {
+			during()
+		}
+		return nil
+	})
+	d := w.open()
+	d.SetHighWatermarks(func(commitlog.TopicPartition) (int64, bool) { return 5, true })
+	old := w.create(d, tp("t", 0), id(1))
+	w.fill(old, 5)
+	during = func() {
+		during = nil
+		d.StepCleaner()
+		d.Retain(w.now())
+		d.Report(old, errors.Join(commitlog.ErrStorage, fs.ErrNotExist)) // from any reader that was already running
+		d.Report(old, old.Verify(func(int) bool { return true }))
+	}
+	if err := d.FinishRebuild(tp("t", 0), w.beginRebuild(d, 8)); err != nil || during != nil || len(w.fails) > 0 {
+		t.Fatalf("%v; failed directories: %v", err, w.fails)
+	}
+	w.end(d, tp("t", 0), 8)
+	w.close(d, true)
 }
