@@ -13,6 +13,9 @@ func Preflight(o Options) error {
 	if err := logdir.CheckNotKafka(o.FS, o.ownDirs()); err != nil {
 		return err
 	}
+	if err := logdir.CheckPartitionsNotKafka(o.FS, o.ownDirs()); err != nil {
+		return err
+	}
 	home := o.Config.MetadataLogDir()
 	if !o.Config.HasRole(config.RoleController) || logdir.HoldsMetadataLog(o.FS, home) {
 		return nil

@@ -101,6 +101,10 @@ var rejectedStarts = []struct {
 	{"KRaft", kafkaRejection, (*volume).ofKRaft},
 	{"KRaft: second directory", kafkaRejection, func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/b,$/a") }},
 	{"KRaft: metadata.log.dir", kafkaRejection, func(v *volume) { v.ofKRaft(); v.set("log.dirs=$/new", "metadata.log.dir=$/a") }},
+	{"KRaft: data volume of a broker", kafkaRejection, func(v *volume) {
+		v.remove("b/.brolga_ballast")
+		v.set("log.dirs=$/b", "process.roles=broker", "controller.quorum.voters=9@127.0.0.1:1", "controller.listener.names=CONTROLLER")
+	}},
 	{"partitions without metadata", "has no metadata log", func(v *volume) { v.remove(metadataLog) }},
 	{"reordered directories", "set metadata.log.dir=", func(v *volume) { v.set("log.dirs=$/b,$/a") }},
 	{"node id", "belongs to node 1", func(v *volume) { v.set("node.id=7") }},
