@@ -182,7 +182,7 @@ func TestFullFollowerPausesUserTopics(t *testing.T) {
 			t.Fatal("the follower did not replicate the marker")
 		}
 		for range 20 {
-			c.noError(produceOnce(client, "t", 50_000))
+			c.noError(produceOnce(client, "t", 5000))
 		}
 		c.commitOffset("t", 1)
 		time.Sleep(30 * time.Second)
