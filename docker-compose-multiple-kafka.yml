@@ -1,6 +1,6 @@
 # Three brokers, each also a controller, with the web page of the first on
-# http://localhost:8080. The others start after it and stop before it: it may have the data
-# of docker-compose.yml, and without it they would begin a cluster of their own.
+# http://localhost:8080. This is a cluster of its own: it does not share data with
+# docker-compose.yml.
 #
 #   docker compose -f docker-compose-multiple-kafka.yml up --detach
 
@@ -24,7 +24,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka1:19092,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
-      KAFKA_LOG_DIRS: /var/lib/kafka/data/kafka1
+      KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka1
     volumes:
       - kafka:/var/lib/kafka/data
 
@@ -34,8 +34,6 @@ services:
     pull_policy: never
     hostname: kafka2
     container_name: kafka2
-    depends_on:
-      - kafka1
     ports:
       - "9093:9093"
     environment:
@@ -48,7 +46,7 @@ services:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka2:19093,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9093
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
-      KAFKA_LOG_DIRS: /var/lib/kafka/data/kafka2
+      KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka2
     volumes:
       - kafka:/var/lib/kafka/data
 
@@ -58,8 +56,6 @@ services:
     pull_policy: never
     hostname: kafka3
     container_name: kafka3
-    depends_on:
-      - kafka1
     ports:
       - "9094:9094"
     environment:
@@ -72,9 +68,9 @@ services:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka3:19094,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9094
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT
       KAFKA_INTER_BROKER_LISTENER_NAME: LISTENER_DOCKER_INTERNAL
-      KAFKA_LOG_DIRS: /var/lib/kafka/data/kafka3
+      KAFKA_LOG_DIRS: /var/lib/kafka/data/three-brokers/kafka3
     volumes:
       - kafka:/var/lib/kafka/data
 
 volumes:
-  kafka: # a directory for each broker; docker-compose.yml uses that of the first
+  kafka: # has a directory for each broker, and another one for docker-compose.yml

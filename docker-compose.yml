@@ -24,7 +24,7 @@ services:
     volumes:
       - kafka:/var/lib/kafka/data
 
-# It is that of docker-compose-multiple-kafka.yml as well, with a directory for each broker: so
-# `down --volumes` removes everything, whichever file it is said to.
+# docker-compose-multiple-kafka.yml uses other directories of the same volume, so
+# `down --volumes` removes the data of both, whichever file it is given.
 volumes:
   kafka:
