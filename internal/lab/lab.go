@@ -51,6 +51,9 @@ func Open(o Options, notify func(broker int32, what string)) (*Lab, error) {
 
 // prepare writes the brokers' files and formats new data directories.
 func (l *Lab) prepare() error {
+	if err := l.o.checkBrokerCount(); err != nil {
+		return err
+	}
 	id, err := l.o.clusterID()
 	if err != nil {
 		return err

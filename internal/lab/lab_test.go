@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"os/signal"
@@ -282,6 +283,27 @@ func TestTheFileOfASecuredBroker(t *testing.T) {
 	for _, l := range append(cfg.Listeners(), cfg.ControllerListeners()...) {
 		if l.Protocol != config.SASLSSL {
 			t.Errorf("%s is %s", l, l.Protocol)
+		}
+	}
+}
+
+func TestChangedBrokerCountIsExplained(t *testing.T) {
+	for brokers, want := range map[int]string{1: "Continue with --brokers 3", 3: "", 5: "kafka-reassign-partitions"} {
+		var out bytes.Buffer
+		o := Options{Dir: t.TempDir(), Brokers: 3, Log: slog.New(slog.NewTextHandler(&out, nil))}
+		if err := os.MkdirAll(filepath.Join(o.brokerDir(1), "data", "__cluster_metadata-0"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		if err := o.writeProperties(filepath.Join(o.brokerDir(1), "server.properties"), 1); err != nil {
+			t.Fatal(err)
+		}
+		o.Brokers = brokers
+		err := o.checkBrokerCount()
+		if err != nil {
+			out.WriteString(err.Error())
+		}
+		if got := out.String(); (err != nil) != (brokers == 1) || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%d brokers after 3: got %q and the error %v, want %q", brokers, got, err, want)
 		}
 	}
 }

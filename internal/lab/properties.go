@@ -56,6 +56,30 @@ func (o *Options) properties(id int32) []byte {
 	return b.Bytes()
 }
 
+// checkBrokerCount compares the number of brokers with that of the previous lab in the directory. It is an error if the
+// controllers would change, because a configuration cannot change a quorum.
+func (o *Options) checkBrokerCount() error {
+	b, err := os.ReadFile(filepath.Join(o.brokerDir(1), "server.properties"))
+	if err != nil {
+		return nil // a new lab; any other problem shows when the file is written
+	}
+	var previous Options
+	if _, err := fmt.Sscanf(string(b), "# Broker 1 of a lab of %d;", &previous.Brokers); err != nil || previous.Brokers == o.Brokers {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(o.brokerDir(1), "data", "__cluster_metadata-0")); err != nil {
+		return nil // it never ran
+	}
+	if previous.voters() != o.voters() {
+		return fmt.Errorf("%s holds a lab of %d broker(s) with %d controller(s), and a lab of %d has %d. The controllers of a cluster cannot be "+
+			"changed by its configuration. Continue with --brokers %[2]d, start a second lab with --dir, or delete the directory to start over",
+			o.Dir, previous.Brokers, previous.voters(), o.Brokers, o.voters())
+	}
+	o.Log.Info("The number of brokers has changed. Existing partitions stay on their brokers: move them with kafka-reassign-partitions",
+		"was", previous.Brokers, "now", o.Brokers)
+	return nil
+}
+
 func (o *Options) quorumVoters() string {
 	voters := make([]string, 0, o.voters())
 	for i := range o.voters() {
