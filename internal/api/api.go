@@ -66,6 +66,8 @@ type Options struct {
 	ControllerAddress func(nodeID int32) (string, bool)
 	// Quorum returns the state of the metadata quorum as this node sees it.
 	Quorum func() quorum.Status
+	// QuorumMode returns the mode of the quorum as this node knows it; nil means static.
+	QuorumMode func() quorum.Mode
 	// AwaitMetadata waits, for a short time at most, until this broker has applied all committed
 	// metadata. APIs that change the metadata call it before they respond, so that the client can
 	// use the result here at once.

@@ -67,7 +67,11 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 	}
 	resp.FinalizedFeaturesEpoch = c.Image.Offset()
 	for _, f := range a.features {
-		if level := c.Image.Feature(f.Name); level > 0 {
+		level := c.Image.Feature(f.Name)
+		if f.Name == metadata.KRaftVersion && a.QuorumMode != nil && a.QuorumMode().Dynamic {
+			level = 1 // it is stored with the voters, not in the metadata
+		}
+		if level > 0 {
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures, wire.ApiVersionsResponseFinalizedFeatureKey{
 				Name: f.Name, MinVersionLevel: level, MaxVersionLevel: level,
 			})

@@ -12,11 +12,14 @@ import (
 // version 0). Raft's replies are messages of their own; this response only reports errors of
 // the sender.
 //
-// A request without messages asks for the state of this controller's metadata log. A node that
-// does not know its cluster id yet may send it too.
+// A request without messages is a quorum.Query for the state of this controller's metadata log. It needs no cluster id.
 func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMessagesResponse {
 	if a.MetadataLog != nil && len(req.Messages) == 0 && (req.ClusterId == "" || req.ClusterId == a.ClusterID) {
-		return &wire.RaftMessagesResponse{Standing: a.MetadataLog.Standing()}
+		state, err := a.MetadataLog.HandleQuery(req)
+		if err != nil {
+			return &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: new(err.Error())}
+		}
+		return &wire.RaftMessagesResponse{State: state}
 	}
 	code, message := a.receiveRaft(req)
 	resp := &wire.RaftMessagesResponse{ErrorCode: code}
@@ -36,16 +39,14 @@ func (a *API) receiveRaft(req *wire.RaftMessagesRequest) (wire.ErrorCode, string
 				"one of the two has the wrong data directory, or controller.quorum.voters names the wrong address",
 			req.NodeId, req.ClusterId, a.BrokerID, a.ClusterID)
 	}
-	err := a.MetadataLog.Receive(req.DirectoryId, req.Messages)
+	err := a.MetadataLog.Receive(req)
 	switch {
 	case err == nil:
 		return wire.None, ""
-	case errors.Is(err, quorum.ErrClosed), errors.Is(err, quorum.ErrStarting):
+	case errors.Is(err, quorum.ErrClosed), errors.Is(err, quorum.ErrStarting), errors.Is(err, quorum.ErrLostEntries):
 		return wire.NotController, err.Error()
 	case errors.Is(err, quorum.ErrWrongDirectory):
-		return wire.InvalidVoterKey, fmt.Sprintf(
-			"controller %d speaks from metadata directory %s, but the quorum knows it by another one: it has lost its disk, "+
-				"or another process runs under its node id; remove the old voter and add this one anew", req.NodeId, req.DirectoryId)
+		return wire.InvalidVoterKey, err.Error()
 	}
 	return wire.InvalidRequest, err.Error()
 }

@@ -3,6 +3,7 @@ package api
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -56,6 +57,9 @@ func (a *API) checkVoterRequest(clusterID *string) error {
 }
 
 func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
+	if !a.MetadataLog.Mode().Dynamic {
+		return refuse(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
+	}
 	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || len(req.Listeners) == 0 {
 		return refuse(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
 	}
@@ -64,6 +68,12 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 		m.Endpoints = append(m.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
 	for _, other := range a.MetadataLog.Members() {
+		if other.NodeID == m.NodeID && other.Vacant() { // a recovery has kept the place for a node with controller.quorum.voters
+			if err := await(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
+				return err
+			}
+			continue
+		}
 		if other.NodeID == m.NodeID && (other.DirectoryID != m.DirectoryID || !other.Learner) {
 			return refuse(wire.DuplicateVoter, fmt.Sprintf("The voter id for %d is already part of the set of voters", m.NodeID))
 		}
@@ -108,7 +118,11 @@ func (a *API) promote(raftID uint64, ackWhenCommitted bool) error {
 }
 
 func (a *API) removeVoter(id int32, dir wire.UUID) error {
-	for _, m := range a.MetadataLog.Status().Voters {
+	status := a.MetadataLog.Status()
+	if !status.Mode.Dynamic {
+		return refuse(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
+	}
+	for _, m := range slices.Concat(status.Voters, status.Learners) {
 		if m.NodeID == id && m.DirectoryID == dir {
 			return await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
 		}
@@ -130,7 +144,7 @@ func (a *API) voterError(err error) (wire.ErrorCode, *string) {
 	case err == nil:
 		return wire.None, nil
 	case errors.As(err, &code):
-	case errors.Is(err, quorum.ErrFixed):
+	case errors.Is(err, quorum.ErrStatic):
 		code = wire.UnsupportedVersion
 	case errors.Is(err, quorum.ErrLastVoter):
 		code = wire.InvalidRequest

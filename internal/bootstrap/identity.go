@@ -52,8 +52,6 @@ type Identity struct {
 	ClusterID string
 	// New means that no data directory is formatted yet.
 	New bool
-	// Provisional means that the node has just generated ClusterID itself; see logdir.MetaProperties.
-	Provisional bool
 	// MayFormat means that the node never had data, so its empty directories may be formatted.
 	MayFormat bool
 }
@@ -107,9 +105,6 @@ func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
 func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	dirs := o.Config.LogDirs()
 	given := o.ClusterID
-	if err := o.finaliseClusterID(ctx, given); err != nil {
-		return Identity{}, err
-	}
 	ids, err := readIdentities(o.FS, dirs)
 	switch {
 	case err != nil:
@@ -129,16 +124,13 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	case given != "":
 		return Identity{ClusterID: given, New: true}, nil
 	case isWholeQuorum(o.Config):
-		return Identity{ClusterID: NewUUID().String(), New: true, Provisional: true}, nil
+		return Identity{ClusterID: NewUUID().String(), New: true}, nil
 	case isVoter(o.Config):
 		id, err := o.agreeOnClusterID(ctx)
 		return Identity{ClusterID: id, New: true}, err
 	}
-	if id := o.learnClusterID(ctx); id != "" {
-		return Identity{ClusterID: id, New: true}, nil
-	}
-	if err := ctx.Err(); err != nil {
-		return Identity{}, err
+	if id, err := o.learnClusterID(ctx); id != "" || err != nil {
+		return Identity{ClusterID: id, New: true}, err
 	}
 	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller tells its cluster's id (tried %s). "+
 		"Format the data directory %s first: kafka-storage format --cluster-id <id> --config <file>, the same id on every node",
@@ -161,4 +153,11 @@ func (o Options) neverRan() bool {
 func isWholeQuorum(cfg *config.Static) bool {
 	v := cfg.Voters()
 	return cfg.Alone() || len(v) == 1 && v[0].ID == cfg.NodeID()
+}
+
+// ownDirs returns all directories with an identity, each once.
+func (o Options) ownDirs() []string {
+	dirs := slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()})
+	slices.Sort(dirs)
+	return slices.Compact(dirs)
 }

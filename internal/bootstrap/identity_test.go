@@ -15,16 +15,15 @@ import (
 func TestIdentifyStandaloneNode(t *testing.T) {
 	const stored, other = "MkU3OEVBNTcwNTJENDM2Qg", "q1Sh-9_ISia_zwGINzRvyQ"
 	for name, c := range map[string]struct {
-		formatted, provisional, logs bool
-		configured                   string
-		want                         Identity // an empty ClusterID stands for a generated one
-		wantErr                      string
+		formatted, logs bool
+		configured      string
+		want            Identity // an empty ClusterID stands for a generated one
+		wantErr         string
 	}{
-		"empty":                      {want: Identity{New: true, Provisional: true, MayFormat: true}},
+		"empty":                      {want: Identity{New: true, MayFormat: true}},
 		"empty with a configured id": {configured: other, want: Identity{ClusterID: other, New: true, MayFormat: true}},
 		"formatting was interrupted": {formatted: true, want: Identity{ClusterID: stored, MayFormat: true}},
 		"used":                       {formatted: true, logs: true, want: Identity{ClusterID: stored}},
-		"provisional id is replaced": {formatted: true, provisional: true, logs: true, configured: other, want: Identity{ClusterID: other}},
 		"another cluster":            {formatted: true, configured: other, wantErr: "but CLUSTER_ID says " + other},
 		"logs without an identity":   {logs: true, wantErr: "holds logs"},
 	} {
@@ -33,7 +32,7 @@ func TestIdentifyStandaloneNode(t *testing.T) {
 			cfg, err := config.Load(config.Standalone(), []string{"log.dirs=/a,/b"})
 			err = errors.Join(err, fsys.MkdirAll("/a", 0o750))
 			if c.formatted {
-				meta := logdir.MetaProperties{NodeID: 1, ClusterID: stored, Provisional: c.provisional}
+				meta := logdir.MetaProperties{NodeID: 1, ClusterID: stored}
 				err = errors.Join(err, logdir.WriteMetaProperties(fsys, "/a", meta))
 			}
 			if c.logs {

@@ -52,7 +52,7 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 	meta, err := logdir.ReadMetaProperties(o.FS, path)
 	if errors.Is(err, logdir.ErrNotFormatted) && id.MayFormat {
 		meta = logdir.MetaProperties{
-			NodeID: o.Config.NodeID(), ClusterID: id.ClusterID, Provisional: id.Provisional,
+			NodeID: o.Config.NodeID(), ClusterID: id.ClusterID,
 			DirectoryID: logdir.NewDirectoryID(func() logdir.UUID { return logdir.UUID(NewUUID()) }),
 		}
 		err = logdir.WriteMetaProperties(o.FS, path, meta)

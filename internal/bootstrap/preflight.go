@@ -39,23 +39,3 @@ func Preflight(o Options) error {
 	}
 	return nil
 }
-
-// CheckControllersCluster returns an error if this node is only a broker and the configured controllers that respond
-// have a leader and belong to another cluster. Each controller is asked at most once; if none responds, the broker's
-// registration finds the mismatch later.
-func CheckControllersCluster(o Options, clusterID string) (err error) {
-	if o.Config.HasRole(config.RoleController) {
-		return nil
-	}
-	for _, address := range o.configuredControllers() {
-		switch is, _ := o.askClusterID(address); {
-		case is.clusterID == clusterID:
-			return nil
-		case is.clusterID != "" && !is.decided:
-			err = fmt.Errorf("broker %d belongs to cluster %s, but the controllers are those of another cluster (%s at %s): "+
-				"point log.dirs to the right directory, or controller.quorum.voters to the right controllers",
-				o.Config.NodeID(), clusterID, is.clusterID, address)
-		}
-	}
-	return err
-}

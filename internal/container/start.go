@@ -286,7 +286,7 @@ func (c *container) prepare() error {
 func (c *container) clusterID(s stored) (string, error) {
 	wanted := strings.TrimSpace(c.env[clusterIDVariable])
 	switch {
-	case s.clusterID != "" && wanted != "" && wanted != s.clusterID && !s.provisional:
+	case s.clusterID != "" && wanted != "" && wanted != s.clusterID:
 		return "", fmt.Errorf("Invalid cluster.id in: %s. Expected %s, but read %s", strings.Join(dirsOf(c.properties), ","), wanted, s.clusterID)
 	case s.clusterID != "":
 		return s.clusterID, nil

@@ -12,10 +12,8 @@ import (
 // stored is the identity in formatted data directories.
 type stored struct {
 	clusterID string
-	// provisional is set if the server may replace the cluster id by CLUSTER_ID.
-	provisional bool
-	nodeID      int
-	every       bool // all directories are formatted
+	nodeID    int
+	every     bool // all directories are formatted
 }
 
 // readStored reads the identity of a server's data directories.
@@ -36,7 +34,7 @@ func readStored(p map[string]string) (s stored, err error) {
 		case err != nil:
 			return s, err
 		default:
-			s.clusterID, s.provisional, s.nodeID = meta.ClusterID, meta.Provisional, int(meta.NodeID)
+			s.clusterID, s.nodeID = meta.ClusterID, int(meta.NodeID)
 		}
 	}
 	return s, nil

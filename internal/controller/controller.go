@@ -19,6 +19,9 @@ type Options struct {
 	Runtime     *shard.Runtime
 	MetadataLog shard.Log
 
+	// Quorum keeps kraft.version. nil means a quorum that stays static.
+	Quorum Quorum
+
 	NodeID    int32
 	ClusterID string
 	Static    *config.Static
@@ -44,6 +47,14 @@ type Options struct {
 	Active func()
 
 	Log *slog.Logger
+}
+
+// Quorum is the part of the metadata quorum that stores kraft.version (KIP-853).
+type Quorum interface {
+	// Dynamic reports whether kraft.version is 1.
+	Dynamic() bool
+	// MakeDynamic sets it to 1 and waits until that is committed.
+	MakeDynamic() error
 }
 
 // Controller is the active controller while its node leads the metadata quorum. Otherwise it

@@ -3,6 +3,7 @@ package controller
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -18,6 +19,27 @@ const (
 // UpdateFeatures changes the finalised levels of features, all or none (KIP-584, KIP-778,
 // KIP-1022).
 func (c *Controller) UpdateFeatures(_ Caller, req *wire.UpdateFeaturesRequest) (*wire.UpdateFeaturesResponse, error) {
+	if i := slices.IndexFunc(req.FeatureUpdates, isKRaftUpgrade); i >= 0 && !req.ValidateOnly {
+		// The quorum's change comes first, because it may fail after the validation, and the others cannot be undone then.
+		resp, err := c.updateFeatures(req, true)
+		if err != nil || resp.ErrorCode != wire.None {
+			return resp, err
+		}
+		if q := c.machine.Quorum; !q.Dynamic() {
+			if err := q.MakeDynamic(); err != nil {
+				text := "kraft.version was not upgraded: " + err.Error() + ". Try again when all voters are running"
+				return &wire.UpdateFeaturesResponse{ErrorCode: wire.InvalidUpdateVersion, ErrorMessage: &text}, nil
+			}
+		}
+	}
+	return c.updateFeatures(req, req.ValidateOnly)
+}
+
+func isKRaftUpgrade(u wire.UpdateFeaturesRequestFeatureUpdateKey) bool {
+	return u.Feature == metadata.KRaftVersion && u.MaxVersionLevel > 0
+}
+
+func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnly bool) (*wire.UpdateFeaturesResponse, error) {
 	return decide(c, func(d *decision) (*wire.UpdateFeaturesResponse, error) {
 		resp := &wire.UpdateFeaturesResponse{}
 		proposed := maps.Clone(d.image.FinalizedFeatures())
@@ -37,7 +59,7 @@ func (c *Controller) UpdateFeatures(_ Caller, req *wire.UpdateFeaturesRequest) (
 				Feature: u.Feature, ErrorMessage: &none,
 			})
 		}
-		if req.ValidateOnly {
+		if validateOnly {
 			d.records = nil
 		}
 		return resp, nil
@@ -50,6 +72,9 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		return refuse(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", u.MaxVersionLevel, u.Feature, reason)
 	}
 	current := d.image.Feature(u.Feature)
+	if u.Feature == metadata.KRaftVersion && d.Quorum != nil && d.Quorum.Dynamic() {
+		current = 1
+	}
 	switch {
 	case u.UpgradeType < upgradeOnly || u.UpgradeType > unsafeDowngrade:
 		return invalid("The controller does not support the given upgrade type.")
@@ -70,7 +95,10 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 	case u.MaxVersionLevel == current:
 		return nil
 	case u.Feature == metadata.KRaftVersion:
-		return nil // the metadata log has the form of the newest level from the start
+		if reason := d.kraftVersionUnchangeable(u.MaxVersionLevel); reason != "" {
+			return invalid(reason)
+		}
+		return nil // the quorum stores it
 	case u.Feature == metadata.MetadataVersion:
 		return d.updateMetadataVersion(current, u)
 	case u.MaxVersionLevel > 0 && proposed[metadata.MetadataVersion] < spec.Needs:
@@ -82,6 +110,28 @@ func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, 
 		d.agreeOnMinISR()
 	}
 	return nil
+}
+
+// kraftVersionUnchangeable returns why kraft.version cannot be changed to a level, "" if it can. Earlier releases list the
+// level as supported, but cannot read the log afterwards.
+func (d *decision) kraftVersionUnchangeable(level int16) string {
+	switch {
+	case level == 0:
+		return "Can't downgrade the version of this feature."
+	case d.Quorum == nil:
+		return fmt.Sprintf("Local controller %d does not support this feature.", d.NodeID)
+	}
+	for b := range d.image.Brokers() {
+		if rangeOf(b.Features, metadata.QuorumModeServed).Max == 0 {
+			return fmt.Sprintf("Broker %d runs an earlier release: upgrade or unregister it first.", b.ID)
+		}
+	}
+	for c := range d.image.Controllers() {
+		if c.ID != d.NodeID && rangeOf(c.Features, metadata.QuorumModeServed).Max == 0 {
+			return fmt.Sprintf("Controller %d runs an earlier release: upgrade or unregister it first.", c.ID)
+		}
+	}
+	return ""
 }
 
 // updateMetadataVersion adds the record of a new metadata.version. A downgrade is allowed if

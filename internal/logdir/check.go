@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
+	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
@@ -51,4 +52,15 @@ func Check(cfg Config, overlay *vfs.Overlay) ([]DirInfo, error) {
 		return nil, err
 	}
 	return d.Dirs(), nil
+}
+
+// Partitions returns the partitions that have a directory in dir, or none if dir cannot be read.
+func Partitions(fsys vfs.FS, dir string) (all []commitlog.TopicPartition) {
+	entries, _ := fsys.ReadDir(dir)
+	for _, e := range entries {
+		if tp, kind := parseDirName(e.Name()); e.IsDir() && kind == liveDir {
+			all = append(all, tp)
+		}
+	}
+	return all
 }

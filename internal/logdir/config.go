@@ -19,8 +19,6 @@ type Config struct {
 	// Format writes the identity into directories that have none. Otherwise such a directory is an
 	// error.
 	Format bool
-	// Provisional means that this node generated ClusterID itself; see MetaProperties.
-	Provisional bool
 
 	// Log are the settings of partitions that LogConfig does not know, or of all if LogConfig is
 	// nil.

@@ -61,7 +61,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 		if err := dd.mayFormat(fsys, cfg, err); err != nil {
 			return err
 		}
-		m = MetaProperties{NodeID: cfg.NodeID, ClusterID: cfg.ClusterID, Provisional: cfg.Provisional}
+		m = MetaProperties{NodeID: cfg.NodeID, ClusterID: cfg.ClusterID}
 	case err != nil:
 		return err
 	}

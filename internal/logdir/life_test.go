@@ -255,21 +255,3 @@ func TestFlushMs(t *testing.T) {
 		t.Fatal("not fsynced")
 	}
 }
-
-// A generated cluster id counts as provisional until it is confirmed.
-func TestProvisionalClusterID(t *testing.T) {
-	fs := vfs.NewMem()
-	if err := fs.MkdirAll("d", 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []MetaProperties{
-		{Version: 1, NodeID: 1, ClusterID: "c", Provisional: true}, {Version: 1, NodeID: 1, ClusterID: "c"},
-	} {
-		if err := WriteMetaProperties(fs, "d", want); err != nil {
-			t.Fatal(err)
-		}
-		if got, err := ReadMetaProperties(fs, "d"); err != nil || got != want {
-			t.Errorf("%+v came back as %+v (%v)", want, got, err)
-		}
-	}
-}

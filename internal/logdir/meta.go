@@ -17,17 +17,13 @@ type MetaProperties struct {
 	NodeID      int32
 	ClusterID   string
 	DirectoryID UUID // zero if the file has none (before Kafka 3.7)
-	// Provisional means that a standalone node generated ClusterID because none was configured.
-	// The first configured cluster id replaces it. Kafka does not know this property.
-	Provisional bool
 }
 
 // ErrNotFormatted means that a data directory has no meta.properties.
 var ErrNotFormatted = errors.New("data directory is not formatted")
 
 const (
-	maxMetaFile    = 64 << 10
-	provisionalKey = "brolga.cluster.id.provisional"
+	maxMetaFile = 64 << 10
 	// formatKey is the format version of everything else in the directory, if it differs from
 	// Kafka's original format. A release that writes what its predecessor cannot read raises
 	// knownFormat and writes the key. Without it the version is 1.
@@ -89,7 +85,6 @@ func parseMeta(b []byte) (MetaProperties, error) {
 				"start the newer release again", text, knownFormat)}
 		}
 	}
-	m.Provisional = props[provisionalKey] == "true"
 	if text, ok := props["directory.id"]; ok {
 		if m.DirectoryID, ok = ParseID(text); !ok || reservedID(m.DirectoryID) {
 			return m, fmt.Errorf("directory.id %q is not usable", text)
@@ -117,9 +112,6 @@ func parseProperties(b []byte) map[string]string {
 func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
 	var b strings.Builder
 	b.WriteString("#\n")
-	if m.Provisional {
-		fmt.Fprintf(&b, "%s=true\n", provisionalKey)
-	}
 	fmt.Fprintf(&b, "cluster.id=%s\n", m.ClusterID)
 	if m.DirectoryID != (UUID{}) {
 		fmt.Fprintf(&b, "directory.id=%s\n", FormatID(m.DirectoryID))

@@ -25,6 +25,8 @@ type Registrar struct {
 	Fenced  atomic.Bool  // by that answer
 	Epoch   atomic.Int64 // of this process, -1 before it is registered
 
+	duplicate atomic.Bool // the controller has another live process under this broker id
+
 	silentFrom, silenceLogged time.Time // about the silence of the controllers
 
 	leaving chan struct{} // closed when the broker wants to shut down
@@ -86,6 +88,15 @@ func (r *Registrar) Registered(image *metadata.Image) bool {
 	return b != nil && b.IncarnationID == r.Request.IncarnationId
 }
 
+// Advice returns what an operator should check if the broker does not get into its cluster.
+func (r *Registrar) Advice() string {
+	if r.duplicate.Load() {
+		return fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data directories",
+			r.Request.BrokerId)
+	}
+	return "Check that a majority of the controllers is running and reachable, and start this node again"
+}
+
 // answered records the response to a heartbeat that was sent at begin.
 func (r *Registrar) answered(begin time.Time, fenced bool) {
 	r.Fenced.Store(fenced)
@@ -107,9 +118,11 @@ func (r *Registrar) register() (epoch int64, err error) {
 		resp, err := r.Channel.register(&r.Request)
 		switch {
 		case err == nil && resp.ErrorCode == wire.None:
+			r.duplicate.Store(false)
 			return resp.BrokerEpoch, nil
 		case err == nil && resp.ErrorCode == wire.DuplicateBrokerRegistration:
 			pause = duplicatePause
+			r.duplicate.Store(true)
 		case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
 			return 0, fmt.Errorf("broker %d belongs to cluster %s, but the controllers are those of another cluster: "+
 				"point log.dirs to the right directory, or controller.quorum.voters to the right controllers",

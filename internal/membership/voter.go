@@ -3,6 +3,7 @@ package membership
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"slices"
@@ -25,7 +26,8 @@ type Voter struct {
 	stop chan struct{}
 	done chan struct{}
 
-	silent int // consecutive checks without a known leader
+	silent int       // consecutive checks without a known leader
+	warned time.Time // about a former voter
 
 	mu     sync.Mutex
 	conn   *peer.Conn // of the running request, or nil
@@ -40,6 +42,9 @@ type VoterOptions struct {
 	DirectoryID wire.UUID         // of its metadata directory
 	Endpoints   []quorum.Endpoint // of this controller
 	AutoJoin    bool              // controller.quorum.auto.join.enable
+
+	// Replace makes an observer join if a voter has its node id and another directory, even without AutoJoin.
+	Replace bool
 
 	Quorum *quorum.Quorum // nil while it only observes
 	// Leader returns the leader of the quorum and its epoch, Members the voters and observers.
@@ -66,15 +71,12 @@ const voterPause = 2 * time.Second
 // membership: longer than an election.
 const silentChecks = 5
 
-// Run checks for as long as this controller is a voter or wants to be one. An observer that
-// becomes a voter restarts its quorum, which ends Run too.
+// Run checks until Close. An observer that becomes a voter restarts its node.
 func (v *Voter) Run() {
 	defer close(v.done)
 	for {
-		if done, err := v.step(); err != nil {
+		if err := v.step(); err != nil {
 			v.Log.Debug("The quorum was asked for this controller's place in it and refused", "err", err)
-		} else if done {
-			return
 		}
 		select {
 		case <-v.stop:
@@ -98,6 +100,11 @@ func (v *Voter) Close() {
 
 // ask sends a request to a controller on a new connection, because these requests are rare.
 func (v *Voter) ask(address string, req wire.Request, resp wire.Message) error {
+	return v.withConn(address, func(conn *peer.Conn) error { return conn.RoundTrip(req, NewestVersion(req), resp) })
+}
+
+// withConn calls use with a connection that Close interrupts.
+func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	conn := peer.NewConn(v.Connection, func() (string, bool) { return address, true })
 	v.mu.Lock()
 	if v.closed {
@@ -106,7 +113,7 @@ func (v *Voter) ask(address string, req wire.Request, resp wire.Message) error {
 	}
 	v.conn = conn
 	v.mu.Unlock()
-	err := conn.RoundTrip(req, NewestVersion(req), resp)
+	err := use(conn)
 	v.mu.Lock()
 	v.conn = nil
 	v.mu.Unlock()
@@ -128,24 +135,51 @@ func (v *Voter) askLeader(req wire.Request, resp wire.Message, code *wire.ErrorC
 }
 
 // step does what is needed next, if anything.
-func (v *Voter) step() (done bool, err error) {
+func (v *Voter) step() error {
 	leader, epoch := v.Leader()
 	switch {
-	case v.Quorum == nil && !v.AutoJoin:
-		return true, nil
 	case v.Quorum == nil:
-		return false, v.join()
+		return v.observe(leader)
+	case !v.Quorum.Dynamic() || v.Quorum.Rejoining():
+		return nil
 	}
 	if v.silent++; leader >= 0 {
 		v.silent = 0
 	}
 	for _, m := range v.Quorum.Members() {
 		if m.RaftID == v.Quorum.RaftID() && (!sameEndpoints(m.Endpoints, v.Endpoints) || v.silent >= silentChecks) {
-			return false, v.update(leader, epoch)
+			return v.update(leader, epoch)
 		}
 	}
-	return false, nil
+	return nil
 }
+
+// observe joins the quorum if the configuration says so. Otherwise it reports a voter that has this node id and a
+// log that no longer exists, because the quorum then tolerates one failure less than it seems to.
+func (v *Voter) observe(leader int32) error {
+	members := v.Members()
+	i := slices.IndexFunc(members, func(m quorum.Member) bool {
+		return m.NodeID == v.Self && m.RaftID != quorum.JoinedRaftID(v.DirectoryID) && !m.DirectoryID.IsZero()
+	})
+	switch {
+	case leader < 0:
+	case i >= 0 && (v.AutoJoin || v.Replace):
+		err := v.removeFormer(members[i])
+		v.AutoJoin = v.AutoJoin || err == nil
+		return err
+	case v.AutoJoin:
+		return v.join()
+	case i >= 0 && time.Since(v.warned) >= formerVoterInterval:
+		v.warned = time.Now()
+		v.Log.Warn(fmt.Sprintf("This controller has lost its metadata log and does not vote. To make it a voter again, run "+
+			"kafka-metadata-quorum remove-controller --controller-id %d --controller-directory-id=%s, and then "+
+			"kafka-metadata-quorum --command-config <this node's properties> add-controller", v.Self, members[i].DirectoryID))
+	}
+	return nil
+}
+
+// formerVoterInterval is the time between warnings about a voter whose directory has been replaced.
+const formerVoterInterval = time.Minute
 
 func sameEndpoints(a, b []quorum.Endpoint) bool {
 	order := func(list []quorum.Endpoint) []quorum.Endpoint {
@@ -169,6 +203,12 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 	for _, address := range addresses {
 		var next string
 		for range 3 { // the first controller, and later leaders
+			if leader < 0 {
+				// A process on a cloned disk hears no leader, and must not take over the original's place.
+				if err = v.checkNotInUse(address); err != nil {
+					break
+				}
+			}
 			if next, epoch, err = v.updateAt(address, epoch); err == nil || next == "" {
 				break
 			}
@@ -207,14 +247,8 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 	return leaderAt, epoch, resp.ErrorCode
 }
 
-// join asks to become a voter. A former member with the same node id but another metadata
-// directory has to be removed first: it can never vote again.
+// join asks to become a voter.
 func (v *Voter) join() error {
-	for _, m := range v.Members() {
-		if m.NodeID == v.Self && m.DirectoryID != v.DirectoryID && !m.DirectoryID.IsZero() && !m.Learner {
-			return v.removeFormer(m)
-		}
-	}
 	req := &wire.AddRaftVoterRequest{ClusterId: &v.ClusterID, TimeoutMs: int32(ForwardTimeout.Milliseconds()),
 		VoterId: v.Self, VoterDirectoryId: v.DirectoryID}
 	for _, e := range v.Endpoints {
@@ -228,7 +262,26 @@ func (v *Voter) join() error {
 	return err
 }
 
+// checkNotInUse returns an error if the controller at an address is the leader and is in contact with this node id.
+func (v *Voter) checkNotInUse(address string) error {
+	return v.withConn(address, func(conn *peer.Conn) error {
+		state, err := quorum.QueryPeer(conn, v.Self, v.DirectoryID, quorum.Query{})
+		if err == nil && state.InUse {
+			return quorum.ErrDuplicateNode
+		}
+		return err
+	})
+}
+
+// removeFormer removes the member that has this node id and another directory, unless it is still running.
 func (v *Voter) removeFormer(m quorum.Member) error {
+	address, ok := v.LeaderAddress()
+	if !ok {
+		return wire.NotController
+	}
+	if err := v.checkNotInUse(address); err != nil {
+		return err
+	}
 	v.Log.Info("Removing the controller that this node was with an earlier metadata directory from the quorum",
 		"directoryId", m.DirectoryID.String())
 	req := &wire.RemoveRaftVoterRequest{ClusterId: &v.ClusterID, VoterId: m.NodeID, VoterDirectoryId: m.DirectoryID}

@@ -24,8 +24,8 @@ func TestObserverContactsLeaderOnlyWithAutoJoin(t *testing.T) {
 				return nil, syscall.ECONNREFUSED
 			}},
 		})
-		if done, _ := v.step(); dialed != autoJoin || done == autoJoin {
-			t.Errorf("AutoJoin=%t: got dialed=%t and done=%t, want %t and %t", autoJoin, dialed, done, autoJoin, !autoJoin)
+		if _ = v.step(); dialed != autoJoin {
+			t.Errorf("AutoJoin=%t: got dialed=%t", autoJoin, dialed)
 		}
 	}
 }

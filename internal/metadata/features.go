@@ -25,6 +25,10 @@ const ShareGroupsServed = "brolga.share.groups"
 // LogEndsReported is the same for brokers that send wire.ReportLogEndsRequest.
 const LogEndsReported = "brolga.log.ends"
 
+// QuorumModeServed is the feature of brokers and controllers that can read a metadata log after an upgrade to
+// kraft.version 1 or a recovery of the quorum.
+const QuorumModeServed = "brolga.quorum.mode"
+
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
 const (
 	MinMetadataVersion  int16 = 7

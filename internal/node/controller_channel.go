@@ -1,6 +1,7 @@
 package node
 
 import (
+	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/membership"
 	"github.com/brolga-io/brolga/internal/peer"
 	"github.com/brolga-io/brolga/internal/quorum"
@@ -31,9 +32,9 @@ func (n *Node) becameActive() {
 	})
 }
 
-// NewVoter returns nil where the quorum cannot change.
+// newVoter returns nil for a broker and for a standalone node.
 func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) *membership.Voter {
-	if !n.isController() || n.cfg.Alone() || len(n.cfg.Voters()) > 0 {
+	if !n.isController() || n.cfg.Alone() {
 		return nil
 	}
 	o := membership.VoterOptions{
@@ -41,6 +42,12 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 		AutoJoin: n.cfg.Bool("controller.quorum.auto.join.enable"),
 		Quorum:   n.quorum, Leader: n.metadataLog.Leader, Members: n.metadataLog.Members, LeaderAddress: n.channel.Address,
 		Candidates: n.controllerCandidates, Connection: n.peerOptions("voter", membership.ForwardTimeout), Removed: n.leave,
+	}
+	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {
+		if m.NodeID == o.Self { // the configuration says that this node is a voter, and where the others reach it
+			o.Replace, o.Endpoints = true, m.Endpoints
+			return membership.NewVoter(o)
+		}
 	}
 	for _, l := range listeners {
 		o.Endpoints = append(o.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})

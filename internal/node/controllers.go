@@ -31,6 +31,7 @@ type metadataLog interface {
 	FetchedBytes() int64
 	WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error
 	Status() quorum.Status
+	Mode() quorum.Mode
 	// Leader returns the node id of the active controller, -1 if unknown, and its epoch.
 	Leader() (nodeID, epoch int32)
 	Close() error
@@ -51,35 +52,31 @@ func (r *role) Resign() { r.controller.Resign() }
 func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o := quorumOptions(n.cfg)
 	o.FS, o.Dir = n.metadataFS(), n.metadata.LogPath()
-	o.NodeID, o.DirectoryID = n.cfg.NodeID(), n.metadata.ID
+	o.ClusterID, o.NodeID, o.DirectoryID = n.clusterID, n.cfg.NodeID(), n.metadata.ID
 	o.Clock, o.Logger, o.Metrics = n.o.Clock, log, &n.metrics.Quorum
 	return o
 }
 
 // openController opens this node's part in the quorum, and the controller.
-func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error) {
+func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	relay := &role{}
 	o := n.quorumOptions(n.logger(logging.Quorum))
-	o.RaftID, o.Voters = raftID, voters
-	o.Fixed, o.Trivial = n.cfg.Alone() || len(n.cfg.Voters()) > 0, bootstrap.EndsCluster
+	o.RaftID, o.Voters, o.Static, o.Rejoin = plan.RaftID, plan.Voters, plan.Static, plan.Rejoin
 	o.Role, o.Failed = relay, n.quorumFailed
 	if !n.cfg.Alone() {
 		n.network = n.newNetwork()
-		o.Transport = n.network
+		o.Transport, o.Peers = n.network, n.network
 	}
 	if n.quorum, err = quorum.Open(o); err != nil {
 		return err
 	}
 	n.metadataLog = n.quorum
-	if err := bootstrap.CheckRemovedVoters(n.bootstrapOptions(), n.clusterID, n.metadata.ID, n.quorum.Left()); err != nil {
-		return err
-	}
 	first, err := bootstrap.Records(n.o.FS, n.metadata.Path)
 	if err != nil {
 		return err
 	}
 	n.controller = controller.New(controller.Options{
-		Runtime: n.runtime, MetadataLog: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
+		Runtime: n.runtime, MetadataLog: n.quorum, Quorum: n.quorum, NodeID: n.cfg.NodeID(), ClusterID: n.clusterID, Static: n.cfg,
 		Rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())), NewUUID: bootstrap.NewUUID, Bootstrap: first,
 		SharedShutdownMs: clusterStopDelay.Milliseconds(),
 		Probe:            n.probes.Begin, Active: n.becameActive, Metrics: &n.metrics.Controller, Log: n.logger(logging.Controller),
@@ -92,11 +89,11 @@ func (n *Node) openController(raftID uint64, voters []quorum.Member) (err error)
 func (n *Node) openObserver() error {
 	n.source = quorum.NewNetworkSource(quorum.NetworkSourceOptions{
 		Peer: n.peerOptions("observer", 0), ClusterID: n.clusterID, NodeID: n.cfg.NodeID(), DirectoryID: n.metadata.ID,
-		Candidates: n.controllerCandidates, AddressOf: n.controllerAddress,
+		Candidates: n.controllerCandidates, AddressOf: n.controllerAddress, Logger: n.logger(logging.Quorum),
 	})
 	o := n.quorumOptions(n.log)
-	o.RaftID, o.Voters = quorum.JoinedRaftID(n.metadata.ID), bootstrap.ConfiguredVoters(n.cfg)
-	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.fail
+	o.RaftID, o.Voters, o.Static = quorum.JoinedRaftID(n.metadata.ID), n.plan.Voters, true
+	o.Source, o.Disposable, o.Failed = n.source, !n.isController(), n.quorumFailed
 	observer, err := quorum.Open(o)
 	if err != nil {
 		return err
@@ -131,6 +128,8 @@ func (n *Node) newNetwork() *quorum.Network {
 		Name:        func(raftID uint64) string { return n.quorum.Name(raftID) },
 		Dead:        func(raftID uint64) { n.quorum.LeaderDead(raftID) },
 		Unreachable: func(raftID uint64) { n.quorum.Unreachable(raftID) },
+		Envelope:    func(raftID uint64) quorum.Envelope { return n.quorum.Envelope(raftID) },
+		Rejected:    func() { n.quorum.RequestSurvey() },
 		Logger:      n.logger(logging.Quorum), RetryBackoff: quorumOptions(n.cfg).RetryBackoff,
 	})
 }

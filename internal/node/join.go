@@ -41,14 +41,15 @@ func (n *Node) join(ctx context.Context) error {
 		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
 		})
+		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID())
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
-			n.reconfigure, directories.NewStrays(n.log, n.dirs, n.cfg.NodeID()).Step, n.replicas.Apply, n.coordinate,
+			n.reconfigure, strays.Step, n.replicas.Apply, n.coordinate,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,
 			n.assigner.Step, n.logEnds.Step, n.logIneffectiveConfigs,
 		}
 	}
 	switch {
-	case !n.isController() || n.cfg.Alone() || len(n.cfg.Voters()) > 0:
+	case !n.isController() || n.cfg.Alone():
 	case n.quorum == nil:
 		n.publisher.seen = n.joinQuorum
 	default:
@@ -138,7 +139,7 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 				late.Reset(startLimit(n.cfg))
 				continue
 			}
-			return fmt.Errorf("The broker could not join its cluster within %s", startLimit(n.cfg))
+			return fmt.Errorf("The broker could not join its cluster within %s. %s", startLimit(n.cfg), n.registrar.Advice())
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/brolga-io/brolga/internal/bootstrap"
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -19,38 +18,23 @@ var ErrRestart = errors.New("the node starts again")
 // has one, else a copy that it fetches.
 func (n *Node) openMetadata() error {
 	switch {
-	case !n.isController():
-		return n.openObserver()
-	case n.cfg.Alone():
-		return n.openController(0, nil)
-	case len(n.cfg.Voters()) > 0:
-		return n.openController(quorum.InitialRaftID(n.cfg.NodeID()), bootstrap.ConfiguredVoters(n.cfg))
+	case !n.plan.Observer:
+		return n.openController(n.plan)
+	case n.isController():
+		return n.openJoined()
 	}
-	// The remains of a log whose deletion was interrupted must not determine voters.
-	if err := quorum.FinishDiscard(n.o.FS, n.metadata.LogPath()); err != nil {
-		return err
-	}
-	voters, err := bootstrap.FormattedVoters(n.o.FS, n.metadata.Path)
-	if err != nil {
-		return err
-	}
-	for _, v := range voters {
-		if v.NodeID == n.cfg.NodeID() && v.DirectoryID == n.metadata.ID {
-			return n.openController(v.RaftID, voters)
-		}
-	}
-	return n.openJoined()
+	return n.openObserver()
 }
 
 func isMember(all []quorum.Member, raftID uint64) bool {
 	return slices.ContainsFunc(all, func(m quorum.Member) bool { return m.RaftID == raftID })
 }
 
-// leaveQuorum is called with every image on a controller of a dynamic quorum. When the
+// leaveQuorum is called with every image on a member of the quorum. When the
 // controller was removed, it restarts as an observer. Its log is deleted, but its votes are
 // kept, because it may be added again.
 func (n *Node) leaveQuorum(*metadata.Image) {
-	if !isMember(n.quorum.Members(), n.quorum.RaftID()) {
+	if !isMember(n.quorum.Members(), n.quorum.RaftID()) && !n.quorum.Rejoining() {
 		n.leave()
 	}
 }
@@ -89,7 +73,7 @@ func (n *Node) openJoined() error {
 		return err
 	}
 	n.source, n.metadataLog = nil, nil
-	return n.openController(me, known)
+	return n.openController(bootstrap.Plan{RaftID: me, Voters: known})
 }
 
 // joinQuorum is called with every image on an observing controller. When it has become a
@@ -108,17 +92,10 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 	n.fail(fmt.Errorf("%w as a member of the quorum", ErrRestart))
 }
 
-// quorumFailed logs what an operator can do after this node's part in the quorum has ended.
+// quorumFailed ends the node after its part in the quorum has ended, with advice for the operator.
 func (n *Node) quorumFailed(err error) {
-	switch {
-	case errors.Is(err, quorum.ErrRejoinNeeded):
-		err = fmt.Errorf("%w: %w", ErrRestart, err)
-	case errors.Is(err, quorum.ErrHistoriesDiverged):
-		err = fmt.Errorf("This node and the other controllers of controller.quorum.voters have changed the metadata of cluster %s "+
-			"without each other, and what is only here would be lost if it joined them: "+
-			"to keep what the others have, start this node with empty directories (log.dirs %s); "+
-			"to keep what this node has, stop the others and start this one first, then them with empty directories (%w)",
-			n.clusterID, strings.Join(n.cfg.LogDirs(), ","), err)
+	if errors.Is(err, quorum.ErrNotMember) {
+		n.leave()
 	}
-	n.fail(err)
+	n.fail(bootstrap.Explain(n.bootstrapOptions(), err))
 }

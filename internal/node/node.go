@@ -42,6 +42,7 @@ type Node struct {
 	log       *slog.Logger
 	clusterID string
 	identity  bootstrap.Identity
+	plan      bootstrap.Plan
 	failed    chan error // capacity 1: the first error that ends the node
 	effective atomic.Pointer[config.Effective]
 	// groupDefaults belongs to effective.
@@ -144,7 +145,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	n.watchDisks()
 	for _, step := range []func() error{
 		ctx.Err, n.openSecurity, func() error { return n.preflight(ctx) }, n.openAudit,
-		func() error { return n.openStorage(ctx) }, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
+		n.openStorage, n.listen, n.build, func() error { return n.join(ctx) }, n.serve, n.serveMetrics,
 	} {
 		if err := step(); err != nil {
 			return nil, errors.Join(err, n.Close())

@@ -32,9 +32,6 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	if err = n.explainUnformatted(err); err != nil {
 		return err
 	}
-	if err := bootstrap.CheckControllersCluster(o, n.identity.ClusterID); err != nil {
-		return err
-	}
 	dry := &Node{cfg: n.cfg, o: n.o, log: slog.New(slog.DiscardHandler), security: n.security, clusterID: n.identity.ClusterID,
 		metrics: new(metrics.Registry), runtime: shard.NewRuntime(n.o.Clock)}
 	defer dry.runtime.Close()
@@ -42,7 +39,11 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	if dry.metadata, err = bootstrap.OpenMetadataDir(o, n.identity, dirs); err != nil {
 		return err
 	}
-	if err = dry.openMetadata(); err == nil {
+	if n.plan, err = bootstrap.PlanQuorum(ctx, o, n.identity, dry.metadata); err != nil {
+		return errors.Join(err, dry.metadata.Close())
+	}
+	dry.plan = n.plan
+	if err = bootstrap.Explain(o, dry.openMetadata()); err == nil {
 		err = dry.metadataLog.ReplayStored(newPublisher(dry.log))
 	}
 	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)

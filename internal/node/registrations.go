@@ -20,6 +20,7 @@ func (n *Node) controllerRegistration() (wire.ControllerRegistrationRequest, err
 			Name: f.Name, MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max,
 		})
 	}
+	req.Features = append(req.Features, wire.ControllerRegistrationRequestFeature{Name: metadata.QuorumModeServed, MaxSupportedVersion: 1})
 	return req, err
 }
 
@@ -43,6 +44,7 @@ func (n *Node) registration() wire.BrokerRegistrationRequest {
 	}
 	for _, name := range []string{
 		metadata.TransactionsServed, metadata.ConsumerGroupsServed, metadata.ShareGroupsServed, metadata.LogEndsReported,
+		metadata.QuorumModeServed,
 	} {
 		req.Features = append(req.Features, wire.BrokerRegistrationRequestFeature{Name: name, MaxSupportedVersion: 1})
 	}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -19,12 +18,7 @@ import (
 const lateTransactionBufferMs = 5 * 60 * 1000
 
 // openStorage opens the data directories and recovers their logs.
-func (n *Node) openStorage(ctx context.Context) (err error) {
-	if !n.identity.New { // Identify may update the stored identity, which the preflight did not
-		if n.identity, err = bootstrap.Identify(ctx, n.bootstrapOptions()); err != nil {
-			return err
-		}
-	}
+func (n *Node) openStorage() (err error) {
 	n.clusterID = n.identity.ClusterID
 	if n.dirs, err = logdir.Open(n.logDirConfig(), n.dataFS(), n.nowMs); err != nil {
 		return n.explainUnformatted(err)
@@ -49,7 +43,7 @@ func (n *Node) logDirConfig() logdir.Config {
 	movers, window := moveLimits(n.cfg)
 	return logdir.Config{
 		MoveThreads: movers, MoveWindow: window,
-		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat, Provisional: id.Provisional,
+		Dirs: n.cfg.LogDirs(), NodeID: n.cfg.NodeID(), ClusterID: id.ClusterID, Format: id.MayFormat,
 		Log: n.logConfig(), RecoveryThreads: n.cfg.Int("num.recovery.threads.per.data.dir"),
 		ProducerIDExpirationMs:  n.cfg.Long("producer.id.expiration.ms"),
 		LateTransactionMs:       n.cfg.Long("transaction.max.timeout.ms") + lateTransactionBufferMs,

@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// appendWork is one task of the append loop. Exactly one of msg, bind, retreat, lost and probe
+// appendWork is one task of the append loop. Exactly one of msg, bind, update and probe
 // is set. Tasks are done in the order of the queue.
 type appendWork struct {
 	// msg is raft's MsgStorageAppend, base the base offset of its first entry, and restore the
@@ -17,10 +17,8 @@ type appendWork struct {
 	restore *snapshotHeader
 	// bind makes a first contact durable before its messages are processed.
 	bind *binding
-	// truncateTo cuts the log back to a position, which ends in ErrRejoinNeeded.
-	truncateTo *position
-	// lost records on disk that this disk has lost acknowledged entries.
-	lost bool
+	// update changes fields of the hard state that raft does not know.
+	update func(*hardState)
 	// probe only tests whether the disk responds.
 	probe bool
 }
@@ -81,13 +79,7 @@ func (q *Quorum) answerAll(todo []appendWork, began int) {
 		q.noteAppendLocked(began)
 		for _, w := range todo {
 			switch {
-			case w.lost:
-				q.failLocked(ErrLostEntries)
-				return nil
-			case w.truncateTo != nil:
-				q.failLocked(ErrRejoinNeeded)
-				return nil
-			case w.probe:
+			case w.probe, w.update != nil:
 			case w.bind != nil:
 				q.boundLocked(w.bind)
 			default:
@@ -99,17 +91,16 @@ func (q *Quorum) answerAll(todo []appendWork, began int) {
 }
 
 // storedLocked releases the responses that waited for a write. A node that has lost entries
-// answers nothing any more.
+// sends none until it is readmitted.
 func (q *Quorum) storedLocked(w appendWork) {
 	if w.restore != nil {
 		q.restoredLocked(w.restore)
 	}
 	for _, resp := range w.msg.GetResponses() {
 		switch {
-		case q.hard.Lost:
 		case resp.GetTo() == q.opts.RaftID:
 			q.stepLocked(resp)
-		default:
+		case !q.awaitsAdmissionLocked():
 			q.effects.send = append(q.effects.send, resp)
 		}
 	}

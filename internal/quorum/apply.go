@@ -33,6 +33,7 @@ func (q *Quorum) applyLocked(m *raftpb.Message) {
 		q.decideConfLocked(e)
 	}
 	q.noteCommitLocked()
+	q.finishRejoinLocked()
 	for _, resp := range m.GetResponses() {
 		q.stepLocked(resp)
 	}
@@ -66,10 +67,10 @@ func (q *Quorum) stepLocked(m *raftpb.Message) {
 }
 
 // confAtLocked returns the configuration in force at an applied index.
-func (q *Quorum) confAtLocked(index uint64) members {
+func (q *Quorum) confAtLocked(index uint64) confAt {
 	for i := len(q.history) - 1; i >= 0; i-- {
 		if q.history[i].index <= index {
-			return q.history[i].members
+			return q.history[i]
 		}
 	}
 	panic(fmt.Sprintf("BUG: no configuration is known for entry %d", index))

@@ -42,13 +42,13 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 		if !batch.CheckCRC(b) {
 			return fmt.Errorf("%w: the batch at offset %d is damaged", ErrLostEntries, h.BaseOffset)
 		}
-		t.add(ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch}, h.NextOffset())
+		t.add(ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
 		if !h.IsControl() {
 			return nil
 		}
 		data, err := confChangeData(b)
 		if err == nil {
-			_, l.recorded, err = parseConfChange(data)
+			l.recorded, err = parseConfChange(data)
 		}
 		return err
 	})

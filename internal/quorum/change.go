@@ -9,7 +9,6 @@ import (
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
-	"google.golang.org/protobuf/proto"
 )
 
 var (
@@ -22,8 +21,8 @@ var (
 	ErrUnknownMember = errors.New("no such controller in the quorum")
 	// ErrMemberExists means that the raft id is in the quorum already.
 	ErrMemberExists = errors.New("the controller is in the quorum already")
-	// ErrFixed means that the configuration lists the controllers, so they only change with it.
-	ErrFixed = errors.New("controller.quorum.voters names the controllers of this quorum: it changes with the configuration only")
+	// ErrStatic means that voters cannot be added or removed because kraft.version is 0.
+	ErrStatic = errors.New("the quorum is static")
 	// ErrLastVoter means that a quorum cannot lose its only voter.
 	ErrLastVoter = errors.New("the only voter cannot be removed")
 )
@@ -42,10 +41,13 @@ type confWait struct {
 func (q *Quorum) AddLearner(m Member, done func(err error)) {
 	m.Learner = true
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
+		if !q.modeLocked().Dynamic {
+			return 0, 0, nil, ErrStatic
+		}
 		if q.members.find(m.RaftID) != nil {
 			return 0, 0, nil, ErrMemberExists
 		}
-		if len(q.members) > q.members.voters() {
+		if slices.ContainsFunc(q.members, func(m Member) bool { return m.Learner && !m.Vacant() }) {
 			return 0, 0, nil, ErrChangePending
 		}
 		return raftpb.ConfChangeAddLearnerNode, m.RaftID, q.members.with(m), nil
@@ -72,6 +74,9 @@ func (q *Quorum) Promote(raftID uint64, done func(err error)) {
 // removes itself steps down when the change is committed.
 func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
+		if !q.modeLocked().Dynamic {
+			return 0, 0, nil, ErrStatic
+		}
 		old := q.members.find(raftID)
 		if old == nil {
 			return 0, 0, nil, ErrUnknownMember
@@ -82,6 +87,33 @@ func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 		return raftpb.ConfChangeRemoveNode, raftID, q.members.without(raftID), nil
 	})
 }
+
+// MakeDynamic records kraft.version 1 (KIP-853), together with the voters' current endpoints. Earlier releases cannot read
+// the log afterwards. It waits until the change is committed. The error is ErrNotCaughtUp if a member has never been in
+// contact or is rejoining, and otherwise as for AddLearner.
+func (q *Quorum) MakeDynamic() error {
+	done := make(chan error, 1)
+	err := q.drive(func() error {
+		if q.activeLocked() == 0 {
+			return shard.ErrNotLeader
+		}
+		ms := slices.DeleteFunc(slices.Clone(q.members), Member.Vacant)
+		for _, m := range ms {
+			if m.Learner || m.DirectoryID.IsZero() {
+				return fmt.Errorf("controller %d: %w", m.NodeID, ErrNotCaughtUp)
+			}
+		}
+		mode := Mode{Dynamic: true, Recoveries: q.mode.Recoveries}
+		return q.proposeConfLocked(raftpb.ConfChangeUpdateNode, q.opts.RaftID, ms, mode, func(err error) { done <- err })
+	})
+	if err != nil {
+		return err
+	}
+	return <-done
+}
+
+// Dynamic reports whether voters can be added and removed.
+func (q *Quorum) Dynamic() bool { return q.Mode().Dynamic }
 
 func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 	caughtUp := false
@@ -96,17 +128,14 @@ func (q *Quorum) caughtUpLocked(raftID uint64) bool {
 // change proposes the change that plan returns. plan runs under the mutex.
 func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType, uint64, members, error)) {
 	err := q.drive(func() error {
-		switch {
-		case q.activeLocked() == 0:
+		if q.activeLocked() == 0 {
 			return shard.ErrNotLeader
-		case q.opts.Fixed:
-			return ErrFixed
 		}
 		typ, raftID, ms, err := plan()
 		if err != nil {
 			return err
 		}
-		return q.proposeConfLocked(typ, raftID, ms, done)
+		return q.proposeConfLocked(typ, raftID, ms, q.mode, done)
 	})
 	if err != nil {
 		done(err)
@@ -115,7 +144,7 @@ func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType
 
 // proposeConfLocked proposes one configuration change. The entry table must contain everything
 // that raft has.
-func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms members, done func(err error)) error {
+func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms members, mode Mode, done func(err error)) error {
 	if q.confWait != nil {
 		return ErrChangePending
 	}
@@ -124,7 +153,7 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 	}
 	cc := &raftpb.ConfChangeV2{
 		Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}},
-		Context: ms.append(nil),
+		Context: appendConfig(nil, ms, mode),
 	}
 	if err := q.rn.ProposeConfChange(cc); err != nil {
 		return appendError(err)
@@ -159,21 +188,15 @@ func (q *Quorum) endConfLocked(err error) {
 
 // applyConfLocked applies a committed configuration change.
 func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
-	cc, ms, err := parseConfChange(e.GetData())
+	change, err := parseConfChange(e.GetData())
 	if err != nil {
 		panic(fmt.Sprintf("BUG: entry %d was stored and cannot be applied: %v", e.GetIndex(), err))
 	}
-	q.recorded = ms
-	if q.opts.Fixed {
-		// Raft already has the configured voters. Without ApplyConfChange it treats the change as
-		// refused.
-		ms = q.opts.configured(ms)
-	} else if cs, want := q.rn.ApplyConfChange(cc), ms.confState(); !proto.Equal(sortedConf(cs), sortedConf(want)) {
-		panic(fmt.Sprintf("BUG: entry %d leads to %v and says %v", e.GetIndex(), cs, want))
-	}
 	before := q.members
-	q.members = ms
-	q.history = append(q.history, confAt{index: e.GetIndex(), members: ms})
+	q.setConfLocked(e.GetIndex(), change.members, change.mode)
+	ms := q.members
+	q.reconfigureRaftLocked(before, change.step)
+	q.rebindLocked()
 	if !q.ticking {
 		q.rearmLocked()
 	}
@@ -181,6 +204,33 @@ func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
 		!slices.Equal(learners, before.nodes(true)) {
 		q.log.Info("The quorum's controllers changed", "voters", voters, "learners", learners)
+	}
+}
+
+// reconfigureRaftLocked changes raft's configuration from before to q.members. That is the single step of the entry, except
+// while a node replays a log whose initial voters it does not know.
+func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSingle) {
+	apply := func(typ raftpb.ConfChangeType, raftID uint64) {
+		q.rn.ApplyConfChange(&raftpb.ConfChangeV2{Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}}})
+	}
+	for _, m := range q.members { // voters first: raft rejects a configuration without any
+		if old := before.find(m.RaftID); !m.Learner && (old == nil || old.Learner) {
+			apply(raftpb.ConfChangeAddNode, m.RaftID)
+		}
+	}
+	for _, m := range q.members {
+		old := before.find(m.RaftID)
+		readmitted := step.GetType() == raftpb.ConfChangeAddLearnerNode && step.GetNodeId() == m.RaftID
+		if m.Learner && (old == nil || !old.Learner || readmitted) {
+			// The removal makes a leader forget what the member had acknowledged.
+			apply(raftpb.ConfChangeRemoveNode, m.RaftID)
+			apply(raftpb.ConfChangeAddLearnerNode, m.RaftID)
+		}
+	}
+	for _, m := range before {
+		if q.members.find(m.RaftID) == nil {
+			apply(raftpb.ConfChangeRemoveNode, m.RaftID)
+		}
 	}
 }
 
@@ -198,18 +248,22 @@ func (q *Quorum) shareDirectoriesLocked() {
 		if m.RaftID == q.opts.RaftID {
 			dir = q.opts.DirectoryID
 		}
-		if m.DirectoryID.IsZero() && !dir.IsZero() {
+		if m.DirectoryID.IsZero() && !m.Learner && !dir.IsZero() {
 			m.DirectoryID, met = dir, m.RaftID
 			ms = ms.with(m)
 		}
 	}
-	if met == 0 && len(q.recorded.others(ms)) > 0 {
-		met = q.opts.RaftID // from now on the remaining controllers keep the log
+	mode := q.mode
+	if !q.recorded && !q.opts.Static && q.opts.Peers != nil {
+		// Observers learn the formatted voters only from the log. A quorum that has just begun cannot go back to an
+		// earlier release, so it records its mode too.
+		first, _ := q.table.term(1)
+		met, mode.Dynamic = q.opts.RaftID, first == q.hard.Term
 	}
 	if met == 0 {
 		return
 	}
-	if err := q.proposeConfLocked(raftpb.ConfChangeUpdateNode, met, ms, nil); err != nil {
+	if err := q.proposeConfLocked(raftpb.ConfChangeUpdateNode, met, ms, mode, nil); err != nil {
 		q.log.Debug("the controllers' directories are not written yet", "err", err)
 	}
 }

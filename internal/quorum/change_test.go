@@ -297,12 +297,12 @@ func TestRefusedChangeBecomesAnEmptyEntry(t *testing.T) {
 		done := func(err error) { end <- err }
 		err := leader.q.drive(func() error {
 			gone := leader.q.members.without(follower.id())
-			if err := leader.q.proposeConfLocked(raftpb.ConfChangeRemoveNode, follower.id(), gone, done); err != nil {
+			if err := leader.q.proposeConfLocked(raftpb.ConfChangeRemoveNode, follower.id(), gone, Mode{}, done); err != nil {
 				return err
 			}
 			leader.q.processReadyLocked()
 			leader.q.confWait = nil // as if nobody remembered that another change is in progress
-			return leader.q.proposeConfLocked(raftpb.ConfChangeRemoveNode, follower.id(), gone, done)
+			return leader.q.proposeConfLocked(raftpb.ConfChangeRemoveNode, follower.id(), gone, Mode{}, done)
 		})
 		if err != nil {
 			t.Fatal(err)

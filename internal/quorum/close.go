@@ -39,7 +39,12 @@ func (q *Quorum) Close() error {
 	if q.isObserver() {
 		q.opts.Source.Close()
 	}
+	if q.opts.Peers != nil {
+		q.opts.Peers.CloseQueries()
+	}
 	q.running.Wait()
+	q.disk.hard.Replicated = q.hard.Replicated
+	q.disk.hard.Lost = q.hard.Lost
 	return q.disk.close(clean)
 }
 

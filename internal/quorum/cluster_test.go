@@ -287,34 +287,6 @@ func TestWipedVoterIsNotHeard(t *testing.T) {
 	})
 }
 
-// A controller whose disk has lost acknowledged entries reports this and never votes again,
-// not even after a restart.
-func TestDiskThatForgotStopsVoting(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
-		leader, epoch := c.leader()
-		for i := range 5 {
-			leader.write(epoch, strconv.Itoa(i))
-		}
-		c.converge()
-		victim := c.followers(leader)[0]
-		id := victim.id()
-		before := c.disks[id].CrashClone(vfs.CrashOptions{})
-		leader.write(epoch, "forgotten")
-		c.converge()
-		c.crash(id, vfs.CrashOptions{})
-		c.disks[id] = before // as if synced writes had never happened
-		n := c.start(id)
-		time.Sleep(2 * time.Second)
-		if err := n.failure(); !errors.Is(err, ErrLostEntries) {
-			t.Fatalf("failed with %v", err)
-		}
-		c.stop(id)
-		if _, err := openNode(t, c.options(id)); !errors.Is(err, ErrLostEntries) {
-			t.Fatalf("opened again: %v", err)
-		}
-	})
-}
-
 // The commit index in the hard state may be ahead of the log or behind it, because it is only
 // a hint.
 func TestHardStateCommitIsClamped(t *testing.T) {

@@ -32,7 +32,7 @@ func (q *Quorum) MemberSince(endOffset int64) bool {
 	}
 	p, ok := q.table.find(endOffset)
 	return ok && p.index >= max(q.hard.Commit, q.history[0].index) && p.index <= q.applied &&
-		q.confAtLocked(p.index).find(q.opts.RaftID) != nil
+		q.confAtLocked(p.index).members.find(q.opts.RaftID) != nil
 }
 
 // discard deletes a closed log. Its node knew that everything up to an index is committed.
@@ -46,6 +46,8 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 	}
 	h.Commit, h.SyncedOffset, h.RestartOffset = max(h.Commit, applied), 0, discarding
 	h.Bindings = nil // they may be gone when this controller is added again
+	// A controller that is added again has first caught up as an observer.
+	h.Lost, h.Replicated = false, 0
 	if err := h.save(fsys, dir); err != nil {
 		return err
 	}

@@ -241,7 +241,7 @@ func TestTakenInByTheImage(t *testing.T) {
 			}
 		}
 		p, ok := ob.q.table.find(first)
-		if !ok || ob.q.confAtLocked(p.index).find(m.RaftID) == nil || first <= 3 || ob.q.MemberSince(0) || ob.q.MemberSince(1<<40) {
+		if !ok || ob.q.confAtLocked(p.index).members.find(m.RaftID) == nil || first <= 3 || ob.q.MemberSince(0) || ob.q.MemberSince(1<<40) {
 			t.Fatalf("taken in at %d of %d", first, ob.q.HighWatermark())
 		}
 		// After another removal, earlier images no longer count.

@@ -35,8 +35,8 @@ type disk struct {
 // execute does one task, except for the sync.
 func (d *disk) execute(w appendWork) error {
 	switch {
-	case w.lost:
-		d.hard.Lost = true
+	case w.update != nil:
+		w.update(&d.hard)
 		return nil
 	case w.probe:
 		return d.saveHard()
@@ -44,11 +44,6 @@ func (d *disk) execute(w appendWork) error {
 		d.hard.Bindings = maps.Clone(d.hard.Bindings)
 		d.hard.Bindings[w.bind.raftID] = w.bind.dir
 		return nil
-	}
-	if w.truncateTo != nil {
-		d.commit, d.hard.Commit = w.truncateTo.index, w.truncateTo.index
-		d.dirty = true
-		return d.truncate(w.truncateTo.endOffset)
 	}
 	m := w.msg
 	if m.Term != nil {
@@ -88,8 +83,7 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 		if d.buf, err = appendStored(d.buf, e, base); err != nil {
 			return fmt.Errorf("BUG: %w", err)
 		}
-		_, records := mustMeasure(e)
-		base += int64(records)
+		base += int64(mustHeader(e).Count)
 		d.conf = d.conf || e.GetType() == raftpb.EntryConfChangeV2
 	}
 	d.dirty = true
@@ -167,7 +161,7 @@ func (d *disk) saveHardAt(syncedOffset int64) error {
 
 // differs reports whether something has changed that must not be forgotten.
 func (h *hardState) differs(saved *hardState) bool {
-	return h.Term != saved.Term || h.Vote != saved.Vote || h.Lost != saved.Lost ||
+	return h.Term != saved.Term || h.Vote != saved.Vote || h.Lost != saved.Lost || h.Replicated != saved.Replicated ||
 		!maps.Equal(h.Bindings, saved.Bindings)
 }
 

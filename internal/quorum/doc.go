@@ -8,7 +8,8 @@
 // epoch = the entry's term. No entry counts as stored, and no other voter gets a response,
 // before the entry, the term and the vote are on disk. A conflicting tail is truncated at an
 // entry's boundary and never below what is committed. A disk that has lost a term, a vote or
-// an acknowledged entry never votes again. A leader whose disk does not respond gives up its
+// an acknowledged entry does not vote until it has caught up again, and logs of different
+// histories are never merged. A leader whose disk does not respond gives up its
 // term, and nobody stands for election with such a disk. Snapshots are verified before they
 // get their name, and the log is deleted only below the older of two.
 //
@@ -16,7 +17,7 @@
 // calls raft locks it and collects what raft wants done. Messages, callbacks and file I/O
 // follow after the mutex is unlocked; the exception are reads of old entries, which raft's
 // core does itself, with a short time limit. One goroutine writes and syncs the log, one per
-// observer reads it, and one fetches a snapshot when that is needed. A leader without
+// observer reads it, one surveys the other controllers, and one fetches a snapshot when that is needed. A leader without
 // followers has no ticking timer.
 //
 // It does not know what a topic is, opens no connections (Transport does), decides nothing

@@ -65,6 +65,7 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 	}
 	if rd.SoftState != nil {
 		q.lead, q.state = rd.SoftState.Lead, rd.SoftState.RaftState
+		q.survey.holding = q.survey.holding && q.lead == 0
 		q.noteStateLocked()
 	}
 	q.leadershipLocked()
@@ -109,8 +110,8 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 	}
 	base := q.table.end
 	for _, e := range entries {
-		size, records := mustMeasure(e)
-		q.table.append(e, size, records)
+		h := mustHeader(e)
+		q.table.append(e, h.Size(), h.Count, h.CRC)
 	}
 	q.noteRecordsLocked(q.table.end - base)
 	return base

@@ -111,11 +111,11 @@ func storedEntry(index uint64, h batch.Header, raw []byte) (*raftpb.Entry, error
 // confChangeBatch stores a configuration change as Kafka's voters record, with the change
 // itself in a tag.
 func confChangeBatch(data []byte) ([]byte, error) {
-	_, ms, err := parseConfChange(data)
+	change, err := parseConfChange(data)
 	if err != nil {
 		return nil, err
 	}
-	value := ms.votersRecord().Append(nil, 0)
+	value := change.members.votersRecord().Append(nil, 0)
 	return batch.BuildControl(batch.ControlKRaftVoters, appendTag(value, data), batch.NoTimestamp), nil
 }
 
@@ -148,20 +148,26 @@ func confChangeData(raw []byte) ([]byte, error) {
 	return data, err
 }
 
-// parseConfChange decodes a change and the configuration that results from it.
-func parseConfChange(data []byte) (*raftpb.ConfChangeV2, members, error) {
+// confChange is a decoded configuration change and the configuration that results from it.
+type confChange struct {
+	step    *raftpb.ConfChangeSingle
+	members members
+	mode    Mode
+}
+
+func parseConfChange(data []byte) (confChange, error) {
 	cc := &raftpb.ConfChangeV2{}
 	if err := proto.Unmarshal(data, cc); err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", errEntry, err)
+		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
 	}
 	if _, joint := cc.EnterJoint(); joint || len(cc.GetChanges()) != 1 || cc.GetChanges()[0].GetNodeId() == 0 {
-		return nil, nil, fmt.Errorf("%w: a change of %d controllers at once", errEntry, len(cc.GetChanges()))
+		return confChange{}, fmt.Errorf("%w: a change of %d controllers at once", errEntry, len(cc.GetChanges()))
 	}
-	ms, err := decodeMembers(cc.GetContext())
+	ms, mode, err := decodeConfig(cc.GetContext())
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", errEntry, err)
+		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
 	}
-	return cc, ms, nil
+	return confChange{cc.GetChanges()[0], ms, mode}, nil
 }
 
 // soleRecord returns key and value of a batch's only record.
@@ -213,9 +219,8 @@ func findTag(record []byte, at int) ([]byte, error) {
 	return nil, fmt.Errorf("%w: raft's tag is missing", errEntry)
 }
 
-// mustMeasure returns the size of an entry's batch and its number of records. The entry has
-// been checked before.
-func mustMeasure(e *raftpb.Entry) (size int, records int32) {
+// mustHeader returns the header of an entry's batch. The entry has been checked before.
+func mustHeader(e *raftpb.Entry) batch.Header {
 	b, err := entryBatch(e)
 	if err != nil {
 		panic("BUG: an unchecked entry reached the log: " + err.Error())
@@ -224,5 +229,5 @@ func mustMeasure(e *raftpb.Entry) (size int, records int32) {
 	if err != nil {
 		panic("BUG: an unchecked entry reached the log: " + err.Error())
 	}
-	return h.Size(), h.Count
+	return h
 }

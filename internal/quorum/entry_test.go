@@ -24,7 +24,7 @@ func entryOf(index, term uint64, typ raftpb.EntryType, data []byte) *raftpb.Entr
 }
 
 func TestEntriesAreStoredAndReadBack(t *testing.T) {
-	change := confChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
+	change := encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
 	for name, e := range map[string]*raftpb.Entry{
 		"data":   entryOf(7, 3, raftpb.EntryNormal, dataBatch("a", "b")),
 		"empty":  entryOf(8, 3, raftpb.EntryNormal, nil),
@@ -64,7 +64,7 @@ func TestStoredEntriesAreKafkas(t *testing.T) {
 	if rec, _, err := wire.DecodeMetadataRecord(value); err != nil || rec.RecordType() != (&wire.NoOpRecord{}).RecordType() {
 		t.Fatalf("an empty entry is %v (%v)", rec, err)
 	}
-	raw, err := confChangeBatch(confChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3)))
+	raw, err := confChangeBatch(encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestBadEntriesAreRefused(t *testing.T) {
 	flipped := dataBatch("a")
 	flipped[len(flipped)-1] ^= 1
 	two := append(dataBatch("a"), dataBatch("b")...)
-	change := confChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
+	change := encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
 	for name, e := range map[string]*raftpb.Entry{
 		"term 0":            entryOf(1, 0, raftpb.EntryNormal, dataBatch("a")),
 		"term too large":    entryOf(1, maxTerm+1, raftpb.EntryNormal, dataBatch("a")),
@@ -104,7 +104,7 @@ func TestBadEntriesAreRefused(t *testing.T) {
 
 // The next voter would store a voters record of another change differently.
 func TestForeignVotersRecordIsRefused(t *testing.T) {
-	change := confChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
+	change := encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
 	value := testMembers(2).votersRecord().Append(nil, 0)
 	raw := batch.BuildControl(batch.ControlKRaftVoters, appendTag(value, change), batch.NoTimestamp)
 	if _, err := confChangeData(raw); err == nil {
@@ -116,7 +116,7 @@ func TestForeignVotersRecordIsRefused(t *testing.T) {
 }
 
 func FuzzStoredEntry(f *testing.F) {
-	change, err := confChangeBatch(confChange(f, raftpb.ConfChangeAddNode, 4, testMembers(3)))
+	change, err := confChangeBatch(encodeChange(f, raftpb.ConfChangeAddNode, 4, testMembers(3)))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -135,8 +135,8 @@ func FuzzStoredEntry(f *testing.F) {
 		if e.Term = new(uint64(1)); checkEntry(e) != nil {
 			return
 		}
-		if size, records := mustMeasure(e); size < batch.HeaderSize || records < 1 {
-			t.Fatalf("%d bytes, %d records", size, records)
+		if h := mustHeader(e); h.Size() < batch.HeaderSize || h.Count < 1 {
+			t.Fatalf("%d bytes, %d records", h.Size(), h.Count)
 		}
 	})
 }

@@ -83,7 +83,7 @@ func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, 
 		q.mu.Lock()
 		md := f.msg.GetSnapshot().GetMetadata()
 		q.mu.Unlock()
-		err = checkFetched(&header, q.opts.configured(header.Members), md)
+		err = checkFetched(&header, q.opts.effective(header.Members, header.Mode), md)
 	}
 	return &header, err
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -23,9 +24,13 @@ const (
 	hardStateOverhead = len(hardStateMagic) + 2 + 4 + 4 // magic, version, length, checksum
 	maxHardStateBytes = 1 << 20
 	maxBindings       = 10_000
+	// replicatedKey is the raft id under which Replicated is stored among the bindings. No member has it, and earlier
+	// releases keep the pair without using it.
+	replicatedKey = 0
 )
 
-var errHardState = errors.New("damaged raft-state file")
+// ErrDamagedState means that the file with the term and the vote cannot be decoded.
+var ErrDamagedState = errors.New("damaged raft-state file")
 
 // ErrNewerFormat means that a newer release wrote the files. They are left unchanged.
 var ErrNewerFormat = errors.New("a newer release has written this")
@@ -48,9 +53,11 @@ type hardState struct {
 	// RestartOffset is not 0 while the log is being emptied to start at the snapshot that ends
 	// there.
 	RestartOffset int64
-	// Lost is set when this disk has lost entries that it had acknowledged. It never votes again
-	// with this identity.
+	// Lost is set when this disk may lack entries or votes that the controller once had. The controller does not vote
+	// until the leader has readmitted it; see rejoin.go.
 	Lost bool
+	// Replicated is an index up to which every member is known to have stored the log.
+	Replicated uint64
 	// Bindings are the directories from which the other members' identities were first seen, by
 	// raft id.
 	Bindings map[uint64]wire.UUID
@@ -65,14 +72,16 @@ func (h *hardState) encode() []byte {
 		body = binary.BigEndian.AppendUint64(body, v)
 	}
 	body = wire.AppendBool(body, h.Lost)
-	body = binary.BigEndian.AppendUint32(body, uint32(len(h.Bindings)))
-	ids := make([]uint64, 0, len(h.Bindings))
-	for id := range h.Bindings {
-		ids = append(ids, id)
+	pairs := map[uint64]wire.UUID{}
+	maps.Copy(pairs, h.Bindings)
+	if h.Replicated > 0 {
+		var value wire.UUID
+		binary.BigEndian.PutUint64(value[:], h.Replicated)
+		pairs[replicatedKey] = value
 	}
-	slices.Sort(ids)
-	for _, id := range ids {
-		dir := h.Bindings[id]
+	body = binary.BigEndian.AppendUint32(body, uint32(len(pairs)))
+	for _, id := range slices.Sorted(maps.Keys(pairs)) {
+		dir := pairs[id]
 		body = append(binary.BigEndian.AppendUint64(body, id), dir[:]...)
 	}
 	b := append(make([]byte, 0, hardStateOverhead+len(body)), hardStateMagic...)
@@ -89,16 +98,16 @@ func decodeHardState(b []byte) (hardState, error) {
 	var h hardState
 	head := len(hardStateMagic) + 2 + 4
 	if len(b) < hardStateOverhead || string(b[:len(hardStateMagic)]) != hardStateMagic {
-		return h, fmt.Errorf("%w: no such format", errHardState)
+		return h, fmt.Errorf("%w: no such format", ErrDamagedState)
 	}
 	if crc32.Checksum(b[:len(b)-4], castagnoli()) != binary.BigEndian.Uint32(b[len(b)-4:]) {
-		return h, fmt.Errorf("%w: checksum", errHardState)
+		return h, fmt.Errorf("%w: checksum", ErrDamagedState)
 	}
 	if v := binary.BigEndian.Uint16(b[len(hardStateMagic):]); v != hardStateVersion {
 		return h, newerFormat("raft-state", int(v), hardStateVersion)
 	}
 	if n := binary.BigEndian.Uint32(b[head-4:]); int64(n) != int64(len(b)-hardStateOverhead) {
-		return h, fmt.Errorf("%w: length", errHardState)
+		return h, fmt.Errorf("%w: length", ErrDamagedState)
 	}
 	return decodeHardStateBody(b[head : len(b)-4])
 }
@@ -109,16 +118,19 @@ func decodeHardStateBody(body []byte) (hardState, error) {
 	h.Term, h.Vote, h.Commit = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
 	h.SyncedOffset, h.RestartOffset, h.Lost = r.Int64(), r.Int64(), r.Bool()
 	n := r.Uint32()
-	if r.Err() != nil || n > maxBindings || int(n)*24 != r.Remaining() {
-		return hardState{}, fmt.Errorf("%w: body", errHardState)
+	if r.Err() != nil || n > maxBindings+1 || int(n)*24 != r.Remaining() {
+		return hardState{}, fmt.Errorf("%w: body", ErrDamagedState)
 	}
 	if h.Term > maxTerm || h.SyncedOffset < 0 || h.RestartOffset < 0 {
-		return hardState{}, fmt.Errorf("%w: term %d, offsets %d, %d", errHardState, h.Term, h.SyncedOffset, h.RestartOffset)
+		return hardState{}, fmt.Errorf("%w: term %d, offsets %d, %d", ErrDamagedState, h.Term, h.SyncedOffset, h.RestartOffset)
 	}
 	h.Bindings = make(map[uint64]wire.UUID, n)
 	for range n {
 		h.Bindings[uint64(r.Int64())] = r.UUID()
 	}
+	value := h.Bindings[replicatedKey]
+	h.Replicated = binary.BigEndian.Uint64(value[:])
+	delete(h.Bindings, replicatedKey)
 	return h, nil
 }
 

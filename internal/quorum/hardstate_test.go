@@ -63,7 +63,7 @@ func TestDamagedHardStateIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if _, _, err := loadHardState(fs, "."); !errors.Is(err, errHardState) {
+	if _, _, err := loadHardState(fs, "."); !errors.Is(err, ErrDamagedState) {
 		t.Fatalf("an empty file gives %v", err)
 	}
 }

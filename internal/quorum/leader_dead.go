@@ -55,7 +55,7 @@ func (q *Quorum) standAfter(d time.Duration, tries int) {
 	q.opts.Clock.AfterFunc(d, func() {
 		again := false
 		_ = q.drive(func() error {
-			if again = q.lead == 0 && !q.holding && q.state != raft.StateLeader; again && q.answersLocked() {
+			if again = q.lead == 0 && q.mayCampaignLocked() && q.state != raft.StateLeader; again && q.answersLocked() {
 				return q.rn.Campaign()
 			}
 			return nil

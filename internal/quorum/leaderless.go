@@ -33,6 +33,6 @@ func (q *Quorum) logLeaderlessLocked() {
 	}
 	slices.Sort(missing)
 	q.log.Warn("The metadata quorum has no leader, so no topic is created and no partition gets a leader: "+
-		"most of its controllers have to be there",
+		"start a majority of its controllers. If their disks are lost, see brolga quorum recover --help",
 		"controllers", q.members.nodes(false), "notReached", missing, "for", now.Sub(m.electionBegan).Round(time.Second).String())
 }

@@ -15,12 +15,7 @@ func TestLogTellsWhoIsMissing(t *testing.T) {
 		c := newCluster(t, 3, 7)
 		c.tune = func(o *Options) { o.Logger = slog.New(slog.NewTextHandler(&out, nil)) }
 		c.start(c.ids[0])
-		n := c.nodes[c.ids[0]]
-		for range 3 {
-			time.Sleep(9 * time.Second)
-			n.q.Unreachable(c.ids[1])
-			n.q.Unreachable(c.ids[2])
-		}
+		time.Sleep(27 * time.Second)
 		synctest.Wait()
 		if got := out.String(); strings.Count(got, "has no leader") != 1 || !strings.Contains(got, `controllers="[1 2 3]" notReached="[2 3]"`) {
 			t.Errorf("%s", got)

@@ -267,7 +267,7 @@ func FuzzStep(f *testing.F) {
 	app := base(raftpb.MsgApp)
 	app.Entries = []*raftpb.Entry{
 		entryOf(2, 5, raftpb.EntryNormal, dataBatch("x")), entryOf(3, 5, raftpb.EntryNormal, nil),
-		entryOf(4, 5, raftpb.EntryConfChangeV2, confChange(f, raftpb.ConfChangeUpdateNode, 3, testMembers(3))),
+		entryOf(4, 5, raftpb.EntryConfChangeV2, encodeChange(f, raftpb.ConfChangeUpdateNode, 3, testMembers(3))),
 	}
 	add(app)
 	first := base(raftpb.MsgApp)

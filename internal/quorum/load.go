@@ -16,8 +16,8 @@ type loaded struct {
 	hard      hardState
 	snapshots []snapshotHeader // oldest first
 	applied   uint64           // index of the newest snapshot, or 0
-	members   members          // at applied
-	recorded  members          // the controllers that keep the log according to its newest record, or nil
+	// recorded is the newest configuration on disk, committed or not. Its members are nil if there is none.
+	recorded confChange
 }
 
 // loader opens the metadata directory.
@@ -27,7 +27,7 @@ type loader struct {
 	found bool             // a hard state exists
 	snaps []snapshotHeader // usable ones, oldest first, at most keptSnapshots
 	// recorded is the newest configuration change in the log.
-	recorded members
+	recorded confChange
 }
 
 // openDisk opens the metadata directory and repairs what a crash may leave behind. It refuses
@@ -88,18 +88,21 @@ func (l *loader) loadHard() error {
 		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
 	case !found:
 		h.RaftID, h.DirectoryID = l.o.RaftID, l.o.DirectoryID
-	case h.Lost && l.o.Source == nil: // an observer has promised nothing
+	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has promised nothing
 		return ErrLostEntries
 	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
 		return fmt.Errorf(
-			"%s belongs to controller %s with the metadata directory %v, and this node is controller %d with the metadata directory %v: "+
+			"%w: %s belongs to controller %s with the metadata directory %v, and this node is controller %d with the metadata directory %v: "+
 				"the metadata directory was copied or its meta.properties changed",
-			filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
+			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
 	}
 	l.found = found
 	l.d.saved, l.d.hard = h, h
 	return nil
 }
+
+// ErrOtherOwner means that the metadata log was written by another node, or under another directory id.
+var ErrOtherOwner = errors.New("the metadata log is not this node's")
 
 // ErrApacheKafka means that a node of Apache Kafka wrote the metadata directory.
 var ErrApacheKafka = errors.New("this is the data of an Apache Kafka node, which cannot be taken over: " +
@@ -259,12 +262,12 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 	if end := l.d.log.EndOffset(); end < h.SyncedOffset {
 		return nil, fmt.Errorf("%w: the log ends at offset %d and was on disk up to %d", ErrLostEntries, end, h.SyncedOffset)
 	}
-	st := &loaded{table: t, snapshots: l.snaps, members: l.o.Voters}
+	st := &loaded{table: t, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {
-		st.applied, st.members = l.snaps[n-1].Index, l.snaps[n-1].Members
-		st.recorded = st.members
+		newest := l.snaps[n-1]
+		st.applied, st.recorded = newest.Index, confChange{members: newest.Members, mode: newest.Mode}
 	}
-	if l.recorded != nil { // the log has been read at least from the second-newest snapshot on
+	if l.recorded.members != nil { // the log has been read at least from the second-newest snapshot on
 		st.recorded = l.recorded
 	}
 	h.Commit = max(h.Commit, st.applied)

@@ -16,8 +16,10 @@ import (
 const (
 	// maxMembers limits what is decoded; a quorum has 1 to 9 controllers.
 	maxMembers = 1000
-	// memberVersion is the version of our encoding of members.
+	// memberVersion is the version of the encoding of a member list, and configVersion that of a list with a Mode. Earlier
+	// releases reject configVersion, so it is only written after an explicit command or in a new dynamic quorum.
 	memberVersion = 1
+	configVersion = 2
 )
 
 // Endpoint is one listener of a controller.
@@ -42,6 +44,20 @@ type Member struct {
 	Learner   bool
 	Endpoints []Endpoint
 }
+
+// Vacant reports whether m is the place of a voter that was lost in a recovery and has not returned yet.
+func (m Member) Vacant() bool { return m.Learner && m.DirectoryID.IsZero() }
+
+// Mode records the explicit commands that have been applied to a quorum. Both fields only ever grow.
+type Mode struct {
+	// Dynamic means kraft.version 1: voters are added and removed by requests (KIP-853).
+	Dynamic bool
+	// Recoveries counts the runs of Recover in this history.
+	Recoveries uint32
+}
+
+// Explicit reports whether the stored membership overrides controller.quorum.voters.
+func (m Mode) Explicit() bool { return m != Mode{} }
 
 // InitialRaftID returns the raft id of a voter of the initial configuration.
 func InitialRaftID(nodeID int32) uint64 { return uint64(nodeID) + 1 }
@@ -69,6 +85,31 @@ func (ms members) find(raftID uint64) *Member {
 		}
 	}
 	return nil
+}
+
+// ofNode returns the member with that node id, or nil.
+func (ms members) ofNode(nodeID int32) *Member {
+	for i := range ms {
+		if ms[i].NodeID == nodeID {
+			return &ms[i]
+		}
+	}
+	return nil
+}
+
+// NodeIDs returns the sorted node ids of all members, including learners.
+func NodeIDs(ms []Member) []int32 {
+	ids := make([]int32, len(ms))
+	for i, m := range ms {
+		ids[i] = m.NodeID
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+// hasJoined reports whether a member was added at run time. Earlier releases did not record Mode.Dynamic.
+func (ms members) hasJoined() bool {
+	return slices.ContainsFunc(ms, func(m Member) bool { return m.RaftID >= firstJoined })
 }
 
 // voters returns the number of members with a vote.
@@ -107,7 +148,7 @@ func sortedConf(cs *raftpb.ConfState) *raftpb.ConfState {
 func (ms members) with(m Member) members {
 	out := ms.without(m.RaftID)
 	out = append(out, m)
-	slices.SortFunc(out, func(a, b Member) int { return cmp.Compare(a.RaftID, b.RaftID) })
+	slices.SortFunc(out, byRaftID)
 	return out
 }
 
@@ -174,11 +215,32 @@ func (ms members) append(dst []byte) []byte {
 	return dst
 }
 
+// appendConfig appends the members and the mode, in the oldest encoding that can express them.
+func appendConfig(dst []byte, ms members, mode Mode) []byte {
+	if mode.Explicit() {
+		dst = wire.AppendInt32(wire.AppendBool(append(dst, configVersion), mode.Dynamic), int32(mode.Recoveries))
+	}
+	return ms.append(dst)
+}
+
+// decodeConfig is the reverse of appendConfig.
+func decodeConfig(b []byte) (ms members, mode Mode, err error) {
+	if len(b) > 0 && b[0] == configVersion {
+		r := wire.NewReader(b[1:])
+		if mode = (Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()}); r.Err() != nil {
+			return nil, mode, fmt.Errorf("mode of the quorum: %w", r.Err())
+		}
+		b = r.Rest()
+	}
+	ms, err = decodeMembers(b)
+	return ms, mode, err
+}
+
 // decodeMembers is the reverse of append.
 func decodeMembers(b []byte) (members, error) {
 	r := wire.NewReader(b)
 	if v := r.Int8(); r.Err() == nil && v != memberVersion {
-		return nil, newerFormat("a list of controllers", int(v), memberVersion)
+		return nil, newerFormat("a list of controllers", int(v), configVersion)
 	}
 	n := r.UVarint()
 	if r.Err() == nil && (n > maxMembers || int(n) > r.Remaining()/30) {
@@ -214,3 +276,5 @@ func decodeMember(r *wire.Reader) Member {
 	}
 	return m
 }
+
+func byRaftID(a, b Member) int { return cmp.Compare(a.RaftID, b.RaftID) }

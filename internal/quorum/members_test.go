@@ -25,8 +25,8 @@ func testMembers(n int) members {
 	return ms
 }
 
-// confChange encodes a change of the members to ms.
-func confChange(t testing.TB, typ raftpb.ConfChangeType, raftID uint64, ms members) []byte {
+// encodeChange encodes a change of the members to ms.
+func encodeChange(t testing.TB, typ raftpb.ConfChangeType, raftID uint64, ms members) []byte {
 	t.Helper()
 	data, err := proto.Marshal(&raftpb.ConfChangeV2{
 		Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}},

@@ -12,10 +12,6 @@ import (
 // that it fetches from the controllers (KIP-595). Everything in its log is
 // committed, so nothing of it is ever cut off.
 
-// ErrDiverged means that an observer had records that the controllers never committed. Its
-// copy was deleted, and the next start fetches a new one.
-var ErrDiverged = errors.New("the local copy of the metadata log differs from the controllers' and was deleted")
-
 const (
 	minMirrorPause = 20 * time.Millisecond
 	maxMirrorPause = 500 * time.Millisecond
@@ -53,12 +49,11 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 		return err
 	}
 	if h.IsControl() {
-		_, ms, err := parseConfChange(e.GetData())
+		change, err := parseConfChange(e.GetData())
 		if err != nil {
 			return err
 		}
-		q.members = ms
-		q.history = append(q.history, confAt{index: index, members: ms})
+		q.setConfLocked(index, change.members, change.mode)
 	}
 	q.applied, q.high = index, h.NextOffset()
 	q.unsnapped += int64(len(raw))
@@ -92,25 +87,28 @@ func (q *Quorum) runMirror() {
 
 // mirrorFailed reports whether the observer has to stop, and logs the reason.
 func (q *Quorum) mirrorFailed(err error) bool {
-	var storage mirrorError
-	if !errors.Is(err, ErrDiverged) && !errors.As(err, &storage) {
+	var fatal mirrorError
+	if !errors.As(err, &fatal) {
 		return false
 	}
 	if q.isStopped() {
 		return true
 	}
-	q.log.Error("the metadata log cannot be observed any more", "err", err)
 	q.fail(fmt.Errorf("metadata log: %w", err))
 	return true
 }
 
-// mirrorError is an error of this node's own storage.
+// mirrorError is an error that stops the observer.
 type mirrorError struct{ error }
 
 func (e mirrorError) Unwrap() error { return e.error }
 
 // mirrorOnce sends one fetch and processes the response.
 func (q *Quorum) mirrorOnce() error {
+	if err := q.verifySource(); err != nil {
+		q.noteLeader(-1, 0)
+		return err
+	}
 	q.mu.Lock()
 	offset := q.table.end
 	term, _ := q.table.term(q.table.lastIndex())
@@ -120,13 +118,11 @@ func (q *Quorum) mirrorOnce() error {
 		q.noteLeader(-1, 0)
 		return err
 	}
+	if f.Diverged {
+		return mirrorError{fmt.Errorf("%w: the controllers have not committed this node's record at offset %d", ErrDiverged, offset-1)}
+	}
 	q.noteLeader(f.LeaderID, f.LeaderEpoch)
 	switch {
-	case f.Diverged:
-		if err := q.wipe(); err != nil {
-			return mirrorError{err}
-		}
-		return ErrDiverged
 	case f.Snapshot != nil:
 		return q.mirrorSnapshot(*f.Snapshot)
 	case len(f.Batches) > 0:
@@ -141,13 +137,51 @@ func (q *Quorum) mirrorOnce() error {
 	return nil
 }
 
+// verifySource compares this observer's log with that of the controller that the source is about to fetch from. The
+// observer follows a quorum that has been recovered, and deletes its own copy for that.
+func (q *Quorum) verifySource() error {
+	q.mu.Lock()
+	query := q.queryLocked()
+	q.mu.Unlock()
+	err := q.opts.Source.Verify(query, func(peer PeerState) error {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		if err := q.compareLocked(&peer); err != nil {
+			return err
+		}
+		if peer.Detailed && peer.LastIndex < max(q.table.lastIndex(), 1) {
+			return errBehind // nothing shows yet that its log will continue this one
+		}
+		if q.hard.Term > 0 {
+			return nil // it has been part of the cluster, so an outdated list of voters does not matter
+		}
+		return q.compareVotersLocked(&peer)
+	})
+	switch {
+	case errors.Is(err, ErrSuperseded):
+		if err := q.wipe(); err != nil {
+			return mirrorError{err}
+		}
+		return mirrorError{ErrCopyDeleted}
+	case errors.Is(err, ErrNoSource):
+		return mirrorError{err}
+	}
+	return err
+}
+
 func (q *Quorum) endOffset() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.table.end
 }
 
-var errNoLeader = errors.New("no active controller is known")
+var (
+	// ErrCopyDeleted means that an observer has deleted its copy of the log because the quorum was recovered. The node has
+	// to restart, and then fetches the recovered log.
+	ErrCopyDeleted = errors.New("the quorum has been recovered, so the local copy of its old log was deleted")
+	errNoLeader    = errors.New("no active controller is known")
+	errBehind      = errors.New("the controller's log is behind this node's")
+)
 
 // noteLeader records the leader, as reported to this observer.
 func (q *Quorum) noteLeader(nodeID, epoch int32) {
@@ -215,7 +249,7 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []ref, end int64, err error) {
 		if _, err := storedEntry(1, h, b); err != nil {
 			return err
 		}
-		refs = append(refs, ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch})
+		refs = append(refs, ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC})
 		end, term = h.NextOffset(), uint64(h.PartitionLeaderEpoch)
 		return nil
 	})
@@ -241,8 +275,8 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 	q.mu.Lock()
 	q.hard.reach(uint64(id.Epoch))
 	q.table = newEntryTable(header.position())
-	q.members = header.Members
-	q.history = []confAt{{index: header.Index, members: header.Members}}
+	q.history = nil
+	q.setConfLocked(header.Index, header.Members, header.Mode)
 	q.mu.Unlock()
 	q.disk.hard.reach(uint64(id.Epoch))
 	if err := q.disk.restart(id); err != nil {

@@ -2,11 +2,13 @@ package quorum
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // linkSource lets an observer fetch from a test's controllers, trying one after the other.
@@ -36,6 +38,22 @@ func (s *linkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 
 func (s *linkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
 	return s.from.q.ReadSnapshot(id, position, min(maxBytes, 1000))
+}
+
+// Verify checks the leader, and treats its verdict as that of all controllers.
+func (s *linkSource) Verify(query Query, check func(PeerState) error) error {
+	s.c.net.mu.Lock()
+	nodes := slices.Collect(maps.Values(s.c.net.nodes))
+	s.c.net.mu.Unlock()
+	for _, n := range nodes {
+		encoded, _ := n.q.HandleQuery(&wire.RaftMessagesRequest{NodeId: 20, Context: query.encode()})
+		if state, _ := decodePeerState(encoded); state.Active {
+			if err := check(state); errors.Is(err, ErrDiverged) {
+				return errors.Join(ErrNoSource, err)
+			}
+		}
+	}
+	return nil
 }
 
 func (s *linkSource) Close() { close(s.closed) }
@@ -137,35 +155,38 @@ func TestObserverTakesSnapshots(t *testing.T) {
 	})
 }
 
-// TestObserverOfAnotherLogGivesItsCopyUp: its copy, which does not belong to this log, is
-// deleted.
-func TestObserverOfAnotherLogGivesItsCopyUp(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
-		leader, epoch := c.leader()
-		leader.fill(epoch, 0, 40)
-		disk := vfs.NewMem()
-		ob := c.observer(disk)
-		c.awaitMirror(ob, leader)
-		ob.close()
-		for _, id := range c.ids { // all controllers lose everything
-			c.stop(id)
-			c.disks[id] = vfs.NewMem()
-		}
-		for _, id := range c.ids {
-			c.start(id)
-		}
-		leader, epoch = c.leader()
-		leader.fill(epoch, 1000, 7)
-		for range 45 {
-			leader.fill(epoch, 2000, 1)
-		}
-		ob = c.observer(disk)
-		time.Sleep(5 * time.Second)
-		if !errors.Is(ob.failure(), ErrDiverged) {
-			t.Fatalf("the observer ended with %v", ob.failure())
-		}
-		c.awaitMirror(c.observer(disk), leader)
-	})
+// An observer's copy may be the only one that is left, so it stops instead of following another log.
+func TestObserverOfAnotherLogStops(t *testing.T) {
+	for name, entries := range map[string]int{"shorter": 0, "longer": 60} {
+		t.Run(name, func(t *testing.T) {
+			trio(t, func(t *testing.T, c *cluster) {
+				leader, epoch := c.leader()
+				leader.fill(epoch, 0, 40)
+				disk := vfs.NewMem()
+				ob := c.observer(disk)
+				c.awaitMirror(ob, leader)
+				want := ob.values()
+				ob.close()
+				for _, id := range c.ids { // all controllers lose everything
+					c.stop(id)
+					c.disks[id] = vfs.NewMem()
+				}
+				for _, id := range c.ids {
+					c.start(id)
+				}
+				leader, epoch = c.leader()
+				for range entries {
+					leader.fill(epoch, 2000, 1)
+				}
+				ob = c.observer(disk)
+				time.Sleep(5 * time.Second)
+				if !errors.Is(ob.failure(), ErrDiverged) {
+					t.Fatalf("the observer ended with %v", ob.failure())
+				}
+				expect(t, ob.values(), want)
+			})
+		})
+	}
 }
 
 // badSource returns invalid data.

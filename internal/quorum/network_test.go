@@ -72,6 +72,26 @@ func (l *link) FetchSnapshot(from uint64, id SnapshotID, position int64, maxByte
 	return n.q.ReadSnapshot(id, position, min(maxBytes, 1000))
 }
 
+// Query implements Peers.
+func (l *link) Query(to uint64, query Query) (PeerState, error) {
+	time.Sleep(l.net.latency())
+	l.net.mu.Lock()
+	self, n := l.net.nodes[l.self], l.net.nodes[to]
+	down := l.dead.Load() || l.net.cut[[2]uint64{l.self, to}] || l.net.cut[[2]uint64{to, l.self}]
+	l.net.mu.Unlock()
+	if self == nil || n == nil || down {
+		return PeerState{}, errUnreachable
+	}
+	state, err := n.q.HandleQuery(&wire.RaftMessagesRequest{NodeId: self.opts.NodeID, DirectoryId: l.dir, Context: query.encode()})
+	if err != nil {
+		return PeerState{}, err
+	}
+	return decodePeerState(state)
+}
+
+// CloseQueries implements Peers.
+func (l *link) CloseQueries() {}
+
 func (w *network) latency() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -92,13 +112,21 @@ func (w *network) copies(m *raftpb.Message) int {
 
 func (w *network) deliver(from wire.UUID, m *raftpb.Message) {
 	w.mu.Lock()
-	n, spy := w.nodes[m.GetTo()], w.spy
+	sender, n, spy := w.nodes[m.GetFrom()], w.nodes[m.GetTo()], w.spy
 	w.mu.Unlock()
 	if spy != nil {
 		spy(m)
 	}
-	if n != nil {
-		n.q.Step(from, m) // rejected messages are lost
+	if n == nil {
+		return
+	}
+	encoded, _ := proto.Marshal(m)
+	req := &wire.RaftMessagesRequest{DirectoryId: from, Messages: [][]byte{encoded}}
+	if sender != nil && sender.opts.DirectoryID == from {
+		req.Context = sender.q.Envelope(m.GetTo()).encode()
+	}
+	if err := n.q.Receive(req); err != nil && sender != nil && !errors.Is(err, ErrStarting) { // rejected messages are lost
+		sender.q.RequestSurvey()
 	}
 }
 
@@ -133,10 +161,13 @@ type cluster struct {
 	nodes map[uint64]*node // running ones
 	// tune changes the options of every controller that is started.
 	tune func(o *Options)
+	// dirs are the directory ids of controllers whose disk was replaced.
+	dirs map[uint64]wire.UUID
 }
 
 func newCluster(t testing.TB, size int, seed uint64) *cluster {
-	c := &cluster{t: t, net: newNetwork(seed), disks: map[uint64]*vfs.Mem{}, nodes: map[uint64]*node{}}
+	c := &cluster{t: t, net: newNetwork(seed), disks: map[uint64]*vfs.Mem{}, nodes: map[uint64]*node{},
+		dirs: map[uint64]wire.UUID{}}
 	for i := 1; i <= size; i++ {
 		id := InitialRaftID(int32(i))
 		c.ids = append(c.ids, id)
@@ -163,7 +194,11 @@ func (c *cluster) options(id uint64) Options {
 	}
 	o := Options{FS: c.disks[id], Dir: metadataDir, NodeID: nodeID, DirectoryID: testDir(byte(nodeID)),
 		Voters: voters, Logger: quiet(c.t).With("node", nodeID)}
-	o.Transport = &link{net: c.net, self: id, dir: o.DirectoryID}
+	if dir, ok := c.dirs[id]; ok {
+		o.DirectoryID = dir
+	}
+	l := &link{net: c.net, self: id, dir: o.DirectoryID}
+	o.Transport, o.Peers = l, l
 	if c.tune != nil {
 		c.tune(&o)
 	}

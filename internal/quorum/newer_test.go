@@ -38,7 +38,7 @@ func TestNewerFormatIsLeftAlone(t *testing.T) {
 			t.Errorf("the file has changed (%v)", err)
 		}
 	})
-	if _, err := decodeMembers([]byte{memberVersion + 1}); !errors.Is(err, ErrNewerFormat) {
+	if _, _, err := decodeConfig([]byte{configVersion + 1}); !errors.Is(err, ErrNewerFormat) {
 		t.Errorf("a list of controllers: %v", err)
 	}
 }

@@ -1,7 +1,6 @@
 package quorum
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -56,12 +55,15 @@ type Options struct {
 	// log and the snapshots contain none. nil means that this node is the only voter.
 	Voters []Member
 
-	// Fixed makes Voters the quorum whatever the log says, as with Kafka's
-	// controller.quorum.voters: changing the configuration changes the quorum.
-	Fixed bool
-	// Trivial reports whether a record is one that a cluster writes while it shuts down, so that
-	// nothing is lost with it. nil: no record is.
-	Trivial func(value []byte) bool
+	// Static means that Voters comes from controller.quorum.voters. Voters cannot be added or removed then, unless the log
+	// says that the quorum is dynamic. The caller has checked that Voters has the stored node ids; its endpoints override
+	// the stored ones.
+	Static bool
+	// ClusterID is reported to other nodes and compared with theirs.
+	ClusterID string
+	// Rejoin means that the cluster already has a metadata log although this controller has none, so the controller must
+	// not take part in a first election.
+	Rejoin bool
 
 	// Source makes this node an observer: it takes no part in the quorum and fetches
 	// the committed log from there. Voters may be empty then, Role and Transport nil.
@@ -72,7 +74,10 @@ type Options struct {
 
 	// Transport may be nil if this node is the only member.
 	Transport Transport
-	Role      Role
+	// Peers queries the other controllers. Without it, a controller does not compare its log with theirs, and it cannot
+	// rejoin after it has lost entries.
+	Peers Peers
+	Role  Role
 	// Failed, if not nil, is called once if this node gives up its part in the quorum: after a
 	// failed write, a lost disk or a bug. It must not block.
 	Failed func(err error)
@@ -117,7 +122,7 @@ func (o Options) withDefaults() (Options, error) {
 		o.Voters = []Member{{RaftID: o.RaftID, NodeID: o.NodeID, DirectoryID: o.DirectoryID}}
 	}
 	o.Voters = slices.Clone(o.Voters)
-	slices.SortFunc(o.Voters, func(a, b Member) int { return cmp.Compare(a.RaftID, b.RaftID) })
+	slices.SortFunc(o.Voters, byRaftID)
 	if o.Clock == nil {
 		o.Clock = shard.SystemClock{}
 	}
@@ -167,6 +172,25 @@ func (o *Options) check() error {
 		return errors.New("a quorum of several controllers needs a transport")
 	}
 	return nil
+}
+
+// effective returns the members of the quorum at a position at which the log records ms and mode.
+func (o *Options) effective(ms members, mode Mode) members {
+	if !o.Static || o.Source != nil || mode.Dynamic || ms.hasJoined() {
+		return ms
+	}
+	// Earlier releases let the configuration change the voters, so an old part of the log may name other nodes.
+	obsolete := !mode.Explicit() && !slices.Equal(NodeIDs(ms), NodeIDs(o.Voters))
+	if obsolete {
+		return o.Voters
+	}
+	out := slices.Clone(ms)
+	for i := range out {
+		if configured := members(o.Voters).find(out[i].RaftID); configured != nil {
+			out[i].Endpoints = configured.Endpoints
+		}
+	}
+	return out
 }
 
 // logConfig returns the configuration of the metadata log.

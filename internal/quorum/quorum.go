@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 
 	"github.com/brolga-io/brolga/internal/shard"
@@ -16,9 +15,7 @@ import (
 var (
 	// ErrClosed means that the quorum was closed.
 	ErrClosed = errors.New("the quorum is closed")
-	// ErrLostEntries means that entries, votes or terms that this disk had are gone. The node has
-	// to join again as a new controller with a new directory id, and its old identity has to be
-	// removed from the quorum.
+	// ErrLostEntries means that entries, votes or terms that this disk had are gone.
 	ErrLostEntries = errors.New("this controller's disk has lost entries of the metadata log")
 )
 
@@ -32,25 +29,25 @@ type Quorum struct {
 	work    chan struct{} // capacity 1: the append loop has work
 	stop    chan struct{} // closed to end the append loop
 
-	mu      sync.Mutex
-	rn      *raft.RawNode
-	started bool
-	closing bool  // no more decisions are taken
-	stopped bool  // raft has stopped
-	failed  error // why raft was stopped
-	ticker  shard.Timer
-	ticking bool // the ticker is set
-	table   *entryTable
-	members members // of the last applied configuration
-	history []confAt
-	// recorded are the controllers that keep the log according to its records, left those that are
-	// no longer in the quorum.
-	recorded members
-	left     []Member
-	holding  bool      // still asking the other voters: do not stand for election
-	hard     hardState // as raft knows it; the disk may be behind
-	pending  []appendWork
-	effects  effects
+	mu              sync.Mutex
+	rn              *raft.RawNode
+	started         bool
+	closing         bool  // no more decisions are taken
+	stopped         bool  // raft has stopped
+	failed          error // why raft was stopped
+	ticker          shard.Timer
+	ticking         bool // the ticker is set
+	table           *entryTable
+	members         members // of the last applied configuration
+	mode            Mode    // of the same
+	history         []confAt
+	recorded        bool // the applied log contains a configuration
+	survey          survey
+	admission       admission
+	replicatedSaved replicatedSaved
+	hard            hardState // as raft knows it; the disk may be behind
+	pending         []appendWork
+	effects         effects
 
 	lead uint64 // raft id of the leader, 0 if unknown
 	// leaderNode and leaderEpoch are the last leader that an observer was told.
@@ -92,6 +89,7 @@ type Quorum struct {
 type confAt struct {
 	index   uint64
 	members members
+	mode    Mode
 }
 
 // leadership is what this node knows about the log as the leader of one epoch.
@@ -146,11 +144,11 @@ func (q *Quorum) open() error {
 		return err
 	}
 	q.disk, q.table, q.hard, q.snapshots = d, st.table, st.hard, st.snapshots
-	// Earlier releases could add controllers to a quorum with configured voters: there the log
-	// still decides.
-	o.Fixed = o.Fixed && !slices.ContainsFunc(st.recorded, func(m Member) bool { return m.RaftID >= firstJoined })
-	q.members, q.recorded = o.configured(st.members), st.recorded
-	q.history = []confAt{{index: st.applied, members: q.members}}
+	if n := len(st.snapshots); n > 0 {
+		q.setConfLocked(st.applied, st.snapshots[n-1].Members, st.snapshots[n-1].Mode)
+	} else {
+		q.members, q.history = o.Voters, []confAt{{members: o.Voters}}
+	}
 	q.applied, q.high = st.applied, q.table.endOffset(st.applied)
 	q.stall.stored = q.hard.Term
 	if q.isObserver() {
@@ -161,7 +159,7 @@ func (q *Quorum) open() error {
 		}
 		return nil
 	}
-	q.beginHistory()
+	q.hard.Lost = q.hard.Lost || o.Rejoin
 	if err := q.newRaft(); err != nil {
 		d.close(false)
 		return err
@@ -210,11 +208,10 @@ func (q *Quorum) Start() {
 	q.campaign = q.aloneLocked()
 	q.running.Add(1)
 	q.disk.hard.Bindings = q.hard.Bindings
-	to, roll := q.mustSurveyVoters()
-	if q.holding = roll; roll {
-		q.running.Add(1)
-		go q.runVoterSurvey(to)
+	if q.opts.Rejoin {
+		q.setLostLocked(true)
 	}
+	q.startSurveyLocked()
 	q.mu.Unlock()
 	go q.runAppends()
 	_ = q.drive(func() error {
@@ -222,6 +219,26 @@ func (q *Quorum) Start() {
 		return nil
 	})
 	q.tick(false)
+}
+
+// setConfLocked makes the configuration that the log records at an index the current one.
+func (q *Quorum) setConfLocked(index uint64, ms members, mode Mode) {
+	q.members, q.mode, q.recorded = q.opts.effective(ms, mode), mode, true
+	q.history = append(q.history, confAt{index: index, members: q.members, mode: mode})
+}
+
+// Mode returns the mode of the quorum as far as this node has applied the log. Dynamic is also set for the dynamic
+// quorums of earlier releases, which did not record it.
+func (q *Quorum) Mode() Mode {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.modeLocked()
+}
+
+func (q *Quorum) modeLocked() Mode {
+	mode := q.mode
+	mode.Dynamic = mode.Dynamic || !q.opts.Static || q.members.hasJoined()
+	return mode
 }
 
 // aloneLocked reports whether this node is the only member, and a voter.
@@ -236,7 +253,7 @@ func (q *Quorum) campaignLocked() {
 		return
 	}
 	q.campaign = false
-	if q.aloneLocked() {
+	if q.aloneLocked() && q.mayVoteLocked() {
 		// Refused only if there is nothing to stand for.
 		if err := q.rn.Campaign(); err != nil {
 			q.log.Warn("cannot stand for election", "err", err)

@@ -10,9 +10,14 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// Receive processes the messages of one RaftMessages request, in order, from the controller
-// with that metadata directory. A refused message does not affect the others. See Step.
-func (q *Quorum) Receive(from wire.UUID, encoded [][]byte) error {
+// Receive processes the messages of one RaftMessages request, in order. A rejected message does not affect the others.
+// See Step.
+func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
+	envelope, err := decodeEnvelope(req.Context)
+	if err != nil {
+		return err
+	}
+	from, encoded := origin{req.DirectoryId, envelope}, req.Messages
 	var errs []error
 	msgs := make([]*raftpb.Message, 0, len(encoded))
 	for _, b := range encoded {
@@ -47,13 +52,17 @@ func (q *Quorum) Receive(from wire.UUID, encoded [][]byte) error {
 func (q *Quorum) Unreachable(raftID uint64) {
 	_ = q.drive(func() error { // a stopped quorum does not care
 		q.rn.ReportUnreachable(raftID)
-		if q.measure.unreachable == nil {
-			q.measure.unreachable = map[uint64]time.Time{}
-		}
-		q.measure.unreachable[raftID] = q.opts.Clock.Now()
+		q.noteUnreachableLocked(raftID)
 		if raftID == q.handingTo {
 			q.handedLocked() // it stops too
 		}
 		return nil
 	})
+}
+
+func (q *Quorum) noteUnreachableLocked(raftID uint64) {
+	if q.measure.unreachable == nil {
+		q.measure.unreachable = map[uint64]time.Time{}
+	}
+	q.measure.unreachable[raftID] = q.opts.Clock.Now()
 }

@@ -119,7 +119,7 @@ func (s *sender) nextRequest() []*raftpb.Message {
 func (s *sender) write(msgs []*raftpb.Message) error {
 	req := &wire.RaftMessagesRequest{
 		ClusterId: s.net.o.ClusterID, NodeId: s.net.o.NodeID, DirectoryId: s.net.o.DirectoryID,
-		Messages: make([][]byte, len(msgs)),
+		Messages: make([][]byte, len(msgs)), Context: s.net.o.Envelope(s.to).encode(),
 	}
 	for i, m := range msgs {
 		b, err := proto.Marshal(m)
@@ -163,6 +163,7 @@ func (s *sender) answered(r *wire.Reader) error {
 	if err := r.Err(); err != nil || resp.ErrorCode == wire.None || resp.ErrorCode == wire.NotController {
 		return err // normal while a controller starts or stops
 	}
+	s.net.o.Rejected()
 	why := resp.ErrorCode.Error()
 	if resp.ErrorMessage != nil {
 		why = *resp.ErrorMessage

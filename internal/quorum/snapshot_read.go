@@ -26,6 +26,7 @@ type snapshotHeader struct {
 	Index           uint64 // raft index of the last entry it covers
 	LastTimestampMs int64
 	Members         members
+	Mode            Mode
 }
 
 // position returns the log position of the snapshot.
@@ -134,14 +135,14 @@ func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	if t.Err() != nil || version != snapshotTagVersion || index == 0 || index > maxIndex {
 		return snapshotHeader{}, fmt.Errorf("%w: raft's tag, version %d, index %d", errSnapshot, version, index)
 	}
-	ms, err := decodeMembers(t.Rest())
+	ms, mode, err := decodeConfig(t.Rest())
 	if errors.Is(err, ErrNewerFormat) {
 		return snapshotHeader{}, err
 	}
 	if err != nil {
 		return snapshotHeader{}, fmt.Errorf("%w: %w", errSnapshot, err)
 	}
-	return snapshotHeader{ID: id, Index: index, LastTimestampMs: rec.LastContainedLogTimestamp, Members: ms}, nil
+	return snapshotHeader{ID: id, Index: index, LastTimestampMs: rec.LastContainedLogTimestamp, Members: ms, Mode: mode}, nil
 }
 
 // walkSnapshot reads a whole snapshot and checks it up to its footer. fn, which may be nil,

@@ -71,7 +71,7 @@ func writePart(fsys vfs.FS, part string, header snapshotHeader, records func(add
 func (w *snapshotWriter) begin() error {
 	tag := wire.AppendInt8(nil, snapshotTagVersion)
 	tag = wire.AppendInt64(tag, int64(w.header.Index))
-	tag = w.header.Members.append(tag)
+	tag = appendConfig(tag, w.header.Members, w.header.Mode)
 	rec := wire.SnapshotHeaderRecord{LastContainedLogTimestamp: w.header.LastTimestampMs}
 	w.reset(true)
 	w.control(batch.ControlSnapshotHeader, appendTag(rec.Append(nil, 0), tag))

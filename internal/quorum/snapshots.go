@@ -68,7 +68,7 @@ func (q *Quorum) WriteSnapshot(endOffset int64, epoch int32, write func(add func
 }
 
 // snapshotHeaderAt returns the header for a new snapshot, or nil if an existing one covers as
-// much.
+// much or an observer does not know the members at that position.
 func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	q.mu.Lock()
 	p, ok := q.table.find(id.EndOffset)
@@ -76,11 +76,12 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 		q.mu.Unlock()
 		return nil, fmt.Errorf("%w: %v", ErrSnapshotPosition, id)
 	}
-	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= p.index {
+	conf := q.confAtLocked(p.index)
+	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= p.index || len(conf.members) == 0 {
 		q.mu.Unlock()
 		return nil, nil
 	}
-	header := &snapshotHeader{ID: id, Index: p.index, Members: q.confAtLocked(p.index)}
+	header := &snapshotHeader{ID: id, Index: p.index, Members: conf.members, Mode: conf.mode}
 	from := q.table.endOffset(p.index - 1)
 	q.pins++
 	q.mu.Unlock()
@@ -182,8 +183,8 @@ func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 		panic(fmt.Sprintf("BUG: raft restores a snapshot at index %d that was not fetched", s.GetMetadata().GetIndex()))
 	}
 	q.table = newEntryTable(header.position())
-	q.members, q.recorded = q.opts.configured(header.Members), header.Members
-	q.history = []confAt{{index: header.Index, members: q.members}}
+	q.history = nil
+	q.setConfLocked(header.Index, header.Members, header.Mode)
 	return header
 }
 

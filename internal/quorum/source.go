@@ -1,8 +1,11 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
+	"log/slog"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -13,6 +16,10 @@ import (
 
 // Source is where an observer gets the committed log from.
 type Source interface {
+	// Verify sends the query to the controller of the next Fetch and passes the response to check, unless it has done so
+	// on the current connection. After an error, another controller is next. The error wraps ErrNoSource if check has
+	// returned ErrDiverged or ErrOtherVoters for all controllers.
+	Verify(query Query, check func(PeerState) error) error
 	// Fetch returns what is committed from an offset on; lastEpoch is the epoch of the batch that
 	// ends there. Without news the response comes after about half a second. The batches are valid
 	// until the next call.
@@ -70,7 +77,15 @@ type NetworkSource struct {
 	silent      string
 	silentEpoch int32
 	passedOver  int
+
+	// Owned by the goroutine that fetches.
+	verified string          // the address of the connection that Verify has accepted, or ""
+	diverged map[string]bool // addresses that Verify has rejected since the last accepted one
+	log      *slog.Logger
 }
+
+// ErrNoSource means that no controller has a log that continues this observer's.
+var ErrNoSource = errors.New("no controller has this node's metadata")
 
 // NetworkSourceOptions configures a NetworkSource; all fields are required.
 type NetworkSourceOptions struct {
@@ -82,12 +97,15 @@ type NetworkSourceOptions struct {
 	// controller with a node id, or false if it is unknown.
 	Candidates func() []string
 	AddressOf  func(nodeID int32) (string, bool)
+	Logger     *slog.Logger
 }
 
 // NewNetworkSource returns a source that is not connected yet.
 func NewNetworkSource(o NetworkSourceOptions) *NetworkSource {
 	s := &NetworkSource{nodeID: o.NodeID, directoryID: o.DirectoryID, clusterID: o.ClusterID, candidates: o.Candidates, addressOf: o.AddressOf}
 	o.Peer.RequestTimeout, o.Peer.ConnectTimeout = observeLimit, observeLimit
+	o.Peer.Repeatable = true // so that a broken connection is an error, and Verify sees the next one
+	s.diverged, s.log = map[string]bool{}, o.Logger
 	s.conn = peer.NewConn(o.Peer, s.address)
 	return s
 }
@@ -111,6 +129,41 @@ func (s *NetworkSource) address() (string, bool) {
 	return s.at, true
 }
 
+// Verify implements Source.
+func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
+	address, _ := s.address()
+	if address == s.verified {
+		return nil
+	}
+	state, err := QueryPeer(s.conn, s.nodeID, s.directoryID, query)
+	silent := err != nil
+	if !silent {
+		err = check(state)
+	}
+	if err == nil {
+		s.verified = address
+		clear(s.diverged)
+		return nil
+	}
+	s.mu.Lock()
+	if silent {
+		s.silent, s.silentEpoch, s.passedOver = s.at, s.epoch, 0
+	}
+	s.at, s.verified = "", ""
+	s.mu.Unlock()
+	if !errors.Is(err, ErrDiverged) && !errors.Is(err, ErrOtherVoters) {
+		return err
+	}
+	if !s.diverged[address] {
+		s.log.Error("Not fetching metadata from a controller whose log does not continue this node's", "controller", address, "err", err)
+	}
+	s.diverged[address] = true
+	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] }) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", ErrNoSource, err)
+}
+
 // Fetch implements Source.
 func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	f, err := s.fetch(offset, lastEpoch)
@@ -123,6 +176,7 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	switch {
 	case err != nil:
 		s.silent, s.silentEpoch, s.passedOver, s.at = s.at, s.epoch, 0, ""
+		s.verified = ""
 	case f.LeaderID < 0:
 		s.at = "" // it knows no leader, and may be cut off
 	default:
@@ -198,7 +252,11 @@ func (s *NetworkSource) fetched(p *wire.FetchResponsePartitionData) (Fetched, er
 // FetchSnapshot implements Source. After an error the same controller is asked again, because
 // another one may not have this snapshot; the next Fetch shows whether it is still there.
 func (s *NetworkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
-	return RequestSnapshot(s.conn, s.clusterID, s.nodeID, id, position, maxBytes)
+	part, size, err := RequestSnapshot(s.conn, s.clusterID, s.nodeID, id, position, maxBytes)
+	if err != nil {
+		s.verified = ""
+	}
+	return part, size, err
 }
 
 // Close implements Source.

@@ -3,7 +3,6 @@ package quorum
 import (
 	"time"
 
-	"github.com/brolga-io/brolga/internal/wire"
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
@@ -44,7 +43,7 @@ type stall struct {
 
 // vote is an answer to this node's candidacy.
 type vote struct {
-	from wire.UUID
+	from origin
 	msg  *raftpb.Message
 }
 
@@ -123,7 +122,7 @@ func (q *Quorum) noteAppendLocked(began int) {
 
 // earlyVoteLocked holds back the votes of others until this node's own vote is on disk.
 // Otherwise voters with working disks could elect one whose disk hangs.
-func (q *Quorum) earlyVoteLocked(from wire.UUID, m *raftpb.Message) bool {
+func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 	if m.GetTerm() <= q.stall.stored || m.GetTerm() != q.hard.Term {
 		return false
 	}

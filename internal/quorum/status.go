@@ -30,6 +30,8 @@ type Status struct {
 	VoteDirectory wire.UUID
 	// Changing is set on the leader while a change of the voters is not committed yet.
 	Changing bool
+	// Mode is as Quorum.Mode returns it.
+	Mode Mode
 	// Voters and Learners are the members of the current configuration.
 	Voters, Learners []ReplicaStatus
 	// Observers fetched the log recently, as far as the leader knows.
@@ -84,6 +86,7 @@ func (q *Quorum) Status() Status {
 	if q.isObserver() {
 		st.LeaderID = q.leaderNode
 	}
+	st.Mode = q.modeLocked()
 	q.describeLocked(&st)
 	match := map[uint64]uint64{}
 	if q.state == raft.StateLeader && q.failed == nil {
@@ -91,9 +94,11 @@ func (q *Quorum) Status() Status {
 	}
 	for _, m := range q.members {
 		r := q.replicaStatusLocked(m, match)
-		if m.Learner {
+		switch {
+		case m.Vacant():
+		case m.Learner:
 			st.Learners = append(st.Learners, r)
-		} else {
+		default:
 			st.Voters = append(st.Voters, r)
 		}
 	}

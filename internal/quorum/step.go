@@ -6,14 +6,17 @@ import (
 	"maps"
 
 	"github.com/brolga-io/brolga/internal/wire"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
 var (
-	// ErrWrongDirectory means that messages with a known raft id come from another directory: the
-	// controller has lost its disk and has to join again with a new identity.
+	// ErrWrongDirectory means that a message comes from, or is meant for, another metadata directory than the one that
+	// this node knows for the raft id.
 	ErrWrongDirectory = errors.New("this controller's identity belongs to another metadata directory")
-	errMessage        = errors.New("invalid raft message")
+	// ErrStarting means that the controller does not accept messages yet. The sender repeats them.
+	ErrStarting = errors.New("the controller is starting")
+	errMessage  = errors.New("invalid raft message")
 )
 
 // Step processes a message of another controller, which uses the metadata directory from. The
@@ -23,29 +26,44 @@ func (q *Quorum) Step(from wire.UUID, m *raftpb.Message) error {
 	if err := checkMessage(m); err != nil {
 		return err
 	}
-	return q.drive(func() error { return q.receiveLocked(from, m) })
+	return q.drive(func() error { return q.receiveLocked(origin{dir: from}, m) })
+}
+
+// origin is what the transport knows about the sender of a message.
+type origin struct {
+	dir wire.UUID // its metadata directory
+	Envelope
 }
 
 // receiveLocked checks a message against what this node knows.
-func (q *Quorum) receiveLocked(from wire.UUID, m *raftpb.Message) error {
-	if q.hard.Lost {
-		return ErrLostEntries
-	}
+func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if !q.started || m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
 	}
-	if err := q.checkHistoryLocked(m); err != nil {
+	if q.survey.unverified || q.awaitsAdmissionLocked() || m.GetTerm() < q.admission.term && q.hard.Lost {
+		return ErrStarting
+	}
+	if err := q.checkHistoryLocked(from, m); err != nil {
+		q.survey.requested = true
 		return err
 	}
 	known, err := q.identifyLocked(from, m)
 	if err != nil || !known {
 		return err
 	}
+	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
+		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
+	}
 	switch m.GetType() {
 	case raftpb.MsgHeartbeat:
 		if m.GetCommit() > q.table.lastIndex() {
-			q.lostLocked(m)
+			// A heartbeat commits only what this node has acknowledged.
+			q.loseLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
 			return ErrLostEntries
+		}
+	case raftpb.MsgVote, raftpb.MsgPreVote:
+		if !q.mayVoteLocked() {
+			return nil
 		}
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
 		if !m.GetReject() && m.GetTerm() == q.hard.Term && m.GetIndex() > q.table.lastIndex() {
@@ -62,43 +80,34 @@ func (q *Quorum) receiveLocked(from wire.UUID, m *raftpb.Message) error {
 			return nil
 		}
 	case raftpb.MsgTimeoutNow:
-		if !q.answersLocked() {
+		if !q.answersLocked() || !q.mayVoteLocked() {
 			return nil
 		}
 	}
 	return q.rn.Step(m)
 }
 
-// lostLocked stops all voting. A leader's heartbeat commits only what this node has
-// acknowledged, so if that is missing, acknowledged entries are lost. From now on nothing is
-// received or answered; when that is on disk, the role ends.
-func (q *Quorum) lostLocked(m *raftpb.Message) {
-	q.log.Error("the leader counted entries that are not on this disk; this controller stops voting "+
-		"and must join again with a new metadata directory",
-		"leader", q.members.name(m.GetFrom()), "committed", m.GetCommit(), "last", q.table.lastIndex())
-	q.hard.Lost = true
-	q.queueLocked(appendWork{lost: true})
-}
-
 // identifyLocked binds a raft id to the directory from which it is first seen, so that a wiped
 // voter cannot vote a second time. known is false while the binding is being written; the
 // message is held back until then.
-func (q *Quorum) identifyLocked(from wire.UUID, m *raftpb.Message) (known bool, err error) {
+func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err error) {
 	id := m.GetFrom()
-	dir, bound := q.hard.Bindings[id]
-	if member := q.members.find(id); !bound && member != nil && !member.DirectoryID.IsZero() {
-		dir, bound = member.DirectoryID, true
-	}
+	dir, member := q.directoryLocked(id), q.members.find(id)
 	switch {
-	case from.IsZero():
+	case from.dir.IsZero():
 		return false, fmt.Errorf("%w: no directory id", errMessage)
-	case bound && dir == from:
+	case dir == from.dir:
 		return true, nil
-	case bound:
-		return false, fmt.Errorf("%w: controller %s is bound to %v and speaks from %v", ErrWrongDirectory, q.members.name(id), dir, from)
+	case dir.IsZero() && (member == nil || !member.Vacant()):
+	case !raft.IsResponseMsg(m.GetType()) && from.To == q.opts.DirectoryID:
+		// The sender was readmitted in a part of the log that this node has not applied yet. Its requests are safe to
+		// process, because only responses count towards a majority.
+		return true, nil
+	default:
+		return false, fmt.Errorf("%w: controller %s is bound to %v and speaks from %v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
 	}
 	if b := q.binding[id]; b != nil {
-		if b.dir == from && len(b.held) < maxHeld {
+		if b.dir == from.dir && len(b.held) < maxHeld {
 			b.held = append(b.held, m)
 		}
 		return false, nil
@@ -106,10 +115,34 @@ func (q *Quorum) identifyLocked(from wire.UUID, m *raftpb.Message) (known bool, 
 	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
 		return false, fmt.Errorf("%w: too many identities", errMessage)
 	}
-	b := &binding{raftID: id, dir: from, held: []*raftpb.Message{m}}
+	b := &binding{raftID: id, dir: from.dir, held: []*raftpb.Message{m}}
 	q.binding[id] = b
 	q.queueLocked(appendWork{bind: b})
 	return false, nil
+}
+
+// directoryLocked returns the metadata directory of a raft id: the one in the log, else the one of its first message,
+// else zero.
+func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
+	if m := q.members.find(raftID); m != nil && (m.Learner || !m.DirectoryID.IsZero()) {
+		return m.DirectoryID
+	}
+	if raftID == q.opts.RaftID {
+		return q.opts.DirectoryID
+	}
+	return q.hard.Bindings[raftID]
+}
+
+// rebindLocked updates the bindings of members whose directory the log has changed. Earlier releases prefer a binding to
+// the log, so this keeps a rollback possible.
+func (q *Quorum) rebindLocked() {
+	for _, m := range q.members {
+		if dir, bound := q.hard.Bindings[m.RaftID]; bound && dir != m.DirectoryID && !m.DirectoryID.IsZero() {
+			q.hard.Bindings = maps.Clone(q.hard.Bindings)
+			q.hard.Bindings[m.RaftID] = m.DirectoryID
+			q.queueLocked(appendWork{bind: &binding{raftID: m.RaftID, dir: m.DirectoryID}})
+		}
+	}
 }
 
 // maxHeld limits the messages that wait for a binding; raft repeats what is lost.
@@ -123,7 +156,7 @@ func (q *Quorum) boundLocked(b *binding) {
 	q.hard.Bindings = bindings
 	q.share = true
 	for _, m := range b.held {
-		if err := q.receiveLocked(b.dir, m); err != nil {
+		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
 			q.log.Debug("a raft message was dropped", "err", err)
 		}
 	}

@@ -109,5 +109,5 @@ func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	newest := &s.snapshots[len(s.snapshots)-1]
-	return raftSnapshot(newest, s.opts.configured(newest.Members)), nil
+	return raftSnapshot(newest, s.opts.effective(newest.Members, newest.Mode)), nil
 }

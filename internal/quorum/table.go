@@ -20,6 +20,7 @@ type ref struct {
 	base int64
 	size int32
 	term int32
+	crc  uint32 // of the batch; it does not cover offset and epoch
 }
 
 // entryTable knows every entry since the oldest kept snapshot, and maps indexes to offsets and
@@ -53,6 +54,12 @@ func (t *entryTable) term(index uint64) (term uint64, ok bool) {
 		return 0, false
 	}
 	return uint64(t.refs[index-t.firstIndex()].term), true
+}
+
+// fingerprint returns the term and the checksum of an entry in the table as one number.
+func (t *entryTable) fingerprint(index uint64) uint64 {
+	r := t.refs[index-t.firstIndex()]
+	return uint64(r.term)<<32 | uint64(r.crc)
 }
 
 // endOffset returns the exclusive end offset of an entry or of the anchor.
@@ -94,9 +101,9 @@ func (t *entryTable) find(endOffset int64) (position, bool) {
 
 // append adds an entry at the end and returns its base offset. It stays cached
 // until trimCache.
-func (t *entryTable) append(e *raftpb.Entry, size int, records int32) int64 {
+func (t *entryTable) append(e *raftpb.Entry, size int, records int32, crc uint32) int64 {
 	base := t.end
-	t.refs = append(t.refs, ref{base: base, size: int32(size), term: int32(e.GetTerm())})
+	t.refs = append(t.refs, ref{base: base, size: int32(size), term: int32(e.GetTerm()), crc: crc})
 	t.end = base + int64(records)
 	t.cached = append(t.cached, e)
 	t.cachedBytes += size

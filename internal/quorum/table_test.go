@@ -43,7 +43,7 @@ func (p *plainTable) compare(t *rapid.T, got *entryTable) {
 			if c != e {
 				t.Fatalf("another entry is cached at %d", e.GetIndex())
 			}
-			size, _ := mustMeasure(c)
+			size := new(mustHeader(c)).Size()
 			cached += size
 		}
 	}
@@ -65,9 +65,9 @@ func TestEntryTable(t *testing.T) {
 			"append": func(t *rapid.T) {
 				term += rapid.Uint64Range(0, 1).Draw(t, "term")
 				e := entryOf(want.last().index+1, term, raftpb.EntryNormal, rapid.SampledFrom(batches).Draw(t, "data"))
-				size, records := mustMeasure(e)
+				size, records := new(mustHeader(e)).Size(), mustHeader(e).Count
 				want.entries, want.ends = append(want.entries, e), append(want.ends, want.last().endOffset+int64(records))
-				if base := got.append(e, size, records); base+int64(records) != want.last().endOffset {
+				if base := got.append(e, size, records, 0); base+int64(records) != want.last().endOffset {
 					t.Fatalf("base offset %d", base)
 				}
 			},

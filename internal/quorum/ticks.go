@@ -16,10 +16,11 @@ const snapshotPatienceTicks = 200
 // leader without followers needs no clock.
 func (q *Quorum) tick(rang bool) {
 	_ = q.drive(func() error {
-		if rang && !q.hard.Lost {
-			if q.checkDiskLocked() && !q.holding && !q.backsOffLocked() {
+		if rang {
+			if q.checkDiskLocked() && q.mayCampaignLocked() && !q.backsOffLocked() {
 				q.rn.Tick()
 			}
+			q.trackReplicatedLocked()
 			q.releaseSnapshotsLocked()
 			q.logLeaderlessLocked()
 		}

@@ -11,8 +11,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// NetworkOptions configures a Network. All fields except Dead, Name, Unreachable and Logger
-// are required.
+// NetworkOptions configures a Network. All fields except Dead, Name, Unreachable, Envelope,
+// Rejected and Logger are required.
 type NetworkOptions struct {
 	Peer        peer.Options
 	ClusterID   string
@@ -27,6 +27,10 @@ type NetworkOptions struct {
 	Name func(raftID uint64) string
 	// Unreachable is called when messages to a controller may have been lost.
 	Unreachable func(raftID uint64)
+	// Envelope returns what accompanies the messages to a controller.
+	Envelope func(raftID uint64) Envelope
+	// Rejected is called when a controller has rejected messages.
+	Rejected func()
 	// RetryBackoff is the first pause after a dial that failed; 0: default.
 	RetryBackoff time.Duration
 	Logger       *slog.Logger
@@ -39,10 +43,11 @@ type Network struct {
 	stop    chan struct{}
 	running sync.WaitGroup
 
-	mu      sync.Mutex
-	closed  bool
-	senders map[lane]*sender
-	fetches map[uint64]*peer.Conn
+	mu                    sync.Mutex
+	closed, queriesClosed bool
+	senders               map[lane]*sender
+	fetches               map[uint64]*peer.Conn
+	queries               map[uint64]*peer.Conn
 }
 
 // NewNetwork returns a Network without connections.
@@ -62,9 +67,15 @@ func NewNetwork(o NetworkOptions) *Network {
 	if o.Unreachable == nil {
 		o.Unreachable = func(uint64) {}
 	}
+	if o.Envelope == nil {
+		o.Envelope = func(uint64) Envelope { return Envelope{} }
+	}
+	if o.Rejected == nil {
+		o.Rejected = func() {}
+	}
 	return &Network{
 		o: o, stop: make(chan struct{}),
-		senders: make(map[lane]*sender), fetches: make(map[uint64]*peer.Conn),
+		senders: make(map[lane]*sender), fetches: make(map[uint64]*peer.Conn), queries: make(map[uint64]*peer.Conn),
 	}
 }
 
@@ -106,44 +117,35 @@ func (w *Network) sender(l lane) *sender {
 
 // FetchSnapshot implements Transport.
 func (w *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
-	conn, err := w.snapshotConn(from)
+	conn, err := w.conn(w.fetches, from, true)
 	if err != nil {
 		return nil, 0, err
 	}
 	return RequestSnapshot(conn, w.o.ClusterID, w.o.NodeID, id, position, maxBytes)
 }
 
-// Ask implements Roll.
-func (w *Network) Ask(raftID uint64) (*wire.RaftStanding, error) {
-	conn, err := w.snapshotConn(raftID)
+// Query implements Peers. It uses a connection of its own, which a snapshot transfer cannot delay.
+func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
+	conn, err := w.conn(w.queries, raftID, false) // an unformatted voter serves nothing else
 	if err != nil {
-		return nil, err
+		return PeerState{}, err
 	}
-	return AskStanding(conn, w.o.ClusterID, w.o.NodeID, w.o.DirectoryID)
+	return QueryPeer(conn, w.o.NodeID, w.o.DirectoryID, query)
 }
 
-// AskStanding asks a controller for the state of its metadata log; nil from a release that
-// does not report it. clusterID may be empty if the caller does not know it yet.
-func AskStanding(conn *peer.Conn, clusterID string, nodeID int32, directoryID wire.UUID) (*wire.RaftStanding, error) {
-	var resp wire.RaftMessagesResponse
-	req := &wire.RaftMessagesRequest{ClusterId: clusterID, NodeId: nodeID, DirectoryId: directoryID}
-	err := conn.RoundTrip(req, 0, &resp)
-	if err == nil && resp.ErrorCode != wire.None {
-		err = resp.ErrorCode
-	}
-	return resp.Standing, err
-}
-
-func (w *Network) snapshotConn(from uint64) (*peer.Conn, error) {
+// conn returns the connection to a controller in conns, and creates it if needed.
+func (w *Network) conn(conns map[uint64]*peer.Conn, from uint64, negotiate bool) (*peer.Conn, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.closed {
+	if w.closed || w.queriesClosed {
 		return nil, ErrClosed
 	}
-	conn := w.fetches[from]
+	conn := conns[from]
 	if conn == nil {
-		conn = peer.NewConn(w.o.Peer, func() (string, bool) { return w.o.Address(from) })
-		w.fetches[from] = conn
+		o := w.o.Peer
+		o.Negotiate = o.Negotiate && negotiate
+		conn = peer.NewConn(o, func() (string, bool) { return w.o.Address(from) })
+		conns[from] = conn
 	}
 	return conn, nil
 }
@@ -161,7 +163,18 @@ func (w *Network) Close() {
 		_ = conn.Close() // nothing is lost with it
 	}
 	w.mu.Unlock()
+	w.CloseQueries()
 	w.running.Wait()
+}
+
+// CloseQueries implements Peers.
+func (w *Network) CloseQueries() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.queriesClosed = true
+	for _, conn := range w.queries {
+		_ = conn.Close() // nothing is lost with it
+	}
 }
 
 // sleep waits, and returns false if the network is closed in the meantime.

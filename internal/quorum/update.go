@@ -24,7 +24,7 @@ func (q *Quorum) Update(raftID uint64, endpoints []Endpoint, done func(err error
 		}
 		m := *old
 		m.Endpoints = slices.Clone(endpoints)
-		return q.proposeConfLocked(raftpb.ConfChangeUpdateNode, raftID, q.members.with(m), nil)
+		return q.proposeConfLocked(raftpb.ConfChangeUpdateNode, raftID, q.members.with(m), q.mode, nil)
 	})
 	done(err)
 }

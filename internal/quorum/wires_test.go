@@ -51,7 +51,7 @@ func wireCluster(t *testing.T, size int) (*cluster, *wires) {
 			},
 			Logger: quiet(t),
 		})
-		o.Transport = network
+		o.Transport, o.Peers = network, network
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.network[id] = network
@@ -124,7 +124,10 @@ func (w *wires) answer(n *node, frame []byte) ([]byte, error) {
 		var req wire.RaftMessagesRequest
 		req.Decode(r, 0)
 		resp = &wire.RaftMessagesResponse{}
-		if err := n.q.Receive(req.DirectoryId, req.Messages); err != nil {
+		if len(req.Messages) == 0 {
+			state, _ := n.q.HandleQuery(&req)
+			resp = &wire.RaftMessagesResponse{State: state}
+		} else if err := n.q.Receive(&req); err != nil {
 			text := err.Error()
 			resp = &wire.RaftMessagesResponse{ErrorCode: wire.InvalidRequest, ErrorMessage: &text}
 		}

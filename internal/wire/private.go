@@ -23,12 +23,15 @@ func privateAPI(key int16) (API, bool) {
 	return API{Key: key, Name: "RaftMessages", Listeners: ControllerListener}, true
 }
 
-// RaftMessagesRequest carries messages of one controller's raft core to another's.
+// RaftMessagesRequest carries messages of one controller's raft core to another's. A request without messages asks for
+// the receiver's RaftState. Releases that do not know a tagged field skip it.
 type RaftMessagesRequest struct {
 	ClusterId   string
 	NodeId      int32
 	DirectoryId UUID // the sender's metadata directory
 	Messages    [][]byte
+	// Context is tagged field 0, nil if absent. Package quorum defines its content.
+	Context []byte
 }
 
 // APIKey implements Request.
@@ -37,7 +40,7 @@ func (*RaftMessagesRequest) APIKey() int16 { return APIKeyRaftMessages }
 // SetDefaults implements Message.
 func (m *RaftMessagesRequest) SetDefaults() {
 	m.ClusterId, m.NodeId, m.DirectoryId = "", 0, ZeroUUID
-	m.Messages = m.Messages[:0]
+	m.Messages, m.Context = m.Messages[:0], nil
 }
 
 // Decode implements Message.
@@ -50,7 +53,12 @@ func (m *RaftMessagesRequest) Decode(r *Reader, _ int16) {
 		m.Messages = extend(m.Messages, n)
 		m.Messages[len(m.Messages)-1] = r.bytes(true, false)
 	}
-	r.skipTags()
+	for tags := r.tags(); tags.next(r); {
+		if tags.tag == tagContext {
+			m.Context = r.bytes(true, false)
+		}
+		tags.skip(r)
+	}
 }
 
 // Append implements Message.
@@ -62,7 +70,16 @@ func (m *RaftMessagesRequest) Append(dst []byte, _ int16) []byte {
 	for _, b := range m.Messages {
 		dst = AppendCompactBytes(dst, b)
 	}
-	return append(dst, 0)
+	if m.Context == nil {
+		return append(dst, 0)
+	}
+	return appendBytesTag(append(dst, 1), tagContext, m.Context)
+}
+
+// appendBytesTag appends a tagged field whose value is a compact byte string.
+func appendBytesTag(dst []byte, tag byte, value []byte) []byte {
+	field := AppendCompactBytes(nil, value)
+	return append(AppendUVarint(append(dst, tag), uint32(len(field))), field...)
 }
 
 // RaftMessagesResponse reports whether the messages were accepted. Raft's own replies are
@@ -70,28 +87,28 @@ func (m *RaftMessagesRequest) Append(dst []byte, _ int16) []byte {
 type RaftMessagesResponse struct {
 	ErrorCode    ErrorCode
 	ErrorMessage *string
-	// Standing is the response to a request without messages; nil from releases that do not have
-	// it.
-	Standing *RaftStanding
+	// State is the response to a request without messages; nil from releases that do not report it.
+	State *RaftState
 }
 
-// RaftStanding describes a controller's metadata log.
-type RaftStanding struct {
+// RaftState describes a controller's metadata log.
+type RaftState struct {
 	LeaderId  int32 // node id of the leader it follows, -1 for none
 	LastEpoch int32 // of its last entry
 	LastIndex int64
-	// ForkIndex and ForkEpoch are the last entry that the log has in common with controllers that
-	// were left behind when the quorum continued without them; 0 if there is none.
-	ForkIndex int64
-	ForkEpoch int32
-	// Sole is set if no other controller ever had this log.
-	Sole bool
+	// Detail is a tagged field of its own, nil from releases that do not have it. Package quorum defines its content.
+	Detail []byte
 }
 
-// tagStanding is the tag of Standing, standingBytes its size.
+// Tags of the request and of the response.
 const (
-	tagStanding   = 0
-	standingBytes = 4 + 4 + 8 + 8 + 4 + 1
+	tagContext = 0
+
+	tagState  = 0
+	tagDetail = 1
+	// stateBytes is the size of tagState. It ends in stateReserved zero bytes, which earlier releases read.
+	stateBytes    = 4 + 4 + 8 + stateReserved
+	stateReserved = 13
 )
 
 // SetDefaults implements Message.
@@ -103,12 +120,13 @@ func (m *RaftMessagesResponse) Decode(r *Reader, _ int16) {
 	m.ErrorCode = ErrorCode(r.Int16())
 	m.ErrorMessage = r.nullableString(true, true)
 	for tags := r.tags(); tags.next(r); {
-		if tags.tag == tagStanding {
-			m.Standing = &RaftStanding{
-				LeaderId: r.Int32(), LastEpoch: r.Int32(), LastIndex: r.Int64(), ForkIndex: r.Int64(), ForkEpoch: r.Int32(), Sole: r.Bool(),
-			}
+		switch {
+		case tags.tag == tagState:
+			m.State = &RaftState{LeaderId: r.Int32(), LastEpoch: r.Int32(), LastIndex: r.Int64()}
+		case tags.tag == tagDetail && m.State != nil:
+			m.State.Detail = r.bytes(true, false)
 		}
-		tags.skip(r) // of a later release
+		tags.skip(r)
 	}
 }
 
@@ -116,12 +134,19 @@ func (m *RaftMessagesResponse) Decode(r *Reader, _ int16) {
 func (m *RaftMessagesResponse) Append(dst []byte, _ int16) []byte {
 	dst = AppendInt16(dst, int16(m.ErrorCode))
 	dst = AppendNullableCompactString(dst, m.ErrorMessage)
-	s := m.Standing
+	s := m.State
 	if s == nil {
 		return append(dst, 0)
 	}
-	dst = append(dst, 1, tagStanding, standingBytes)
-	dst = AppendInt32(AppendInt32(dst, s.LeaderId), s.LastEpoch)
-	dst = AppendInt64(AppendInt64(dst, s.LastIndex), s.ForkIndex)
-	return AppendBool(AppendInt32(dst, s.ForkEpoch), s.Sole)
+	tags := byte(1)
+	if s.Detail != nil {
+		tags++
+	}
+	dst = append(dst, tags, tagState, stateBytes)
+	dst = AppendInt64(AppendInt32(AppendInt32(dst, s.LeaderId), s.LastEpoch), s.LastIndex)
+	dst = append(dst, make([]byte, stateReserved)...)
+	if s.Detail == nil {
+		return dst
+	}
+	return appendBytesTag(dst, tagDetail, s.Detail)
 }

@@ -1,0 +1,204 @@
+package bootstrap
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+const (
+	// learnTimeout is how long a node without data asks for its cluster id, learnPause the pause between two rounds.
+	learnTimeout = 3 * time.Second
+	learnPause   = 200 * time.Millisecond
+	// duplicateTimeout is how long the leader has to report another process under this node id before the start is
+	// rejected. The previous process of a restarted node is reported for one election timeout.
+	duplicateTimeout = 5 * time.Second
+	// logInterval is the time between two log lines about missing controllers.
+	logInterval = 10 * time.Second
+	// toControllers is the endpoint type of controllers (DescribeCluster, KIP-919), and describeClusterVersion a version
+	// that every release serves.
+	toControllers          = 2
+	describeClusterVersion = 2
+)
+
+// controller is the response of the controller at an address.
+type controller struct {
+	address string
+	quorum.PeerState
+}
+
+// hasLog reports whether the controller has a usable metadata log.
+func (c controller) hasLog() bool { return c.LastIndex > 0 && !c.Rejoining }
+
+// queryControllers queries the addresses in parallel. It returns the responses, the most authoritative first.
+func (o Options) queryControllers(addresses []string) []controller {
+	var (
+		mu      sync.Mutex
+		all     []controller
+		running sync.WaitGroup
+	)
+	for _, address := range addresses {
+		running.Go(func() {
+			if state, err := o.query(address); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				all = append(all, controller{address, state})
+			}
+		})
+	}
+	running.Wait()
+	rank := func(c controller) int {
+		return slices.Index([]bool{c.Active, c.LeaderID >= 0, c.hasLog(), true}, true)
+	}
+	slices.SortFunc(all, func(a, b controller) int {
+		if d := rank(a) - rank(b); d != 0 {
+			return d
+		}
+		return strings.Compare(a.address, b.address)
+	})
+	return all
+}
+
+func (o Options) query(address string) (quorum.PeerState, error) {
+	conn := peer.NewConn(o.Peer, func() (string, bool) { return address, true })
+	defer conn.Close()
+	state, err := quorum.QueryPeer(conn, o.Config.NodeID(), wire.ZeroUUID, quorum.Query{})
+	if err == nil && state.Detailed {
+		return state, nil
+	}
+	if err != nil && err != error(wire.NotController) {
+		return state, err
+	}
+	// Controllers of earlier releases, and those that only observe the quorum, have to be asked for the cluster id.
+	req := &wire.DescribeClusterRequest{}
+	req.SetDefaults()
+	req.EndpointType = toControllers
+	var resp wire.DescribeClusterResponse
+	if err := conn.RoundTrip(req, describeClusterVersion, &resp); err != nil {
+		return state, err
+	}
+	if resp.ErrorCode != wire.None {
+		return state, resp.ErrorCode
+	}
+	state.ClusterID, state.LeaderID = resp.ClusterId, resp.ControllerId
+	return state, nil
+}
+
+// checkJoin returns an error if a node without a metadata log must not join the controllers that have one. clusterID is
+// the node's, or "" if it has none yet. It is enough that one of them matches: the others may be misconfigured.
+func (o Options) checkJoin(controllers []controller, clusterID string) (err error) {
+	configured := idsOf(o.Config.Voters())
+	for _, c := range slices.Backward(controllers) {
+		switch theirs := quorum.NodeIDs(c.Members); {
+		case !c.hasLog():
+		case clusterID != "" && c.ClusterID != clusterID:
+			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers are those of another cluster (%s at %s). "+
+				"To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[3]s or kafka-storage format --cluster-id %[3]s; "+
+				"otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.ClusterID, c.address)
+		case c.Detailed && len(configured) > 0 && !slices.Equal(theirs, configured):
+			err = fmt.Errorf("Node %d has no metadata log and does not join the quorum at %s, which has the voters %v, "+
+				"because controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, theirs, configured, joinAdvice)
+		default:
+			return nil
+		}
+	}
+	return err
+}
+
+const joinAdvice = "Correct controller.quorum.voters. To add a controller, run kafka-features upgrade --feature kraft.version=1, " +
+	"configure the new node with controller.quorum.bootstrap.servers instead, and run kafka-metadata-quorum add-controller"
+
+// awaitOwnNodeID queries the controllers until the leader reports no other process under this node id, and returns their
+// last responses.
+func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]controller, error) {
+	for began := time.Now(); ; {
+		controllers := o.queryControllers(addresses)
+		switch {
+		case !slices.ContainsFunc(controllers, func(c controller) bool { return c.InUse }):
+			return controllers, nil
+		case time.Since(began) > duplicateTimeout:
+			return nil, Explain(o, quorum.ErrDuplicateNode)
+		case !sleep(ctx, learnPause):
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// learnClusterID asks the configured controllers for their cluster id; "" if none responds in time. It waits for
+// controllers that are starting for the first time.
+func (o Options) learnClusterID(ctx context.Context) (string, error) {
+	for heard := time.Now(); ; {
+		controllers := o.queryControllers(o.configuredControllers())
+		if err := o.checkJoin(controllers, ""); err != nil {
+			return "", err
+		}
+		for _, c := range controllers {
+			if c.ClusterID != "" && o.hasConfiguredVoters(c) {
+				o.Log.Info("Learned the cluster id from a controller", "clusterId", c.ClusterID, "controller", c.address)
+				return c.ClusterID, nil
+			}
+			if c.ClusterID == "" {
+				heard = time.Now()
+			}
+		}
+		if time.Since(heard) > learnTimeout || !sleep(ctx, learnPause) {
+			return "", ctx.Err()
+		}
+	}
+}
+
+// hasConfiguredVoters reports whether a controller has the node ids of controller.quorum.voters, as far as both are known.
+func (o Options) hasConfiguredVoters(c controller) bool {
+	return !c.Detailed || len(o.Config.Voters()) == 0 || slices.Equal(quorum.NodeIDs(c.Members), idsOf(o.Config.Voters()))
+}
+
+// sleep waits, and returns false if the start is cancelled in the meantime.
+func sleep(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// configuredControllers returns the configured addresses of controllers, without this node's entry among the voters.
+func (o Options) configuredControllers() []string {
+	var all []string
+	for _, v := range o.Config.Voters() {
+		if v.ID != o.Config.NodeID() {
+			all = append(all, addressOf(v))
+		}
+	}
+	for _, b := range o.Config.BootstrapControllers() {
+		all = append(all, net.JoinHostPort(b.Host, strconv.Itoa(b.Port)))
+	}
+	return all
+}
+
+func addressOf(v config.Voter) string { return net.JoinHostPort(v.Host, strconv.Itoa(v.Port)) }
+
+// isVoter reports whether this node is in controller.quorum.voters.
+func isVoter(cfg *config.Static) bool { return slices.Contains(idsOf(cfg.Voters()), cfg.NodeID()) }
+
+// idsOf returns the sorted node ids of controller.quorum.voters. Hosts are not compared, because they may change.
+func idsOf(voters []config.Voter) []int32 {
+	ids := make([]int32, len(voters))
+	for i, v := range voters {
+		ids[i] = v.ID
+	}
+	slices.Sort(ids)
+	return ids
+}

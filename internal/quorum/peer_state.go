@@ -1,0 +1,257 @@
+package quorum
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// The types in this file travel in tagged fields of RaftMessages (docs/format/quorum.md). A later release may append to
+// each encoding, so the decoders ignore trailing bytes.
+
+// Envelope accompanies raft messages. Earlier releases send the zero value.
+type Envelope struct {
+	// To is the receiver's metadata directory according to the sender's log, zero if it is not recorded.
+	To wire.UUID
+	// Replicated is an index up to which every member has stored the log.
+	Replicated uint64
+}
+
+func (e Envelope) encode() []byte {
+	return wire.AppendInt64(wire.AppendUUID(nil, e.To), int64(e.Replicated))
+}
+
+func decodeEnvelope(b []byte) (Envelope, error) {
+	if b == nil {
+		return Envelope{}, nil
+	}
+	r := wire.NewReader(b)
+	e := Envelope{To: r.UUID(), Replicated: uint64(r.Int64())}
+	if r.Err() != nil {
+		return Envelope{}, fmt.Errorf("%w: envelope: %w", errMessage, r.Err())
+	}
+	return e, nil
+}
+
+// Envelope returns what the transport sends along with the messages to a member.
+func (q *Quorum) Envelope(raftID uint64) Envelope {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	e := Envelope{Replicated: q.hard.Replicated}
+	if m := q.members.find(raftID); m != nil {
+		e.To = m.DirectoryID
+	}
+	return e
+}
+
+// Action is what a rejoining controller asks the leader to do.
+type Action int8
+
+// The actions of a Query.
+const (
+	ActionNone Action = iota
+	// ActionReadmit makes the sender a learner, with its current metadata directory and no acknowledged entries.
+	ActionReadmit
+	// ActionPromote makes the sender a voter again once it has caught up.
+	ActionPromote
+)
+
+// Query asks a controller for its PeerState.
+type Query struct {
+	// ClusterID is the sender's. An Action is ignored unless it is the receiver's too.
+	ClusterID string
+	// From is the first index of which the response should carry a fingerprint; 0 for none.
+	From   uint64
+	Action Action
+}
+
+func (query Query) encode() []byte {
+	return wire.AppendInt8(wire.AppendInt64(wire.AppendCompactString(nil, query.ClusterID), int64(query.From)), int8(query.Action))
+}
+
+func decodeQuery(b []byte) (Query, error) {
+	if b == nil {
+		return Query{}, nil
+	}
+	r := wire.NewReader(b)
+	query := Query{ClusterID: r.CompactString(), From: uint64(r.Int64()), Action: Action(r.Int8())}
+	if r.Err() != nil {
+		return Query{}, fmt.Errorf("%w: query: %w", errMessage, r.Err())
+	}
+	return query, nil
+}
+
+// maxFingerprints is the number of entries that two nodes compare.
+const maxFingerprints = 64
+
+// PeerState is a controller's description of its metadata log.
+type PeerState struct {
+	LeaderID  int32 // node id of the leader that it follows, -1 for none
+	LastEpoch int32 // of its last entry
+	LastIndex uint64
+
+	// Detailed is false for earlier releases, which report none of the remaining fields.
+	Detailed  bool
+	ClusterID string // "" from a controller that has not been formatted yet
+	NodeID    int32
+	Term      uint64
+	// Active means that it is the active controller, so it has applied every committed entry.
+	Active bool
+	// Rejoining means that it does not vote because its disk may have lost entries or votes.
+	Rejoining bool
+	// InUse means that the active controller currently gets raft responses under the node id of the query's sender.
+	InUse bool
+	// Members has the directory of every member that the controller has been in contact with.
+	Members []Member
+	Mode    Mode
+	// Replicated is an index up to which every member has stored the log.
+	Replicated uint64
+	// Admitted is the response to ActionReadmit: an index that includes the readmission, or 0 if it has to be repeated.
+	Admitted uint64
+	// Fingerprints has term<<32 | CRC of up to maxFingerprints entries from the index First on.
+	First        uint64
+	Fingerprints []uint64
+}
+
+// Member returns the member with that node id, or nil.
+func (s *PeerState) Member(nodeID int32) *Member { return members(s.Members).ofNode(nodeID) }
+
+// Unseen reports whether a node is a voter that the controller has never been in contact with. Such a voter cannot have
+// forgotten a vote.
+func (s *PeerState) Unseen(nodeID int32) bool {
+	m := s.Member(nodeID)
+	return m != nil && !m.Learner && m.DirectoryID.IsZero()
+}
+
+// Wire returns the state as a RaftMessages response carries it.
+func (s *PeerState) Wire() *wire.RaftState {
+	b := wire.AppendInt32(wire.AppendCompactString(nil, s.ClusterID), s.NodeID)
+	for _, v := range []uint64{s.Term, s.Replicated, s.Admitted, s.First} {
+		b = wire.AppendInt64(b, int64(v))
+	}
+	b = wire.AppendBool(wire.AppendBool(wire.AppendBool(b, s.Active), s.Rejoining), s.InUse)
+	b = wire.AppendUVarint(b, uint32(len(s.Fingerprints)))
+	for _, f := range s.Fingerprints {
+		b = wire.AppendInt64(b, int64(f))
+	}
+	ms := slices.SortedFunc(slices.Values(s.Members), byRaftID)
+	b = wire.AppendCompactString(b, string(appendConfig(nil, ms, s.Mode)))
+	return &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex), Detail: b}
+}
+
+// decodePeerState is the reverse of Wire. w is nil from releases that report nothing.
+func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
+	if w == nil {
+		return PeerState{LeaderID: -1}, nil
+	}
+	s = PeerState{LeaderID: w.LeaderId, LastEpoch: w.LastEpoch, LastIndex: uint64(w.LastIndex), Detailed: w.Detail != nil}
+	if !s.Detailed {
+		return s, nil
+	}
+	r := wire.NewReader(w.Detail)
+	s.ClusterID, s.NodeID = r.CompactString(), r.Int32()
+	s.Term, s.Replicated, s.Admitted, s.First = uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64()), uint64(r.Int64())
+	s.Active, s.Rejoining, s.InUse = r.Bool(), r.Bool(), r.Bool()
+	n := r.UVarint()
+	if n > maxFingerprints || s.First > maxIndex {
+		return PeerState{}, fmt.Errorf("%w: %d fingerprints from index %d", errMessage, n, s.First)
+	}
+	for range n {
+		s.Fingerprints = append(s.Fingerprints, uint64(r.Int64()))
+	}
+	config := r.CompactString()
+	if err = r.Err(); err == nil {
+		s.Members, s.Mode, err = decodeConfig([]byte(config))
+	}
+	if err != nil {
+		return PeerState{}, fmt.Errorf("%w: state of a controller: %w", errMessage, err)
+	}
+	return s, nil
+}
+
+// QueryPeer sends a query to the controller at the other end of conn. It is an error if that node is not a member of a
+// quorum and not about to form one.
+func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query) (PeerState, error) {
+	// The request has no cluster id, because the response has to say which cluster the controller belongs to.
+	req := &wire.RaftMessagesRequest{NodeId: nodeID, DirectoryId: directoryID, Context: query.encode()}
+	var resp wire.RaftMessagesResponse
+	err := conn.RoundTrip(req, 0, &resp)
+	switch {
+	case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
+		return decodePeerState(nil) // a release that has no queries
+	case err != nil:
+		return PeerState{}, err
+	case resp.ErrorCode != wire.None:
+		return PeerState{}, resp.ErrorCode
+	}
+	return decodePeerState(resp.State)
+}
+
+// HandleQuery responds to a RaftMessages request without messages. With an Action it waits until the change is committed
+// or leadership is lost.
+func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftState, error) {
+	query, err := decodeQuery(req.Context)
+	if err != nil {
+		return nil, err
+	}
+	admitted := false
+	if query.Action != ActionNone && query.ClusterID == q.opts.ClusterID {
+		done := make(chan error, 1)
+		q.act(query.Action, req.NodeId, req.DirectoryId, func(err error) { done <- err })
+		admitted = <-done == nil // the sender repeats its request until it succeeds
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.failed != nil || q.stopped {
+		return nil, ErrClosed
+	}
+	s := q.stateLocked(req.NodeId, query.From)
+	if admitted {
+		s.Admitted = q.applied
+	}
+	return s.Wire(), nil
+}
+
+// stateLocked returns this controller's state for the node asker.
+func (q *Quorum) stateLocked(asker int32, from uint64) PeerState {
+	last := q.table.at(q.table.lastIndex())
+	s := PeerState{
+		LeaderID: -1, LastEpoch: int32(last.term), LastIndex: last.index,
+		Detailed: true, ClusterID: q.opts.ClusterID, NodeID: q.opts.NodeID, Term: q.hard.Term,
+		Active: q.activeLocked() != 0, Rejoining: !q.mayVoteLocked(), Members: q.knownMembersLocked(), Mode: q.modeLocked(),
+		Replicated: q.hard.Replicated,
+	}
+	if m := q.members.find(q.leaderLocked()); m != nil {
+		s.LeaderID = m.NodeID
+	}
+	if m := q.members.ofNode(asker); m != nil && s.Active {
+		s.InUse = q.inUseLocked(m.RaftID)
+	}
+	if from > 0 && from <= last.index {
+		s.First = max(from, q.table.firstIndex())
+		for i := s.First; i <= last.index && i < from+maxFingerprints; i++ {
+			s.Fingerprints = append(s.Fingerprints, q.table.fingerprint(i))
+		}
+	}
+	return s
+}
+
+// knownMembersLocked returns the members with all directories that this node knows.
+func (q *Quorum) knownMembersLocked() members {
+	ms := slices.Clone(q.members)
+	for i := range ms {
+		ms[i].DirectoryID = q.directoryLocked(ms[i].RaftID)
+	}
+	return ms
+}
+
+// queryLocked returns a query for the fingerprints of this log's newest entries.
+func (q *Quorum) queryLocked() Query {
+	from := q.table.firstIndex()
+	if last := q.table.lastIndex(); last >= from+maxFingerprints {
+		from = last - maxFingerprints + 1
+	}
+	return Query{ClusterID: q.opts.ClusterID, From: from}
+}

@@ -1,0 +1,82 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/vfs"
+)
+
+// RecoveryOffsetGap is the number of offsets that a recovery skips. Broker epochs are offsets of the metadata log, so
+// none that the lost voters have assigned is used again.
+const RecoveryOffsetGap = 1_000_000_000
+
+// Recovery describes the quorum that Recover creates.
+type Recovery struct {
+	// Old is what Salvage has returned for the directory.
+	Old Stored
+	// Self becomes the only voter. Its raft id is ignored.
+	Self Member
+	// Vacant are lost voters that rejoin when they start with an empty metadata log.
+	Vacant []Member
+	// Dynamic keeps kraft.version at 1.
+	Dynamic bool
+	// Records calls add with the value of each record of the recovered metadata.
+	Records func(add func(value []byte) error) error
+}
+
+// Recover replaces the metadata log in dir by a snapshot that begins a new history. No node may be using the directory.
+// After a crash the directory has the old or the recovered log, and Recover can be run again. It returns the id of the
+// snapshot.
+func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
+	term := skipTerms(r.Old.Term, 100)
+	if term > maxTerm-termGap {
+		return SnapshotID{}, fmt.Errorf("epoch %d is too high for another recovery", r.Old.Term)
+	}
+	r.Self.RaftID, r.Self.Learner = InitialRaftID(r.Self.NodeID), false
+	ms := members{r.Self}
+	for _, m := range r.Vacant {
+		ms = append(ms, Member{RaftID: InitialRaftID(m.NodeID), NodeID: m.NodeID, Learner: true, Endpoints: m.Endpoints})
+	}
+	slices.SortFunc(ms, byRaftID)
+	header := snapshotHeader{
+		ID:    SnapshotID{EndOffset: r.Old.EndOffset + RecoveryOffsetGap, Epoch: int32(term)},
+		Index: r.Old.lastIndex + RecoveryOffsetGap, LastTimestampMs: shard.WallMs(shard.SystemClock{}),
+		Members: ms, Mode: Mode{Dynamic: r.Dynamic, Recoveries: r.Old.Mode.Recoveries + 1},
+	}
+	if err := writePart(fsys, filepath.Join(dir, header.ID.String()+partSuffix), header, r.Records); err != nil {
+		return SnapshotID{}, err
+	}
+	if _, err := walkSnapshot(fsys, dir, header.ID, partSuffix, nil); err != nil {
+		return SnapshotID{}, err
+	}
+	// From here on it is the restart of a log at a fetched snapshot, which the loader completes.
+	h := hardState{RaftID: r.Self.RaftID, DirectoryID: r.Self.DirectoryID, Term: term, RestartOffset: header.ID.EndOffset}
+	if err := h.save(fsys, dir); err != nil {
+		return SnapshotID{}, err
+	}
+	if err := publishPart(fsys, dir, header.ID); err != nil {
+		return SnapshotID{}, err
+	}
+	d, _, err := tryDisk(&Options{FS: fsys, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID,
+		Clock: shard.SystemClock{}, Logger: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		return SnapshotID{}, err
+	}
+	return header.ID, errors.Join(d.close(true), removeSnapshotsBefore(fsys, dir, header.ID))
+}
+
+// removeSnapshotsBefore deletes the snapshots of the old history, which must not be a fallback for a damaged new one.
+func removeSnapshotsBefore(fsys vfs.FS, dir string, id SnapshotID) error {
+	ids, err := listSnapshots(fsys, dir)
+	for _, old := range ids {
+		if old != id {
+			err = errors.Join(err, fsys.Remove(filepath.Join(dir, old.String())))
+		}
+	}
+	return errors.Join(err, fsys.SyncDir(dir))
+}

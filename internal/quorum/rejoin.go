@@ -1,0 +1,167 @@
+package quorum
+
+import (
+	"errors"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/wire"
+	"go.etcd.io/raft/v3"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+)
+
+// A controller whose disk is new, or is an old copy, has forgotten votes and entries that others have counted. It rejoins
+// under its raft id in four steps:
+//
+//  1. It sets hardState.Lost and ignores all raft messages.
+//  2. At its request, the leader commits an entry that makes it a learner with its current directory. The remaining
+//     voters commit that entry, so everything that was committed with the old disk's help comes before it.
+//  3. It replicates the log. Once it has applied that entry it may vote: it then rejects every candidate that the old
+//     disk would have rejected.
+//  4. At its request, the leader promotes it, and it clears Lost.
+//
+// A restart before the end begins again at step 2.
+
+// errInUse means that the member's previous directory is still in contact with the leader.
+var errInUse = errors.New("another process is active under this node id")
+
+// admission is the outcome of step 2; zero before it.
+type admission struct {
+	index, term uint64
+}
+
+// awaitsAdmissionLocked reports whether this controller is between steps 1 and 2.
+func (q *Quorum) awaitsAdmissionLocked() bool { return q.hard.Lost && q.admission.index == 0 }
+
+// mayVoteLocked reports whether this controller may respond to candidates.
+func (q *Quorum) mayVoteLocked() bool {
+	return !q.hard.Lost || q.admission.index > 0 && q.applied >= q.admission.index
+}
+
+// mayCampaignLocked reports whether this controller may stand for election.
+func (q *Quorum) mayCampaignLocked() bool { return q.mayVoteLocked() && !q.survey.holding }
+
+// loseLocked is step 1. Without other controllers to rejoin, it ends this node's part in the quorum.
+func (q *Quorum) loseLocked(reason string) {
+	if q.opts.Peers == nil || q.state == raft.StateLeader {
+		q.failLocked(ErrLostEntries)
+		return
+	}
+	if !q.hard.Lost {
+		q.log.Warn("This controller does not vote until it has caught up with the quorum, because " + reason)
+	}
+	q.admission = admission{}
+	q.setLostLocked(true)
+	if err := q.rn.ForgetLeader(); err != nil {
+		panic("BUG: raft cannot forget its leader: " + err.Error())
+	}
+}
+
+func (q *Quorum) setLostLocked(lost bool) {
+	q.hard.Lost = lost
+	q.queueLocked(appendWork{update: func(h *hardState) { h.Lost = lost }})
+}
+
+// finishRejoinLocked clears Lost when the log shows this controller as a voter again.
+func (q *Quorum) finishRejoinLocked() {
+	if m := q.members.find(q.opts.RaftID); q.hard.Lost && q.mayVoteLocked() && m != nil && !m.Learner && m.DirectoryID == q.opts.DirectoryID {
+		q.log.Info("This controller has caught up and is a voter again", "directoryId", q.opts.DirectoryID.String())
+		q.admission = admission{}
+		q.setLostLocked(false)
+	}
+}
+
+// Rejoining reports whether this controller is catching up after it has lost its log, or a part of it. Until then its
+// Members may be those of an old part of the log.
+func (q *Quorum) Rejoining() bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.hard.Lost
+}
+
+// requestRejoin asks the leader for the next step, if one is due.
+func (q *Quorum) requestRejoin(leader uint64) {
+	q.mu.Lock()
+	query := Query{ClusterID: q.opts.ClusterID}
+	switch {
+	case q.awaitsAdmissionLocked():
+		query.Action = ActionReadmit
+	case q.hard.Lost && q.mayVoteLocked():
+		query.Action = ActionPromote
+	}
+	q.mu.Unlock()
+	if query.Action == ActionNone {
+		return
+	}
+	state, err := q.opts.Peers.Query(leader, query)
+	if err != nil || query.Action != ActionReadmit || state.Admitted == 0 {
+		return // repeated after the next survey
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.admission = admission{index: state.Admitted, term: state.Term}
+}
+
+// act is the leader's part of steps 2 and 4. done is as for AddLearner.
+func (q *Quorum) act(action Action, nodeID int32, dir wire.UUID, done func(err error)) {
+	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
+		old := q.members.ofNode(nodeID)
+		if old == nil || old.RaftID == q.opts.RaftID || dir.IsZero() {
+			return 0, 0, nil, ErrUnknownMember
+		}
+		m := *old
+		switch {
+		case action == ActionReadmit && q.inUseLocked(m.RaftID):
+			return 0, 0, nil, errInUse
+		case action == ActionReadmit:
+			m.Learner, m.DirectoryID = true, dir
+			return raftpb.ConfChangeAddLearnerNode, m.RaftID, q.members.with(m), nil
+		case action != ActionPromote || !m.Learner || m.DirectoryID != dir:
+			return 0, 0, nil, ErrUnknownMember
+		case !q.caughtUpLocked(m.RaftID):
+			return 0, 0, nil, ErrNotCaughtUp
+		}
+		m.Learner = false
+		return raftpb.ConfChangeAddNode, m.RaftID, q.members.with(m), nil
+	})
+}
+
+// inUseLocked reports whether this leader has had a response from a member within the last election timeout.
+func (q *Quorum) inUseLocked(raftID uint64) bool {
+	if raftID == q.opts.RaftID {
+		return true
+	}
+	t := q.progress[raftID]
+	return t != nil && !t.lastHeard.IsZero() && q.opts.Clock.Now().Sub(t.lastHeard) < q.opts.electionTimeout()
+}
+
+// replicatedSaved is the last value of hardState.Replicated that was queued for the disk.
+type replicatedSaved struct {
+	index uint64
+	at    time.Time
+}
+
+// replicatedInterval is the shortest time between two writes of hardState.Replicated.
+const replicatedInterval = time.Second
+
+// trackReplicatedLocked is called at every tick. The leader computes up to where all members have the log, and every
+// member stores that. A voter that starts with a shorter log has been restored from an old copy.
+func (q *Quorum) trackReplicatedLocked() {
+	if q.opts.Peers == nil {
+		return
+	}
+	if q.state == raft.StateLeader {
+		index := q.applied
+		q.rn.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+			if m := q.members.find(id); m != nil && !m.Vacant() {
+				index = min(index, pr.Match)
+			}
+		})
+		q.hard.Replicated = max(q.hard.Replicated, index)
+	}
+	index, saved := q.hard.Replicated, &q.replicatedSaved
+	if now := q.opts.Clock.Now(); index > saved.index && now.Sub(saved.at) >= replicatedInterval {
+		*saved = replicatedSaved{index, now}
+		q.queueLocked(appendWork{update: func(h *hardState) { h.Replicated = index }})
+	}
+}

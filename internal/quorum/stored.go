@@ -1,0 +1,86 @@
+package quorum
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/brolga-io/brolga/internal/shard"
+	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// Stored describes the metadata log in a directory. It is the zero value if there is none.
+type Stored struct {
+	// RaftID is the raft id under which the log was kept, Term the newest term that its node knew.
+	RaftID, Term uint64
+	// Rejoining means that the node had not caught up yet after losing its log.
+	Rejoining bool
+	// Members and Mode are the newest configuration, committed or not. Members is nil if the log records none: that of a
+	// standalone node, or one that has only its first entries.
+	Members []Member
+	Mode    Mode
+	// HadPeers means that the node has exchanged raft messages with another controller.
+	HadPeers bool
+	// EndOffset is exclusive. The log is known to be committed below CommittedOffset, and may be beyond.
+	EndOffset, CommittedOffset int64
+	LastEpoch                  int32
+	// Damage is why Salvage could not use all of the log, or nil.
+	Damage error
+
+	lastIndex uint64
+}
+
+// Fresh reports whether the node has no log and has never taken part in an election.
+func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
+
+// Inspect reads the metadata log in dir without changing any file. It returns the errors of Open.
+func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
+
+// Salvage is like Inspect, and also passes the newest snapshot and all later batches, committed or not, to o. Of a
+// damaged log it reads the part before the damage.
+func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
+	s, damage := inspect(vfs.NewOverlay(fsys), dir, o)
+	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
+		return s, damage
+	}
+	// A hard state that claims nothing makes the loader treat the damage as a torn write.
+	overlay := vfs.NewOverlay(fsys)
+	old, _, _ := loadHardState(overlay, dir)
+	if err := (&hardState{RaftID: 1, DirectoryID: wire.UUID{1}, Term: maxTerm, Commit: old.Commit}).save(overlay, dir); err != nil {
+		return Stored{}, err
+	}
+	s, err := inspect(overlay, dir, o)
+	s.Term, s.Damage = max(old.Term, uint64(s.LastEpoch)), damage
+	return s, err
+}
+
+func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
+	if err := FinishDiscard(overlay, dir); err != nil {
+		return Stored{}, err
+	}
+	h, _, err := loadHardState(overlay, dir)
+	if err != nil {
+		return Stored{}, err
+	}
+	opts := &Options{FS: overlay, Dir: dir, RaftID: h.RaftID, DirectoryID: h.DirectoryID, Peers: (*Network)(nil),
+		Clock: shard.SystemClock{}, Logger: slog.New(slog.DiscardHandler)}
+	d, st, err := tryDisk(opts)
+	if err != nil {
+		return Stored{}, err
+	}
+	last := st.table.at(st.table.lastIndex())
+	s := Stored{
+		RaftID: h.RaftID, Term: h.Term, Rejoining: h.Lost, Members: st.recorded.members, Mode: st.recorded.mode,
+		HadPeers: len(h.Bindings) > 0, EndOffset: last.endOffset, CommittedOffset: st.table.endOffset(st.hard.Commit),
+		LastEpoch: int32(last.term), lastIndex: last.index,
+	}
+	s.Mode.Dynamic = s.Mode.Dynamic || st.recorded.members.hasJoined()
+	if o != nil {
+		err = (&Quorum{opts: *opts, disk: d, snapshots: st.snapshots}).ReplayStored(o)
+	}
+	if err = errors.Join(err, d.close(false)); err != nil {
+		return Stored{}, fmt.Errorf("read the metadata log: %w", err)
+	}
+	return s, nil
+}
