@@ -6,6 +6,7 @@ package main
 import (
 	"io"
 	"os"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/cli"
 	"github.com/brolga-io/brolga/internal/cli/process"
@@ -14,6 +15,9 @@ import (
 	"github.com/brolga-io/brolga/internal/container"
 	"github.com/brolga-io/brolga/internal/daemon"
 	"github.com/brolga-io/brolga/internal/lab"
+	"github.com/brolga-io/brolga/internal/peer"
+	"github.com/brolga-io/brolga/internal/recovery"
+	"github.com/brolga-io/brolga/internal/vfs"
 )
 
 func main() {
@@ -25,8 +29,30 @@ func main() {
 	}
 	env.WebConsole = console.Run
 	env.Lab = lab.Run
+	env.Quorum = runQuorum
 	env.Container = runContainer
 	os.Exit(cli.Run(env, os.Args[0], os.Args[1:]))
+}
+
+func runQuorum(args []string, stdout, stderr io.Writer) int {
+	return recovery.Run(args, recovery.Host{
+		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Load: loadServerConfig, FS: vfs.OS, Dial: peer.DialTCP, Now: time.Now,
+	})
+}
+
+// loadServerConfig is daemon.Load, except that without arguments a container has the configuration of its environment.
+func loadServerConfig(args []string) (*config.Static, error) {
+	if len(args) > 0 || !container.Inside() {
+		return daemon.Load(args)
+	}
+	props, _, err := container.Configuration(os.Environ())
+	if err != nil {
+		return nil, err
+	}
+	if props == nil {
+		return daemon.Load(nil)
+	}
+	return config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
 // runContainer gives a container of the image its server, its console and its tools.

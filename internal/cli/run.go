@@ -44,6 +44,9 @@ func verbs() []verb {
 		{"console", "console --bootstrap host:9092 [options]", "the web console for any Kafka", func(e *process.Env) runVerb {
 			return e.WebConsole
 		}},
+		{"quorum", "quorum recover [server.properties]", "recover a metadata quorum that has lost its majority", func(e *process.Env) runVerb {
+			return e.Quorum
+		}},
 		{"container", "container run", "what the image starts: a node as its environment wants it", func(e *process.Env) runVerb {
 			return e.Container
 		}},

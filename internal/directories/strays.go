@@ -15,15 +15,17 @@ import (
 // It is a publisher's step before the replicas see the first image. That image contains this
 // process's registration, so it is newer than anything an earlier process knew.
 type strays struct {
-	log    *slog.Logger
-	dirs   *logdir.Dirs
-	broker int32
-	done   bool
+	log       *slog.Logger
+	dirs      *logdir.Dirs
+	broker    int32
+	recovered func() bool
+	done      bool
 }
 
-// NewStrays returns the handler for logs in dirs whose partitions are no longer assigned to the broker.
-func NewStrays(log *slog.Logger, dirs *logdir.Dirs, broker int32) *strays {
-	return &strays{log: log, dirs: dirs, broker: broker}
+// NewStrays returns the handler for logs in dirs whose partitions are no longer assigned to the broker. recovered
+// reports whether the quorum has ever been recovered: its metadata may then lack a reassignment, so no log is deleted.
+func NewStrays(log *slog.Logger, dirs *logdir.Dirs, broker int32, recovered func() bool) *strays {
+	return &strays{log: log, dirs: dirs, broker: broker, recovered: recovered}
 }
 
 func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
@@ -59,7 +61,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	if known && s.isHere(t, tp.Partition) {
 		return
 	}
-	if known && id != (logdir.UUID{}) {
+	if known && id != (logdir.UUID{}) && !s.recovered() {
 		s.log.Info("Removing the log of a partition that has moved to other brokers", "topic", tp.Topic, "partition", tp.Partition)
 		err = s.dirs.Delete(tp, id)
 	} else {

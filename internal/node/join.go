@@ -41,7 +41,7 @@ func (n *Node) join(ctx context.Context) error {
 		n.logEnds = membership.StartLogEndReporter(membership.LogEndReporterOptions{
 			Log: n.log, Broker: n.cfg.NodeID(), LogEnd: n.replicas.LogEnd, Send: n.channel.ReportLogEnds,
 		})
-		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID())
+		strays := directories.NewStrays(n.log, n.dirs, n.cfg.NodeID(), func() bool { return n.metadataLog.Mode().Recoveries > 0 })
 		n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
 			n.reconfigure, strays.Step, n.replicas.Apply, n.coordinate,
 			n.countElections, n.logReplicaChanges, n.snapshots.step, n.trimmer.step, n.confirmShutdowns,

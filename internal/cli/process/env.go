@@ -37,6 +37,8 @@ type Env struct {
 	WebConsole func(args []string, stdout, stderr io.Writer) int
 	// Lab runs "brolga lab" in the same way.
 	Lab func(args []string, stdout, stderr io.Writer) int
+	// Quorum runs "brolga quorum" in the same way.
+	Quorum func(args []string, stdout, stderr io.Writer) int
 	// Container runs "brolga container" in the same way.
 	Container func(args []string, stdout, stderr io.Writer) int
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It

@@ -1,0 +1,114 @@
+package recovery
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/quorum"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// The lost voters may have assigned ids and epochs that the survivor does not know. A recovery skips far more than that.
+const (
+	producerIDGap = 1_000_000_000
+	epochGap      = 100_000 // leader epochs and partition epochs
+)
+
+// replay builds the image of a metadata log. It implements quorum.Observer.
+type replay struct {
+	editor      *metadata.Editor
+	image       *metadata.Image
+	timestampMs int64 // of the newest batch that has one; 0 if there is none after the snapshot
+}
+
+func newReplay() replay {
+	return replay{editor: metadata.NewEditor(metadata.Empty()), image: metadata.Empty()}
+}
+
+func (r *replay) apply(value []byte) error {
+	record, _, err := wire.DecodeMetadataRecord(value)
+	if err != nil {
+		return err
+	}
+	return r.editor.Apply(record)
+}
+
+// Snapshot implements quorum.Observer.
+func (r *replay) Snapshot(id quorum.SnapshotID, read func(each func([]byte) error) error) error {
+	*r = newReplay()
+	err := read(r.apply)
+	r.image, _ = r.editor.Publish(id.EndOffset, id.Epoch)
+	return err
+}
+
+// Batch implements quorum.Observer.
+func (r *replay) Batch(b quorum.Batch) error {
+	for _, value := range b.Records {
+		if err := r.apply(value); err != nil {
+			return fmt.Errorf("batch at offset %d: %w", b.BaseOffset, err)
+		}
+	}
+	r.image, _ = r.editor.Publish(b.EndOffset, b.Epoch)
+	r.timestampMs = max(r.timestampMs, b.TimestampMs)
+	return nil
+}
+
+// Failed implements quorum.Observer.
+func (*replay) Failed(error) {}
+
+// writeRecovered calls add with the records of the recovered metadata. The replicas of the brokers in lost are gone.
+func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) error) error {
+	level := image.Feature(metadata.MetadataVersion)
+	write := func(r wire.Record) error {
+		return add(wire.AppendMetadataRecord(nil, r, metadata.RecordVersion(r, level)))
+	}
+	for r := range image.Records() {
+		switch r := r.(type) {
+		case *wire.RegisterBrokerRecord:
+			r.Fenced, r.InControlledShutdown = true, false
+		case *wire.PartitionRecord:
+			if max(r.LeaderEpoch, r.PartitionEpoch) > math.MaxInt32-2*epochGap {
+				return fmt.Errorf("partition %d of topic %v has too high an epoch for another recovery", r.PartitionId, r.TopicId)
+			}
+			recoverPartition(r, lost, image.ELREnabled())
+		case *wire.ProducerIdsRecord:
+			continue
+		}
+		if err := write(r); err != nil {
+			return err
+		}
+	}
+	return write(&wire.ProducerIdsRecord{BrokerId: -1, BrokerEpoch: -1, NextProducerId: image.NextProducerID() + producerIDGap})
+}
+
+// recoverPartition makes a partition leaderless. The lists of r are shared with the image, so they are replaced.
+func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
+	// Ordered by how likely they are to be complete.
+	var candidates []int32
+	for _, id := range slices.Concat([]int32{r.Leader}, r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr, r.Replicas) {
+		if slices.Contains(r.Replicas, id) && !slices.Contains(candidates, id) {
+			candidates = append(candidates, id)
+		}
+	}
+	left := surviving(candidates, lost)
+	r.Leader, r.LeaderEpoch, r.PartitionEpoch = metadata.NoLeader, r.LeaderEpoch+epochGap, r.PartitionEpoch+epochGap
+	switch {
+	case len(r.Replicas) == 1:
+	case !elr && len(left) > 0:
+		r.Isr = left[:1]
+	case !elr:
+	case len(left) == 0:
+		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, candidates[:1]
+	case len(left) == 1:
+		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, left, left
+	default:
+		// Without in-sync and eligible replicas, the controller compares the logs when the last known leader is back.
+		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, left[:1]
+	}
+}
+
+func surviving(replicas, lost []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return slices.Contains(lost, id) })
+}
