@@ -41,7 +41,7 @@ func TestFirstStart(t *testing.T) {
 	f.Nodes[0].Start(t)
 	f.Nodes[1].Start(t)
 	for _, n := range f.Nodes[:2] {
-		mustLog(t, n, "This node has no data, and waits: the controllers 3 ("+f.Nodes[2].Controller+") of controller.quorum.voters do not answer")
+		mustLog(t, n, "This node has no data, and waits: the controllers 3 ("+f.Nodes[2].Controller+") of controller.quorum.voters do not respond")
 		if id := clusterIDOf(n); id != "" {
 			t.Errorf("node %d has made up the id %s", n.ID, id)
 		}
@@ -52,7 +52,7 @@ func TestFirstStart(t *testing.T) {
 	f.AwaitBrokers(t, 3)
 	id := mustAgree(t, f)
 	mustLog(t, f.Nodes[0], "this is the first start of a new cluster clusterId="+id)
-	mustLog(t, f.Nodes[1], "A controller told the id of its cluster clusterId="+id)
+	mustLog(t, f.Nodes[1], "Learned the cluster id from a controller clusterId="+id)
 
 	oneTopic(t, f, "t")
 	for _, n := range f.Nodes {
@@ -66,7 +66,10 @@ func TestFirstStart(t *testing.T) {
 	f.Nodes[2].Start(t)
 	for _, n := range f.Nodes[:2] {
 		n.Start(t)
-		mustLog(t, n, "has data of cluster "+id+", and too few controllers are there to lead it")
+	}
+	mustExit(t, f.Nodes[2], "brolga quorum recover")
+	for _, n := range f.Nodes[:2] {
+		mustLog(t, n, "brolga quorum recover")
 		if got := clusterIDOf(n); got != "" {
 			t.Errorf("node %d has begun anew under %s", n.ID, got)
 		}
@@ -75,7 +78,7 @@ func TestFirstStart(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for _, n := range f.Nodes[:2] {
+	for _, n := range f.Nodes { // the disks were only unmounted
 		n.Start(t)
 	}
 	f.AwaitBrokers(t, 3)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -38,7 +39,9 @@ type Cluster struct {
 	rng       *rand.Rand
 	log       *journal
 	overrides []string
-	observers int // number of members at the end of the list that are not in the quorum
+	observers int  // number of members at the end of the list that are not in the quorum
+	compacts  bool // metadata logs may begin at a snapshot
+	dynamic   bool // the quorum is formatted with initial controllers
 	running   sync.WaitGroup
 
 	mu       sync.Mutex
@@ -58,10 +61,7 @@ func Run(t *testing.T, seed uint64, n int, overrides []string, f func(c *Cluster
 // RunWithObservers is like Run, but the last members are only brokers.
 func RunWithObservers(t *testing.T, seed uint64, n, observers int, overrides []string, f func(c *Cluster)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		c := form(t, seed, n, overrides)
-		c.observers = observers
-		defer c.end()
+	run(t, &Cluster{Seed: seed, overrides: overrides, observers: observers}, n, func(c *Cluster) {
 		for _, m := range c.Members {
 			m.Start()
 		}
@@ -70,40 +70,52 @@ func RunWithObservers(t *testing.T, seed uint64, n, observers int, overrides []s
 	})
 }
 
-func form(t testing.TB, seed uint64, n int, overrides []string) *Cluster {
+// run calls f in a bubble, with n formatted members of c that have not been started.
+func run(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 	t.Helper()
-	rng := rand.New(rand.NewPCG(seed, 1))
-	c := &Cluster{T: t, Seed: seed, Net: NewNetwork(rand.New(rand.NewPCG(seed, 2)), trip), Begin: time.Now(),
-		rng: rng, log: newJournal(time.Now()), overrides: overrides}
-	for id := 1; id <= n; id++ {
-		m := &Member{ID: int32(id), Host: fmt.Sprintf("10.0.0.%d", id), c: c, files: vfs.NewMem()}
-		if err := m.format(); err != nil {
-			t.Fatal(err)
+	synctest.Test(t, func(t *testing.T) {
+		c.T, c.Begin, c.log = t, time.Now(), newJournal(time.Now())
+		c.rng, c.Net = rand.New(rand.NewPCG(c.Seed, 1)), NewNetwork(rand.New(rand.NewPCG(c.Seed, 2)), trip)
+		for id := 1; id <= n; id++ {
+			c.Members = append(c.Members, &Member{ID: int32(id), Host: fmt.Sprintf("10.0.0.%d", id), c: c, files: vfs.NewMem()})
 		}
-		c.Members = append(c.Members, m)
-	}
-	return c
+		for _, m := range c.Members {
+			if err := m.format(); err != nil {
+				t.Fatal(err)
+			}
+		}
+		defer c.end()
+		f(c)
+	})
 }
+
+// controllers returns the members that have the controller role.
+func (c *Cluster) controllers() []*Member { return c.Members[:len(c.Members)-c.observers] }
 
 // settings returns a node's properties.
 func (m *Member) settings() []string {
-	var voters []string
-	for _, other := range m.c.Members[:len(m.c.Members)-m.c.observers] {
+	var voters, servers []string
+	for _, other := range m.c.controllers() {
 		voters = append(voters, fmt.Sprintf("%d@%s", other.ID, other.controllerAddress()))
+		servers = append(servers, other.controllerAddress())
+	}
+	controllers := "controller.quorum.voters=" + strings.Join(voters, ",")
+	if m.c.dynamic {
+		controllers = "controller.quorum.bootstrap.servers=" + strings.Join(servers, ",")
 	}
 	roles, listeners := "broker,controller", fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", m.Address(), m.controllerAddress())
-	if int(m.ID) > len(m.c.Members)-m.c.observers {
+	if !m.isController() {
 		roles, listeners = "broker", "PLAINTEXT://"+m.Address()
 	}
-	return append([]string{
+	return slices.Concat([]string{
 		fmt.Sprintf("node.id=%d", m.ID),
-		"controller.quorum.voters=" + strings.Join(voters, ","),
+		controllers,
 		"process.roles=" + roles, "listeners=" + listeners,
 		"controller.listener.names=CONTROLLER", "inter.broker.listener.name=PLAINTEXT",
 		"log.dirs=" + dataDir, "offsets.topic.num.partitions=2", "offsets.topic.replication.factor=3",
 		"default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
 		"replica.lag.time.max.ms=5000", "metrics.listener=none", "console.listener=none",
-	}, m.c.overrides...)
+	}, m.c.overrides, m.Overrides)
 }
 
 // end stops everything, because a remaining goroutine would keep the bubble open.

@@ -18,12 +18,13 @@ func (m *Member) dump(when string, final bool, topics ...string) ([]history.Repl
 // recordMetadata adds the content of the metadata logs to the history: every version of every
 // partition, and for each node the image that results from replaying its log.
 func (c *Cluster) recordMetadata(h *history.History) error {
-	for i, m := range c.Members {
-		err := dump.Metadata(h, m.files, dataDir, m.ID, i == 0)
+	for _, m := range c.Members {
+		states := h.TopicIDs == nil // from the first log that is complete
+		err := dump.Metadata(h, m.files, dataDir, m.ID, states)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = dump.Metadata(h, m.files, metaDir, m.ID, i == 0)
+			err = dump.Metadata(h, m.files, metaDir, m.ID, states)
 		}
-		if err != nil {
+		if err != nil && !(c.compacts && errors.Is(err, dump.ErrLaterBeginning)) {
 			return err
 		}
 	}

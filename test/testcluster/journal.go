@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -105,3 +106,15 @@ func (h *journalHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 
 // WithGroup implements slog.Handler. Groups are not used.
 func (h *journalHandler) WithGroup(string) slog.Handler { return h }
+
+// matching returns the submatches of every kept line that matches re.
+func (j *journal) matching(re *regexp.Regexp) (matches [][]string) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	for _, line := range j.lines {
+		if m := re.FindStringSubmatch(line); m != nil {
+			matches = append(matches, m)
+		}
+	}
+	return matches
+}

@@ -2,6 +2,7 @@ package testcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -9,15 +10,21 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/batch"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/logdir"
 	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/node"
+	"github.com/brolga-io/brolga/internal/quorum"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"github.com/brolga-io/brolga/internal/wire"
 )
 
 // dataDir is the data directory in each member's file system.
 const dataDir = "/data"
+
+// metadataLogDir is the default place of the metadata log.
+const metadataLogDir = dataDir + "/__cluster_metadata-0"
 
 // metaDir is a separate directory for metadata.log.dir.
 const metaDir = "/meta"
@@ -27,8 +34,13 @@ type Member struct {
 	ID   int32
 	Host string
 
+	// Overrides are key=value for this member's next start, and ClusterID is its CLUSTER_ID.
+	Overrides []string
+	ClusterID string
+
 	c      *Cluster
 	files  *vfs.Mem
+	disks  byte         // number of disks that were replaced
 	boots  int          // number of boots of the machine
 	lives  atomic.Int64 // changes whenever a process starts or ends; odd while one is running
 	proc   *process     // nil: none runs
@@ -37,14 +49,16 @@ type Member struct {
 
 // process is one process of a node.
 type process struct {
-	m       *Member
-	files   *vfs.Mem
-	disk    *disk
-	ctx     context.Context // ends when the process is told to stop
-	cancel  context.CancelFunc
-	started chan struct{} // closed when node or err is set
-	ended   chan struct{} // closed when the process has ended
-	mayEnd  bool          // the test expects the process to end by itself
+	m         *Member
+	files     *vfs.Mem
+	settings  []string
+	clusterID string
+	disk      *disk
+	ctx       context.Context // ends when the process is told to stop
+	cancel    context.CancelFunc
+	started   chan struct{} // closed when node or err is set
+	ended     chan struct{} // closed when the process has ended
+	mayEnd    bool          // the test expects the process to end by itself
 
 	mu   sync.Mutex
 	dead bool // the process was killed, and its remaining goroutines have no effect
@@ -69,14 +83,40 @@ func (m *Member) format() error {
 		if err := m.files.SyncDir("/"); err != nil {
 			return err
 		}
-		id := logdir.UUID{15: byte(m.ID), 13: byte(i), 0: 1, 6: 0x40, 8: 0x80}
+		id := m.directoryID(i)
 		err := logdir.WriteMetaProperties(m.files, dir, logdir.MetaProperties{NodeID: m.ID, ClusterID: clusterID, DirectoryID: id})
 		if err != nil {
 			return err
 		}
 	}
+	if m.c.dynamic && m.isController() {
+		return m.formatVoters(m.c.controllers())
+	}
 	return nil
 }
+
+// formatVoters is `kafka-storage format --initial-controllers`.
+func (m *Member) formatVoters(voters []*Member) error {
+	var record wire.VotersRecord
+	for _, v := range voters {
+		record.Voters = append(record.Voters, wire.VotersRecordVoter{
+			VoterId: v.ID, VoterDirectoryId: wire.UUID(v.directoryID(0)),
+			Endpoints: []wire.VotersRecordEndpoint{{Name: "CONTROLLER", Host: v.Host, Port: 9093}},
+		})
+	}
+	if err := m.files.MkdirAll(metadataLogDir, 0o755); err != nil {
+		return err
+	}
+	snapshot := batch.BuildControl(batch.ControlKRaftVoters, record.Append(nil, 0), batch.NoTimestamp)
+	return errors.Join(vfs.WriteFileAtomic(m.files, metadataLogDir+"/"+quorum.SnapshotID{}.String(), snapshot), m.files.SyncDir(dataDir))
+}
+
+// directoryID returns the id with which format creates the member's ith directory.
+func (m *Member) directoryID(i int) logdir.UUID {
+	return logdir.UUID{15: byte(m.ID), 14: m.disks, 13: byte(i), 0: 1, 6: 0x40, 8: 0x80}
+}
+
+func (m *Member) isController() bool { return int(m.ID) <= len(m.c.controllers()) }
 
 // bootID returns an id that changes when the machine is rebooted.
 func (m *Member) bootID(string) string { return fmt.Sprint("boot ", m.boots) }
@@ -90,6 +130,7 @@ func (m *Member) start(mayEnd bool) {
 	}
 	p := &process{m: m, files: m.files, disk: newDisk(m.files),
 		started: make(chan struct{}), ended: make(chan struct{}), mayEnd: mayEnd}
+	p.settings, p.clusterID = m.settings(), m.ClusterID
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	m.proc = p
 	m.lives.Add(1)
@@ -118,19 +159,20 @@ func (p *process) recordExit(err error) {
 	p.mu.Lock()
 	p.err = err
 	p.mu.Unlock()
+	p.m.c.say("node %d exited: %v", p.m.ID, err)
 	if !p.mayEnd {
 		p.m.c.found("node %d ended by itself: %v", p.m.ID, err)
 	}
 }
 
 func (p *process) runOnce(begun func()) error {
-	cfg, err := config.Load(config.Standalone(), p.m.settings())
+	cfg, err := config.Load(config.Standalone(), p.settings)
 	if err != nil {
 		return err
 	}
 	n, err := node.Start(p.ctx, cfg, node.Options{
 		Log: slog.New(p.m.c.log.of(p.m.ID)), FS: p.disk,
-		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, Space: p.files.Space,
+		Listen: p.listen, Dial: p.dial, Machine: p.m.bootID, ClusterID: p.clusterID, Space: p.files.Space,
 	})
 	if err != nil {
 		return err // Start has already closed everything

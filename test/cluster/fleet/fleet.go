@@ -106,6 +106,9 @@ func (n *Node) Set(overrides ...string) {
 	}
 }
 
+// Get returns the value of a property, "" if it is not set.
+func (n *Node) Get(key string) string { return n.props[key] }
+
 // Config writes the node's server.properties and returns its path.
 func (n *Node) Config(t testing.TB) string {
 	t.Helper()
@@ -237,12 +240,12 @@ func (f *Fleet) Admin(t testing.TB, opts ...kgo.Opt) *kadm.Client {
 func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 	t.Helper()
 	for _, n := range f.Nodes {
-		if n.Address == "" || n.process == nil || n.ended() {
+		if n.Address == "" || n.process == nil || n.Ended() {
 			continue
 		}
 		client := f.Client(t, kgo.SeedBrokers(n.Address), kgo.RequestRetries(0))
 		harness.Eventually(t, startLimit, func() error {
-			if n.ended() {
+			if n.Ended() {
 				return nil // reported by whoever needs it
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -257,7 +260,8 @@ func (f *Fleet) AwaitBrokers(t testing.TB, want int) {
 	}
 }
 
-func (n *Node) ended() bool {
+// Ended reports whether the node's last process has ended.
+func (n *Node) Ended() bool {
 	select {
 	case <-n.process.Done():
 		return true
