@@ -102,9 +102,9 @@ func (o Options) checkJoin(controllers []controller, clusterID string) (err erro
 		switch theirs := quorum.NodeIDs(c.Members); {
 		case !c.hasLog():
 		case clusterID != "" && c.ClusterID != clusterID:
-			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers are those of another cluster (%s at %s). "+
-				"To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[3]s or kafka-storage format --cluster-id %[3]s; "+
-				"otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.ClusterID, c.address)
+			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers are those of another cluster: the one at %s belongs to "+
+				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+
+				"--cluster-id %[4]s; otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.address, c.ClusterID)
 		case c.Detailed && len(configured) > 0 && !slices.Equal(theirs, configured):
 			err = fmt.Errorf("Node %d has no metadata log and does not join the quorum at %s, which has the voters %v, "+
 				"because controller.quorum.voters lists %v. %s", o.Config.NodeID(), c.address, theirs, configured, joinAdvice)
