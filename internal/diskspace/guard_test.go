@@ -145,6 +145,7 @@ func TestBallastIsUsedBeforeStart(t *testing.T) {
 		for i := range 10 {
 			m.leave(0)
 			m.newGuard()
+			m.Stop() // so that a write fails instead of waiting
 			m.check(vfs.WriteFileAtomic(m.FS(), "/one/a/checkpoint", make([]byte, 100+i)))
 		}
 	})
