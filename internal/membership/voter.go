@@ -262,7 +262,7 @@ func (v *Voter) join() error {
 	return err
 }
 
-// checkNotInUse returns an error if the controller at an address is the leader and is in contact with this node id.
+// checkNotInUse returns an error if the controller at an address is in contact with another process with this node id.
 func (v *Voter) checkNotInUse(address string) error {
 	return v.withConn(address, func(conn *peer.Conn) error {
 		state, err := quorum.QueryPeer(conn, v.Self, v.DirectoryID, quorum.Query{})

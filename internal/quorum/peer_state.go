@@ -101,7 +101,7 @@ type PeerState struct {
 	Active bool
 	// Rejoining means that it does not vote because its disk may have lost entries or votes.
 	Rejoining bool
-	// InUse means that the active controller currently gets raft responses under the node id of the query's sender.
+	// InUse means that it currently gets raft messages, as leader or from its leader, under the node id of the query's sender.
 	InUse bool
 	// Members has the directory of every member that the controller has been in contact with.
 	Members []Member
@@ -226,7 +226,7 @@ func (q *Quorum) stateLocked(asker int32, from uint64) PeerState {
 	if m := q.members.find(q.leaderLocked()); m != nil {
 		s.LeaderID = m.NodeID
 	}
-	if m := q.members.ofNode(asker); m != nil && s.Active {
+	if m := q.members.ofNode(asker); m != nil {
 		s.InUse = q.inUseLocked(m.RaftID)
 	}
 	if from > 0 && from <= last.index {

@@ -126,13 +126,18 @@ func (q *Quorum) act(action Action, nodeID int32, dir wire.UUID, done func(err e
 	})
 }
 
-// inUseLocked reports whether this leader has had a response from a member within the last election timeout.
+// inUseLocked reports whether a member is this node, or has been its leader or follower within the last election timeout.
 func (q *Quorum) inUseLocked(raftID uint64) bool {
-	if raftID == q.opts.RaftID {
-		return true
+	var heard time.Time
+	switch t := q.progress[raftID]; {
+	case raftID == q.opts.RaftID:
+		return q.lead != 0
+	case raftID == q.lead:
+		heard = q.survey.leaderHeard
+	case t != nil && q.state == raft.StateLeader:
+		heard = t.lastHeard
 	}
-	t := q.progress[raftID]
-	return t != nil && !t.lastHeard.IsZero() && q.opts.Clock.Now().Sub(t.lastHeard) < q.opts.electionTimeout()
+	return !heard.IsZero() && q.opts.Clock.Now().Sub(heard) < q.opts.electionTimeout()
 }
 
 // replicatedSaved is the last value of hardState.Replicated that was queued for the disk.

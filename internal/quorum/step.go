@@ -52,6 +52,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 		return err
 	}
 	if m.GetFrom() == q.lead && m.GetTerm() == q.hard.Term {
+		q.survey.leaderHeard = q.opts.Clock.Now()
 		q.hard.Replicated = max(q.hard.Replicated, min(from.Replicated, q.applied))
 	}
 	switch m.GetType() {

@@ -41,7 +41,7 @@ const (
 	firstStartTimeout   = 10 * time.Second
 	// newerVoterTimeout is how long a start leaves the election to a voter with a newer log.
 	newerVoterTimeout = 30 * time.Second
-	// duplicateAfter is the number of election timeouts for which the leader must hear from this node id, while this node
+	// duplicateAfter is the number of election timeouts for which others must hear from this node id, while this node
 	// hears nothing, to prove a duplicate.
 	duplicateAfter = 4
 	// The pause between surveys grows from minSurveyPause to maxSurveyPause.
@@ -60,7 +60,8 @@ type survey struct {
 	requested bool
 
 	began, logged time.Time
-	inUseSince    time.Time // since when the leader reports another process under this node id
+	leaderHeard   time.Time // when the last message of the leader arrived
+	inUseSince    time.Time // since when others report another process under this node id
 }
 
 // response is one member's response to a survey.
@@ -189,6 +190,9 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	if q.lead != 0 {
 		return 0
 	}
+	if complete { // the leader may be the process with this node id
+		q.checkDuplicateLocked(slices.ContainsFunc(t.agreeing, func(r response) bool { return r.InUse }))
+	}
 	for _, r := range t.agreeing {
 		q.checkOwnLogLocked(&r.PeerState)
 	}
@@ -281,16 +285,10 @@ func (q *Quorum) followLocked(leader *PeerState) {
 	if !leader.Detailed && q.awaitsAdmissionLocked() {
 		q.logWaitLocked("This controller can only rejoin the quorum when the active controller has been upgraded to this release")
 	}
-	now, me := q.opts.Clock.Now(), leader.Member(q.opts.NodeID)
-	switch since := &q.survey.inUseSince; {
-	case !leader.InUse:
-		*since = time.Time{}
-	case since.IsZero():
-		*since = now
-	case now.Sub(*since) >= duplicateAfter*q.opts.electionTimeout():
-		q.failLocked(ErrDuplicateNode)
+	if q.checkDuplicateLocked(leader.InUse); q.failed != nil {
 		return
 	}
+	me := leader.Member(q.opts.NodeID)
 	switch incomplete := q.hard.Lost || q.isFreshLocked() && q.survey.unverified; {
 	case !leader.Detailed || leader.Term < q.hard.Term && !incomplete:
 		q.checkOwnLogLocked(leader)
@@ -304,6 +302,18 @@ func (q *Quorum) followLocked(leader *PeerState) {
 		q.checkOwnLogLocked(leader)
 	}
 	q.survey.unverified, q.survey.holding = false, false
+}
+
+// checkDuplicateLocked stops this leaderless controller if others keep hearing from a process with its node id.
+func (q *Quorum) checkDuplicateLocked(inUse bool) {
+	switch now, since := q.opts.Clock.Now(), &q.survey.inUseSince; {
+	case !inUse:
+		*since = time.Time{}
+	case since.IsZero():
+		*since = now
+	case now.Sub(*since) >= duplicateAfter*q.opts.electionTimeout():
+		q.failLocked(ErrDuplicateNode)
+	}
 }
 
 // evaluateFreshLocked decides whether a controller that has never voted may do so.
