@@ -184,6 +184,9 @@ func Explain(o Options, err error) error {
 	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again: it keeps its partitions and copies the metadata", path)
 	advice := ""
 	switch {
+	case errors.Is(err, quorum.ErrOtherCluster):
+		advice = "Check the controllers' addresses and this node's log.dirs. To join that cluster instead, empty the data directories and " +
+			"use its cluster id. If this node has the only remaining data of its cluster, run brolga quorum recover"
 	case errors.Is(err, quorum.ErrMajorityLost):
 		advice = "This node has not changed its metadata log. If the other disks are merely not mounted, mount them and restart all " +
 			"controllers. Otherwise, to keep this node's data, stop the other controllers and run brolga quorum recover on this one. " +

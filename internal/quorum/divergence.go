@@ -18,6 +18,8 @@ import (
 var (
 	// ErrDiverged means that this node's log and another one belong to different histories.
 	ErrDiverged = errors.New("the metadata logs have diverged")
+	// ErrOtherCluster is ErrDiverged for different cluster ids.
+	ErrOtherCluster = fmt.Errorf("%w, because the cluster ids differ", ErrDiverged)
 	// ErrSuperseded means that the quorum has been recovered without this node.
 	ErrSuperseded = errors.New("the quorum has been recovered without this controller")
 )
@@ -42,7 +44,8 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	case !peer.Detailed || peer.LastIndex == 0 || peer.Rejoining:
 		return nil
 	case peer.ClusterID != q.opts.ClusterID:
-		return diverged("belongs to cluster %s, and this node to cluster %s", peer.ClusterID, q.opts.ClusterID)
+		return fmt.Errorf("%w: controller %d belongs to cluster %s, and this node to cluster %s",
+			ErrOtherCluster, peer.NodeID, peer.ClusterID, q.opts.ClusterID)
 	case last.index == 0:
 		return nil
 	case peer.Mode.Recoveries > q.mode.Recoveries:

@@ -79,9 +79,10 @@ type NetworkSource struct {
 	passedOver  int
 
 	// Owned by the goroutine that fetches.
-	verified string          // the address of the connection that Verify has accepted, or ""
-	diverged map[string]bool // addresses that Verify has rejected since the last accepted one
-	log      *slog.Logger
+	verified  string          // the address of the connection that Verify has accepted, or ""
+	diverged  map[string]bool // addresses that Verify has rejected since the last accepted one
+	observers map[string]bool // addresses of nodes that were not members of a quorum in that time
+	log       *slog.Logger
 }
 
 // ErrNoSource means that no controller has a log that continues this observer's.
@@ -105,7 +106,7 @@ func NewNetworkSource(o NetworkSourceOptions) *NetworkSource {
 	s := &NetworkSource{nodeID: o.NodeID, directoryID: o.DirectoryID, clusterID: o.ClusterID, candidates: o.Candidates, addressOf: o.AddressOf}
 	o.Peer.RequestTimeout, o.Peer.ConnectTimeout = observeLimit, observeLimit
 	o.Peer.Repeatable = true // so that a broken connection is an error, and Verify sees the next one
-	s.diverged, s.log = map[string]bool{}, o.Logger
+	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, o.Logger
 	s.conn = peer.NewConn(o.Peer, s.address)
 	return s
 }
@@ -143,6 +144,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	if err == nil {
 		s.verified = address
 		clear(s.diverged)
+		clear(s.observers)
 		return nil
 	}
 	s.mu.Lock()
@@ -151,6 +153,9 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 	s.at, s.verified = "", ""
 	s.mu.Unlock()
+	if err == error(wire.NotController) { // an observer, perhaps this node itself
+		s.observers[address] = true
+	}
 	if !errors.Is(err, ErrDiverged) && !errors.Is(err, ErrOtherVoters) {
 		return err
 	}
@@ -158,7 +163,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 		s.log.Error("Not fetching metadata from a controller whose log does not continue this node's", "controller", address, "err", err)
 	}
 	s.diverged[address] = true
-	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] }) {
+	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] && !s.observers[address] }) {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrNoSource, err)
