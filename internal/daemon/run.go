@@ -100,7 +100,7 @@ func runOnce(cfg *config.Static, o node.Options, s Options) error {
 		_, err = closeWithin(stopLimit, log, n.Close)
 		return err
 	case err = <-n.Failed():
-		if errors.Is(err, node.ErrRestart) {
+		if node.Restarts(err) {
 			log.Info("Restarting", "reason", err)
 			break
 		}

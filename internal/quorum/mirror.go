@@ -290,6 +290,7 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 
 // wipe deletes an observer's copy of the log.
 func (q *Quorum) wipe() error {
+	q.copyDeleted.Store(true)
 	return errors.Join(q.disk.log.Close(false), discard(q.opts.FS, q.opts.Dir, 0))
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/vfs"
@@ -96,6 +97,39 @@ func TestObserverFollows(t *testing.T) {
 		next, newer := c.leader()
 		next.fill(newer, 40, 5)
 		c.awaitMirror(ob, next)
+	})
+}
+
+// failedFeed is an Observer that reports how its feed has ended.
+type failedFeed struct {
+	collector
+	err chan error
+}
+
+func (f *failedFeed) Failed(err error) { f.err <- err }
+
+// A broker that starts after a recovery is still replaying its old copy when that is deleted. It has to restart, not exit.
+func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
+	trio(t, func(t *testing.T, c *cluster) {
+		leader, epoch := c.leader()
+		leader.fill(epoch, 0, 20)
+		ob := c.observer(vfs.NewMem())
+		c.awaitMirror(ob, leader)
+		synctest.Wait()
+		if err := ob.q.wipe(); err != nil {
+			t.Fatal(err)
+		}
+		feed := &failedFeed{err: make(chan error, 1)}
+		defer ob.q.Observe(0, feed)()
+		select {
+		case err := <-feed.err:
+			if !errors.Is(err, ErrCopyDeleted) {
+				t.Errorf("the feed ended with %v", err)
+			}
+		case <-time.After(patience):
+			t.Error("the feed has not ended")
+		}
+		ob.q.fail(ErrCopyDeleted)
 	})
 }
 

@@ -93,6 +93,9 @@ func (q *Quorum) runObserver(ob *observation) {
 	for {
 		fed, err := q.feed(ob)
 		if err != nil {
+			if q.copyDeleted.Load() {
+				err = ErrCopyDeleted // the files were removed while the feed was reading them
+			}
 			q.endObservation(ob)
 			ob.observer.Failed(err)
 			return

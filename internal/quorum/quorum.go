@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/brolga-io/brolga/internal/shard"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -69,6 +70,7 @@ type Quorum struct {
 	listeners       []func()
 	observers       []*observation
 	remoteObservers map[ObserverID]remoteObserver
+	copyDeleted     atomic.Bool   // set before an observer deletes its copy of the log
 	commits         chan struct{} // closed at the next commit; nil if nobody waits
 	fetching        *snapshotFetch
 	snapshots       []snapshotHeader // complete ones, oldest first
