@@ -30,6 +30,8 @@ type network struct {
 	delay time.Duration // maximum delay; the minimum is a tenth of it
 	// spy is called with every message that is delivered.
 	spy func(m *raftpb.Message)
+	// drop selects messages that are lost.
+	drop func(m *raftpb.Message) bool
 }
 
 func newNetwork(seed uint64) *network {
@@ -102,7 +104,7 @@ func (w *network) copies(m *raftpb.Message) int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch p := w.rand.Float64(); {
-	case w.cut[[2]uint64{m.GetFrom(), m.GetTo()}], p < w.loss:
+	case w.cut[[2]uint64{m.GetFrom(), m.GetTo()}], p < w.loss, w.drop != nil && w.drop(m):
 		return 0
 	case p < w.loss+w.extra:
 		return 2

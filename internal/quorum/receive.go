@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/brolga-io/brolga/internal/wire"
+	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -52,6 +53,7 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 func (q *Quorum) Unreachable(raftID uint64) {
 	_ = q.drive(func() error { // a stopped quorum does not care
 		q.rn.ReportUnreachable(raftID)
+		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless the leader waits for it to load a snapshot
 		q.noteUnreachableLocked(raftID)
 		if raftID == q.handingTo {
 			q.handedLocked() // it stops too

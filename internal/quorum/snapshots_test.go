@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/commitlog"
 	"github.com/brolga-io/brolga/internal/vfs"
+	"go.etcd.io/raft/v3/raftpb"
 )
 
 // smallSegments sets small segments, so that their deletion can be observed.
@@ -265,6 +267,40 @@ func TestSnapshotFetchThatFails(t *testing.T) {
 		want = append(want, next.fill(newer, len(want), 3)...)
 		c.start(leader.id())
 		c.converge()
+		expect(t, n.values(), want)
+	})
+}
+
+// The connection that carries a snapshot message may still be waiting to redial a controller that has just started.
+func TestDroppedSnapshotMessageIsRepeatedAtOnce(t *testing.T) {
+	trio(t, func(t *testing.T, c *cluster) {
+		c.tune = smallSegments
+		leader, epoch := c.leader()
+		late := c.followers(leader)[0].id()
+		c.crash(late, vfs.CrashOptions{})
+		var want []string
+		for range keptSnapshots + 1 {
+			want = append(want, leader.fill(epoch, len(want), 30)...)
+			for _, n := range c.nodes {
+				c.converge()
+				n.snapshot()
+			}
+		}
+		var dropped atomic.Bool
+		c.net.mu.Lock()
+		c.net.drop = func(m *raftpb.Message) bool {
+			if m.GetType() != raftpb.MsgSnap || dropped.Swap(true) {
+				return false
+			}
+			go leader.q.Unreachable(late)
+			return true
+		}
+		c.net.mu.Unlock()
+		n := c.start(late)
+		time.Sleep(3 * time.Second)
+		if !dropped.Load() {
+			t.Fatal("no snapshot message was sent")
+		}
 		expect(t, n.values(), want)
 	})
 }
