@@ -51,6 +51,8 @@ func TestControllersJoinAndLeave(t *testing.T) {
 		want := leader.fill(epoch, 0, 5)
 		c.converge()
 		n, m := c.newcomer(9)
+		leader.q.ObserverFetched(ObserverID{NodeID: m.NodeID, DirectoryID: m.DirectoryID}, 0)
+		leader.q.ObserverFetched(ObserverID{NodeID: 20}, 0)
 		if err := fate(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrUnknownMember) {
 			t.Errorf("promoted a stranger: %v", err)
 		}
@@ -71,6 +73,9 @@ func TestControllersJoinAndLeave(t *testing.T) {
 		expect(t, n.values(), want)
 		if err := fate(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); err != nil {
 			t.Fatal(err)
+		}
+		if observers := leader.q.Status().Observers; len(observers) != 1 || observers[0].NodeID != 20 {
+			t.Errorf("the observers are %+v, want only node 20", observers)
 		}
 		removed := c.followers(leader)[0]
 		if err := fate(func(done func(error)) { leader.q.Remove(removed.id(), done) }); err != nil {

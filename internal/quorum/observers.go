@@ -56,7 +56,7 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 	q.remoteObservers[id] = o
 }
 
-// observersLocked lists the observers that fetched recently, by node id.
+// observersLocked lists the observers that fetched recently and have not become members since, by node id.
 func (q *Quorum) observersLocked() []ReplicaStatus {
 	if q.state != raft.StateLeader {
 		return nil
@@ -64,7 +64,8 @@ func (q *Quorum) observersLocked() []ReplicaStatus {
 	oldest := q.opts.Clock.Now().Add(-observerTimeout).UnixMilli()
 	var out []ReplicaStatus
 	for id, o := range q.remoteObservers {
-		if o.fetchedMs < oldest {
+		m := q.members.ofNode(id.NodeID)
+		if added := m != nil && !m.Vacant() && m.DirectoryID == id.DirectoryID; added || o.fetchedMs < oldest {
 			delete(q.remoteObservers, id)
 			continue
 		}
