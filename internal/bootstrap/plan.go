@@ -172,10 +172,14 @@ func (o Options) votersChanged(stored []int32) error {
 	if len(o.Config.Voters()) == 0 {
 		configured = "controller.quorum.voters is not set"
 	}
+	mistake := ""
+	if slices.Equal(stored, []int32{o.Config.NodeID()}) {
+		mistake = ". If this node has begun a cluster of its own by mistake, move its data directories aside and start it with empty ones"
+	}
 	return fmt.Errorf("The metadata log in %s belongs to a static quorum with the voters %v, but %s. Editing the configuration does not "+
 		"change a quorum. Restore the previous setting; then, to add or remove voters, run kafka-features upgrade --feature "+
 		"kraft.version=1 and kafka-metadata-quorum add-controller or remove-controller. If a majority of the voters is gone for good, "+
-		"run brolga quorum recover", o.Config.MetadataLogDir(), stored, configured)
+		"run brolga quorum recover%s", o.Config.MetadataLogDir(), stored, configured, mistake)
 }
 
 // Explain adds advice for the operator to an error of package quorum. Other errors are returned as they are.
