@@ -101,10 +101,11 @@ func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
 	case !elr:
 	case len(left) == 0:
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, candidates[:1]
-	case len(left) == 1:
+	case len(left) == 1 && slices.Contains(slices.Concat(r.Isr, r.EligibleLeaderReplicas), left[0]):
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, left, left
 	default:
 		// Without in-sync and eligible replicas, the controller compares the logs when the last known leader is back.
+		// That includes a single survivor that is known to be behind, because the lost voters may still have their partitions.
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, left[:1]
 	}
 }

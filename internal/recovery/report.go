@@ -58,7 +58,7 @@ func (s *survivor) report(w io.Writer) {
 	}
 	gone, behind := s.partitionsAtRisk()
 	if lost := slices.DeleteFunc(s.lostBrokers(), func(id int32) bool { return image.Broker(id) == nil }); len(lost) > 0 {
-		fmt.Fprintf(w, "  - Records that only the brokers %s have, even if they return with their partitions.\n", joinIDs(lost))
+		fmt.Fprintf(w, "  - Records that only the brokers %s have.\n", joinIDs(lost))
 	}
 	if len(gone) > 0 {
 		fmt.Fprintf(w, "  - Partitions without a surviving replica: %s\n", list(gone))

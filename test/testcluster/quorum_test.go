@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -141,6 +142,11 @@ func TestRecoverLostMajority(t *testing.T) {
 				}
 
 				startAll(survivor)
+				if isDynamic { // it had left the ISR, and no other replica is there to compare it with
+					c.AwaitBrokers(1)
+					_, err := c.Admin().ElectLeaders(context.Background(), kadm.ElectLiveReplica, nil)
+					c.must(err)
+				}
 				c.mustHaveNumbers("t", 10)
 				after := survivor.image()
 				was, is := before.TopicByName("t").Partition(0), after.TopicByName("t").Partition(0)
@@ -163,6 +169,24 @@ func TestRecoverLostMajority(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Two nodes lose only their metadata logs, and have records that the survivor lacks.
+func TestRecoveryKeepsRecordsOfReturningReplicas(t *testing.T) {
+	runStoppable(t, &Cluster{}, 3, func(c *Cluster) {
+		lost, survivor := c.Members[:2], c.Members[2]
+		c.CreateTopic("t", 1)
+		c.putNumbers("t", 0, 10)
+		survivor.Stop()
+		c.putNumbers("t", 10, 20)
+		for _, m := range lost {
+			m.Kill()
+			m.setLogAside()
+		}
+		survivor.mustRecoverQuorum()
+		c.Heal("t")
+		c.mustHaveNumbers("t", 20)
+	})
 }
 
 // The recovered controller was behind. The brokers keep what its metadata does not know, and an old voter stops.
