@@ -109,7 +109,7 @@ func (s *survivor) reportNextSteps(w io.Writer, backup string) {
 	fmt.Fprintf(w, "\nRecovered: node %d is now the only voter. The old metadata log is in %s\n\nNext\n", s.cfg.NodeID(), backup)
 	fmt.Fprintln(w, "  - Start this node. Running brokers follow it by themselves.")
 	if vacant := s.vacancies(); len(vacant) > 0 {
-		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They become voters when they have caught up.\n",
+		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They vote once they have caught up.\n",
 			joinIDs(quorum.NodeIDs(vacant)))
 	} else if s.dynamic && len(s.otherVoters()) > 0 {
 		fmt.Fprintln(w, "  - Start the other controllers with empty disks, and add each with kafka-metadata-quorum add-controller.")

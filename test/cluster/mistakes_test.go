@@ -185,7 +185,8 @@ func (r round) replaceVoter() {
 	mustLog(r.T, r.victim, "remove-controller")
 	remove := regexp.MustCompile(`remove-controller [^,]+`).FindString(r.victim.Log())
 	mustRun(r.T, "", "kafka-metadata-quorum", append([]string{"--bootstrap-server", r.other.Address}, strings.Fields(remove)...)...)
-	mustRun(r.T, "", "kafka-metadata-quorum", "--bootstrap-server", r.other.Address, "--command-config", r.victim.Config(r.T), "add-controller")
+	mustRun(r.T, "", "kafka-metadata-quorum", "--bootstrap-server", r.other.Address,
+		"--command-config", r.victim.Config(r.T), "add-controller")
 }
 
 func (r round) startDuplicate() {

@@ -134,7 +134,9 @@ func (c *Cluster) request(req kmsg.Request) (kmsg.Response, error) {
 // setKRaftVersion is `kafka-features upgrade` or `downgrade`.
 func (c *Cluster) setKRaftVersion(level int16) error {
 	req := kmsg.NewPtrUpdateFeaturesRequest()
-	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kraft.version", MaxVersionLevel: level, UpgradeType: int8(2 - level)}}
+	req.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{
+		{Feature: "kraft.version", MaxVersionLevel: level, UpgradeType: int8(2 - level)},
+	}
 	resp, err := c.request(req)
 	if err != nil {
 		return err
