@@ -4,6 +4,8 @@ package config
 var brolgaKeys = []Def{
 	{Name: "audit.log.file", Type: String, Null: true, Importance: Medium, Own: true,
 		Doc: "File to which logins, refused requests and changes are appended, a line of JSON each; without it only the server's log has them."},
+	{Name: "console.allow.anonymous", Type: Boolean, Default: "false", Importance: Medium, Own: true,
+		Doc: "Whether the web console of a secured node needs no login; its visitors then have the permissions of User:ANONYMOUS."},
 	{Name: "console.allowed.hosts", Type: List, Default: "", Importance: Low, Own: true,
 		Doc: "Names by which browsers may ask the web console, beside localhost, addresses and the listener's own."},
 	{Name: "console.connect.urls", Type: Password, Null: true, Importance: Low, Own: true,

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -128,11 +127,11 @@ func newToken(n int) string {
 	return hex.EncodeToString(b)
 }
 
-// cluster finds the cluster in the path.
+// findCluster returns the cluster in the path.
 func (c *call) findCluster() (*cluster, error) {
-	k := c.find(c.pathValue("cluster"))
-	if k == nil {
-		return nil, failure.NotFound("There is no such cluster.")
+	k, err := c.viewOf(c.s.clusters.find(c.pathValue("cluster")))
+	if err != nil {
+		return nil, err
 	}
 	k.Touch()
 	return k, nil
@@ -140,29 +139,41 @@ func (c *call) findCluster() (*cluster, error) {
 
 // find returns a cluster as the sender of the request sees it, or nil.
 func (c *call) find(id string) *cluster {
-	all := c.seen()
-	i := slices.IndexFunc(all, func(k *cluster) bool { return k.ID == id })
-	if i < 0 {
-		return nil
-	}
-	return all[i]
+	k, _ := c.viewOf(c.s.clusters.find(id)) // findCluster reports the error
+	return k
 }
 
-// seen returns the clusters that the sender of the request sees. A cluster that people log in to
-// is seen through his own connections only.
+// seen returns the clusters that the sender of the request sees.
 func (c *call) seen() []*cluster {
 	var all []*cluster
-	for _, k := range c.s.clusters.list() {
-		switch {
-		case len(k.Mechanisms) > 0:
-			if c.identity.session != nil && c.identity.session.person != nil {
-				all = append(all, c.identity.session.person.cluster)
-			}
-		case k.Owner == "" || k.Owner == c.identity.name:
+	for _, listed := range c.s.clusters.list() {
+		if k, err := c.viewOf(listed); err == nil {
 			all = append(all, k)
 		}
 	}
 	return all
+}
+
+// viewOf returns a cluster of the list, which may be nil, as the sender of the request sees it.
+// It is the only way from a request to a cluster.
+func (c *call) viewOf(k *cluster) (*cluster, error) {
+	switch {
+	case k == nil || k.Owner != "" && k.Owner != c.identity.name:
+	case k.anonymous != nil:
+		return k.anonymous.at(c.identity.ip)
+	case len(k.Mechanisms) > 0:
+		if c.identity.session != nil && c.identity.session.person != nil {
+			return c.identity.session.person.views.at(c.identity.ip)
+		}
+	case k.Source == view.SourceAdded: // its connections come from this machine
+		if err := c.checkMayAlter("Clusters that were added in the console require the ALTER permission on its own cluster."); err != nil {
+			return nil, err
+		}
+		return k, nil
+	default:
+		return k, nil
+	}
+	return nil, failure.NotFound("There is no such cluster.")
 }
 
 // changed notes what somebody did through the page.

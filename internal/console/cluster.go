@@ -12,8 +12,13 @@ type cluster struct {
 	*sampler.Cluster
 	messageCounts countCache
 	nextPartition atomic.Uint64 // of messages without a key
-	mayAlter      atomic.Bool   // its user has the right to alter the cluster, as far as known
+	lastMayAlter  atomic.Bool   // only for checkMayControlLab
+	// anonymous holds the views of visitors if the cluster has an authorizer but needs no login.
+	anonymous *userViews
 }
+
+// perUser reports whether the cluster is only a template for the views of its users.
+func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
 	k, err := sampler.Open(ctx, id, o, s.log, s.now)

@@ -98,7 +98,7 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
 	defer cancel()
-	k, err := c.s.openCluster(ctx, "trial", addedClusterOptions(in))
+	k, err := c.s.openCluster(ctx, "trial", c.s.clusters.addedOptions(in))
 	if err != nil {
 		return "", err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -88,16 +89,19 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 	cs.searches = saved.Searches
 	var all []ClusterOptions
 	for _, c := range saved.Clusters {
-		o := addedClusterOptions(c.NewCluster)
+		o := cs.addedOptions(c.NewCluster)
 		o.Owner = c.Owner
 		all = append(all, o)
 	}
 	return all, nil
 }
 
-func addedClusterOptions(c view.NewCluster) ClusterOptions {
+func (cs *clusters) addedOptions(c view.NewCluster) ClusterOptions {
+	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
+		return sampler.DialAdded(ctx, network, address, cs.s.o.IsOwnEndpoint)
+	}
 	return ClusterOptions{Name: c.Name, Source: view.SourceAdded, Bootstrap: c.BootstrapServers,
-		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: sampler.DialAdded}
+		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial}
 }
 
 // saveLocked replaces the file. Only its owner can read it, because it may contain passwords.
@@ -169,6 +173,9 @@ func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	if o.Visit != nil && len(o.Mechanisms) == 0 {
+		k.anonymous = &userViews{s: cs.s, ctx: cs.ctx, id: k.ID, options: o, limit: maxAnonymousAddresses}
+	}
 	cs.all = append(cs.all, k)
 	return k, nil
 }
@@ -178,7 +185,7 @@ func (cs *clusters) start() {
 	defer cs.mu.Unlock()
 	cs.started = true
 	for _, k := range cs.all {
-		if len(k.Mechanisms) == 0 {
+		if !k.perUser() && !cs.s.o.Locked {
 			k.Start()
 		}
 	}
@@ -228,7 +235,7 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
 		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "There is a cluster of that name already."}
 	}
-	o := addedClusterOptions(in)
+	o := cs.addedOptions(in)
 	o.Owner = owner
 	k, err := cs.open(o)
 	if err != nil {

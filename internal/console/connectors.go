@@ -83,9 +83,12 @@ func (c *call) connectCluster(at connectors.Cluster) view.ConnectCluster {
 func connectorView(name string, c connectors.Connector) view.Connector {
 	const maxTrace = 16 << 10
 	s := c.Status
+	trace := func(t connectors.Task) string {
+		return wording.Clip(connectors.Redact(t.Trace, c.Info.Config), maxTrace)
+	}
 	v := view.Connector{Name: name, Type: cmp.Or(s.Type, c.Info.Type), Class: c.Info.Config["connector.class"],
 		State: s.Connector.State, Worker: s.Connector.Worker,
-		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: wording.Clip(s.Connector.Trace, maxTrace)}
+		Topics: cmp.Or(c.Info.Config["topics"], c.Info.Config["topics.regex"]), Trace: trace(s.Connector)}
 	if s.Connector.State == "FAILED" {
 		v.Failed++
 	}
@@ -96,7 +99,7 @@ func connectorView(name string, c connectors.Connector) view.Connector {
 		case "FAILED":
 			v.Failed++
 		}
-		v.Tasks = append(v.Tasks, view.ConnectorTask{ID: t.ID, State: t.State, Worker: t.Worker, Trace: wording.Clip(t.Trace, maxTrace)})
+		v.Tasks = append(v.Tasks, view.ConnectorTask{ID: t.ID, State: t.State, Worker: t.Worker, Trace: trace(t)})
 	}
 	return v
 }
@@ -110,7 +113,8 @@ func connectProblem(err error) error {
 			status = refused.Status
 		}
 		return &failure.Error{
-			Status: status, Code: failure.CodeNotAvailable, Message: "Kafka Connect refuses: " + wording.Clip(refused.Message, 1000),
+			Status: status, Code: failure.CodeNotAvailable,
+			Message: "Kafka Connect refuses: " + connectors.Redact(wording.Clip(refused.Message, 1000), nil),
 		}
 	}
 	return &failure.Error{

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"mime"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"strings"
 	"time"
@@ -16,7 +17,8 @@ import (
 // identity is the sender of a request.
 type identity struct {
 	name     string
-	address  string // IP address, for limits
+	address  string     // IP address, for limits
+	ip       netip.Addr // address, parsed
 	session  *session
 	readOnly bool
 }
@@ -66,6 +68,9 @@ func (s *Server) admit(c *call) error {
 		return c.health(s.o.Unready, true)
 	}
 	rest, isAPI := strings.CutPrefix(path, apiRoot)
+	if s.o.Locked {
+		return c.locked(isAPI)
+	}
 	if !isAPI || !strings.HasPrefix(rest, "/") {
 		return s.page(c, path)
 	}
@@ -142,7 +147,7 @@ func (c *call) checkMayChange() error {
 			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("%s may look but not change anything.", c.identity.name), Hint: hint,
 		}
 	}
-	if k := c.find(c.pathValue("cluster")); k != nil && k.ReadOnly {
+	if k := c.s.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
 		return &failure.Error{
 			Status: http.StatusForbidden, Code: code, Message: "The cluster " + k.Name + " is set to be shown only.", Hint: hint,
 		}

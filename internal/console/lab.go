@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -19,15 +20,19 @@ func (c *call) labStatus() (view.Lab, error) {
 	return view.Lab{Brokers: c.s.o.Lab.Brokers()}, nil
 }
 
-// checkMayAlter refuses people without the right to alter the cluster what concerns its machines.
-// The answer is remembered, because somebody has to start the last broker again.
+// checkMayAlter rejects a user without the ALTER permission on the cluster that authorizes the
+// console's users. It asks that cluster every time. Without such a cluster everybody is allowed.
 func (c *call) checkMayAlter(refusal string) error {
-	if c.identity.session == nil || c.identity.session.person == nil {
+	home := c.s.clusters.secured()
+	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
+		home = all[0]
+	}
+	if home == nil {
 		return nil
 	}
-	k := c.identity.session.person.cluster
-	if k.mayAlter.Load() {
-		return nil
+	k, err := c.viewOf(home)
+	if err != nil {
+		return err
 	}
 	req := kmsg.NewPtrDescribeClusterRequest()
 	req.IncludeClusterAuthorizedOperations = true
@@ -35,11 +40,26 @@ func (c *call) checkMayAlter(refusal string) error {
 	if err != nil {
 		return err
 	}
-	if resp.ClusterAuthorizedOperations&(1<<auth.Alter) == 0 {
+	allowed := resp.ErrorCode == 0 && resp.ClusterAuthorizedOperations&(1<<auth.Alter) != 0
+	k.lastMayAlter.Store(allowed)
+	if !allowed {
 		return failure.Forbidden(refusal)
 	}
-	k.mayAlter.Store(true)
 	return nil
+}
+
+// checkMayControlLab is checkMayAlter, except that the last response counts for starting or resuming
+// a broker while none responds. Otherwise nobody could start a lab whose brokers are all stopped.
+func (c *call) checkMayControlLab(action view.LabVerb) error {
+	err := c.checkMayAlter("Only who may alter the cluster can stop and start its brokers.")
+	var denied *failure.Error
+	if err == nil || errors.As(err, &denied) || action != view.LabStart && action != view.LabResume {
+		return err
+	}
+	if k, _ := c.viewOf(c.s.clusters.secured()); k != nil && k.lastMayAlter.Load() {
+		return nil
+	}
+	return err
 }
 
 // labControl starts or stops a broker of the lab.
@@ -54,7 +74,7 @@ func (c *call) labControl(in view.LabAction) (view.Done, error) {
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
 		return view.Done{}, failure.NotFound(fmt.Sprintf("There is no broker %d in the lab.", id))
 	}
-	if err := c.checkMayAlter("Only who may alter the cluster can stop and start its brokers."); err != nil {
+	if err := c.checkMayControlLab(in.Action); err != nil {
 		return view.Done{}, err
 	}
 	done := view.Done{DryRun: c.dryRun, Command: c.s.o.Lab.Command(id, in.Action), Message: fmt.Sprintf("%s: broker %d.", in.Action, id)}

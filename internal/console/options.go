@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"net/netip"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/console/sampler"
@@ -30,6 +31,12 @@ type Options struct {
 	// UsersFile has lines of the form name:bcrypt-hash[:read-only]. If it is "", no login is
 	// needed.
 	UsersFile string
+	// Locked makes the console serve only the health routes and a page that explains how to enable
+	// a login. It then connects to no cluster.
+	Locked bool
+	// IsOwnEndpoint reports whether an address belongs to the secured cluster of this process.
+	// Clusters that users add cannot connect there. It may be nil.
+	IsOwnEndpoint func(context.Context, netip.AddrPort) bool
 	// MaxConns is the maximum number of connections. 0 means 1,024.
 	MaxConns int
 	// TLS returns the current settings for addresses with https.

@@ -17,3 +17,32 @@ func (s *Server) page(c *call, path string) error {
 	}
 	return nil
 }
+
+// lockedPage is the only page of a locked console.
+const lockedPage = `<!doctype html>
+<html lang="en"><meta charset="utf-8"><title>brolga: the console needs a login</title>
+<h1>The console needs a login</h1>
+<p>This node authenticates or authorizes its clients, but none of its listeners accepts a password that the console could check.
+To use the console, change the configuration in one of these ways and restart the node:</p>
+<ul>
+<li>Enable <code>SCRAM-SHA-512</code>, <code>SCRAM-SHA-256</code> or <code>PLAIN</code> in <code>sasl.enabled.mechanisms</code> of a SASL
+listener that requires no client certificate. Users then log in with their own credentials and permissions.</li>
+<li>Set <code>console.users.file</code>. Its users share the permissions of <code>User:ANONYMOUS</code> on a listener
+without authentication.</li>
+<li>Set <code>console.allow.anonymous=true</code> to give those permissions to everybody who can reach this page.</li>
+</ul>
+<p>See docs/operate/security.md, section Console.</p>
+</html>
+`
+
+// locked responds to every request of a locked console, except the health routes.
+func (c *call) locked(isAPI bool) error {
+	if isAPI {
+		return &failure.Error{
+			Status: http.StatusForbidden, Code: failure.CodeForbidden, Message: "The console is locked, because no login is configured.",
+			Hint: "Enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous.",
+		}
+	}
+	c.w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	return ignoreDisconnect(writeAll(c.w, []byte(lockedPage)))
+}

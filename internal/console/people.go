@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -20,12 +21,33 @@ type people struct {
 	mu      sync.Mutex
 	all     []*person
 	running sync.WaitGroup
+	closing sync.RWMutex // locked to set closed
+	closed  bool
+}
+
+// start runs f in a goroutine that wait waits for. It returns false once the console is closing.
+func (ps *people) start(f func()) bool {
+	ps.closing.RLock()
+	defer ps.closing.RUnlock()
+	if !ps.closed {
+		ps.running.Go(f)
+	}
+	return !ps.closed
+}
+
+// wait returns when the goroutines of start have ended.
+func (ps *people) wait() {
+	ps.closing.Lock()
+	ps.closed = true
+	ps.closing.Unlock()
+	ps.running.Wait()
 }
 
 // person is a user of the cluster with one password. Sessions with the same login share it.
 type person struct {
 	sampler.Login
-	cluster  *cluster
+	views    *userViews
+	from     netip.Addr // of the first login
 	sessions int
 	recheck  chan struct{}
 	ctx      context.Context
@@ -44,7 +66,7 @@ const (
 
 // logIn checks a password with the cluster and returns the person, for whom a session must be
 // opened. ok is false if the cluster refuses.
-func (ps *people) logIn(ctx context.Context, k *cluster, user, password string) (p *person, ok bool, err error) {
+func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, from netip.Addr) (p *person, ok bool, err error) {
 	if user == "" || password == "" || len(password) > maxClusterPassword {
 		return nil, false, nil
 	}
@@ -54,21 +76,22 @@ func (ps *people) logIn(ctx context.Context, k *cluster, user, password string) 
 		}
 		o := k.Options
 		o.Login = &sampler.Login{Mechanism: mechanism, User: user, Password: password}
-		err := sampler.CheckLogin(ctx, o, k.Log)
+		direct, _ := visiting(o, from)
+		err := sampler.CheckLogin(ctx, direct, k.Log)
 		if errors.Is(err, sampler.ErrLogin) {
 			continue
 		}
 		if err != nil {
 			return nil, false, err
 		}
-		p, err = ps.join(k.ID, o)
+		p, err = ps.join(k.ID, o, from)
 		return p, err == nil, err
 	}
 	return nil, false, nil
 }
 
 // join returns the person with a login, for one more session.
-func (ps *people) join(id string, o ClusterOptions) (*person, error) {
+func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, error) {
 	ps.recheck(o.Login.User) // if he has a new password, sessions with the old one end
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -80,15 +103,14 @@ func (ps *people) join(id string, o ClusterOptions) (*person, error) {
 		return nil, failure.TooMany("As many people are logged in as the console can serve. Try again later.")
 	}
 	ctx, stop := context.WithCancel(ps.s.clusters.ctx)
-	k, err := ps.s.openCluster(ctx, id, o)
-	if err != nil {
+	p := &person{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop,
+		views: &userViews{s: ps.s, ctx: ctx, id: id, options: o, limit: maxUserAddresses}}
+	if _, err := p.views.at(from); err != nil {
 		stop()
 		return nil, err
 	}
-	p := &person{Login: *o.Login, cluster: k, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop}
 	ps.all = append(ps.all, p)
-	k.Start()
-	ps.running.Go(func() { ps.watch(p) })
+	ps.start(func() { ps.watch(p) })
 	return p, nil
 }
 
@@ -105,7 +127,7 @@ func (ps *people) leave(p *person) {
 
 // watch ends a person's sessions when the cluster does not accept the password any more.
 func (ps *people) watch(p *person) {
-	defer p.cluster.Close()
+	o, _ := visiting(p.views.options, p.from)
 	tick := time.NewTicker(recheckEvery)
 	defer tick.Stop()
 	for {
@@ -116,7 +138,7 @@ func (ps *people) watch(p *person) {
 		case <-p.recheck:
 		}
 		ps.s.sessions.expire()
-		if err := sampler.CheckLogin(p.ctx, p.cluster.Options, p.cluster.Log); errors.Is(err, sampler.ErrLogin) {
+		if err := sampler.CheckLogin(p.ctx, o, ps.s.log); errors.Is(err, sampler.ErrLogin) {
 			ps.s.log.Info("The cluster does not accept the password any more: the user is logged out of the console",
 				"user", wording.Clip(p.User, 100))
 			ps.s.sessions.closeOf(p)

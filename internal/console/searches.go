@@ -28,7 +28,7 @@ const (
 // whoever may not see the topic gets none.
 func (c *call) searchedCluster() (*cluster, error) {
 	k, err := c.findCluster()
-	if err == nil && k.Login != nil {
+	if err == nil && (k.Login != nil || k.Visit != nil) {
 		_, _, _, err = c.findTopic()
 	}
 	return k, err

@@ -22,6 +22,7 @@ type Server struct {
 	pages    *ui.Pages
 	users    *users
 	sessions *sessions
+	lockout  *lockout
 	clusters *clusters
 	people   *people
 	streams  *streams
@@ -58,6 +59,7 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	s.sessions = newSessions(o.Now)
+	s.lockout = newLockout(o.Now)
 	s.streams = newStreams()
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
@@ -101,7 +103,7 @@ func (s *Server) Close() {
 	s.http.Close()
 	s.begun.Do(func() { close(s.done) }) // never served
 	<-s.done
-	s.people.running.Wait()
+	s.people.wait()
 	s.clusters.close()
 }
 

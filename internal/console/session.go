@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -19,6 +20,9 @@ const (
 	maxFilterBytes     = 4 << 10
 	maxStreamsPerUser  = 20
 )
+
+// loginTimeout limits the check of a password with a cluster.
+const loginTimeout = 30 * time.Second
 
 // meta returns what the page has to know about the console first.
 func (c *call) meta() (view.Meta, error) {
@@ -45,18 +49,17 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 	if !c.s.LoginRequired() {
 		return view.Session{}, failure.Invalid("", "Nobody needs to log in here.")
 	}
-	byUser, byAddress := "user "+wording.Clip(in.User, 100), "address "+c.identity.address
-	if !c.s.sessions.mayTry(byUser) || !c.s.sessions.mayTry(byAddress) {
+	byUser, byAddress := "user "+wording.Clip(in.User, 100), addressKey(c.identity.ip)
+	if !c.s.lockout.begin(byUser, byAddress) {
 		return view.Session{}, failure.TooMany("Too many failed tries. Wait a minute.")
 	}
 	refused := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "User or password is wrong."}
 	u, person, ok, err := c.checkPassword(in)
+	c.s.lockout.end(!ok && err == nil, byUser, byAddress)
 	if err != nil {
 		return view.Session{}, err
 	}
 	if !ok {
-		c.s.sessions.failed(byUser)
-		c.s.sessions.failed(byAddress)
 		c.s.log.Warn("A login to the console failed", "user", wording.Clip(in.User, 100), "address", c.identity.address)
 		return view.Session{}, refused
 	}
@@ -79,7 +82,11 @@ func (s *Server) LoginRequired() bool { return s.clusters.secured() != nil || s.
 // users.
 func (c *call) checkPassword(in view.Credentials) (u user, p *person, ok bool, err error) {
 	if k := c.s.clusters.secured(); k != nil {
-		p, ok, err = c.s.people.logIn(c, k, in.User, in.Password)
+		// A client that disconnects must not cancel the check: a broker delays only failures, so the
+		// client would learn the result without being counted.
+		ctx, cancel := context.WithTimeout(c.s.clusters.ctx, loginTimeout)
+		defer cancel()
+		p, ok, err = c.s.people.logIn(ctx, k, in.User, in.Password, c.identity.ip)
 		return user{}, p, ok, err
 	}
 	if len(in.Password) > maxPasswordLen {

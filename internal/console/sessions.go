@@ -3,17 +3,17 @@ package console
 import (
 	"context"
 	"net/http"
+	"net/netip"
 	"sync"
 	"time"
 )
 
-// sessions holds the logged-in users and failed login attempts.
+// sessions holds the logged-in users.
 type sessions struct {
 	now func() time.Time
 
 	mu      sync.Mutex
 	byToken map[string]*session
-	tries   map[string][]time.Time // failed attempts by user and by address
 }
 
 // session is a login. Its streams end with its context.
@@ -33,14 +33,11 @@ const (
 	sessionTime    = 12 * time.Hour
 	idleTime       = time.Hour // without a request or an open page
 	maxSessions    = 1000
-	maxTries       = 10
-	triesWindow    = time.Minute
-	maxTriedNames  = 10_000
 	maxPasswordLen = 72 // bcrypt's
 )
 
 func newSessions(now func() time.Time) *sessions {
-	return &sessions{now: now, byToken: map[string]*session{}, tries: map[string][]time.Time{}}
+	return &sessions{now: now, byToken: map[string]*session{}}
 }
 
 // open creates a session with a new token. It never reuses one sent by the browser. person may be
@@ -114,47 +111,28 @@ func (s *sessions) expireLocked() {
 	}
 }
 
+// dropOldestLocked ends the oldest session of the user who has the most, so that one user cannot
+// log out the others.
 func (s *sessions) dropOldestLocked() {
+	count := map[string]int{}
+	for _, n := range s.byToken {
+		count[n.user]++
+	}
 	var oldest *session
 	for _, n := range s.byToken {
-		if oldest == nil || n.until.Before(oldest.until) {
+		if oldest == nil || count[n.user] > count[oldest.user] || count[n.user] == count[oldest.user] && n.until.Before(oldest.until) {
 			oldest = n
 		}
 	}
 	s.closeLocked(oldest)
 }
 
-// mayTry reports whether a user or address may try to log in again.
-func (s *sessions) mayTry(who string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	recent := s.tries[who][:0]
-	for _, at := range s.tries[who] {
-		if s.now().Sub(at) < triesWindow {
-			recent = append(recent, at)
-		}
-	}
-	if len(recent) == 0 {
-		delete(s.tries, who)
-		return true
-	}
-	s.tries[who] = recent
-	return len(recent) < maxTries
-}
-
-// failed records a failed attempt.
-func (s *sessions) failed(who string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if len(s.tries) >= maxTriedNames {
-		clear(s.tries) // too many different names; the limit by address still applies
-	}
-	s.tries[who] = append(s.tries[who], s.now())
-}
-
 // identify returns the sender of a request.
 func (s *Server) identify(r *http.Request) identity {
 	who := identity{address: hostOnly(r.RemoteAddr)}
+	if ip, err := netip.ParseAddr(who.address); err == nil {
+		who.ip = ip.Unmap().WithZone("")
+	}
 	if !s.LoginRequired() {
 		return who
 	}

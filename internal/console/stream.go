@@ -35,7 +35,8 @@ type pushStream struct {
 // subscription is a view that a channel keeps up to date.
 type subscription struct {
 	view.Subscription
-	changes int64 // the cluster's change counter at the last update
+	cluster *cluster // the view at the last update
+	changes int64    // the cluster's change counter at the last update
 	updated time.Time
 	sent    any // as it was sent; nil if nothing has been sent
 	problem string
@@ -193,15 +194,16 @@ func (ch *pushStream) reportDropped(n int64) error {
 // update sends what has changed in a subscription since the last time.
 func (ch *pushStream) update(s *subscription) error {
 	changes := int64(0)
-	if k := ch.c.find(s.Cluster); k != nil {
+	k := ch.c.find(s.Cluster)
+	if k != nil {
 		k.Touch()
 		changes = k.Changes.Load()
 	}
 	now := ch.c.s.now()
-	if changes == s.changes && now.Sub(s.updated) < refreshEvery {
+	if k == s.cluster && changes == s.changes && now.Sub(s.updated) < refreshEvery {
 		return nil
 	}
-	s.changes, s.updated = changes, now
+	s.cluster, s.changes, s.updated = k, changes, now
 	data, err := ch.c.subscriptionData(s.Subscription)
 	if err != nil {
 		return ch.sendProblem(s, err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -13,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/connectors"
@@ -63,8 +65,10 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 	if err != nil {
 		return err
 	}
-	if name, mechanisms := listeners.ConsoleListener(sampler.LoginMechanisms); name != "" && cfg.HasRole(config.RoleBroker) {
-		own := console.ClusterOptions{Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: mechanisms, Bootstrap: []string{"localhost:9092"}}
+	if access := listeners.ConsoleAccess(); access.Listener != "" && cfg.HasRole(config.RoleBroker) {
+		own := console.ClusterOptions{
+			Name: "brolga", Source: view.SourceBuiltIn, Mechanisms: access.Mechanisms, Bootstrap: []string{"localhost:9092"},
+		}
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
 	o.Log = slog.New(slog.DiscardHandler)
@@ -88,16 +92,17 @@ func (n *instance) serveConsole() error {
 	}
 	o.Log, o.MaxConns, o.Unhealthy, o.Unready = n.log, n.MaxWebConns(), n.Unhealthy, n.Unready
 	o.TLS = n.Security().WebTLS(security.Console)
-	if own, ok := n.ownCluster(); ok {
+	access := n.Security().ConsoleAccess()
+	o.Locked = access.Mode == config.ConsoleLocked
+	if access.Mode != config.ConsoleUsersFile && (access.Secured || n.Security().Authorizer() != nil) {
+		o.IsOwnEndpoint = n.isOwnEndpoint
+	}
+	own, ok := n.ownCluster(access)
+	if ok {
 		own.Connect = connect
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
-		if len(own.Mechanisms) > 0 && o.UsersFile != "" {
-			n.log.Warn("console.users.file has no effect: people log in to the console with their users of the cluster")
-		}
-	} else {
-		n.log.Warn("The console cannot show this broker: " +
-			"it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
 	}
+	n.logConsoleAccess(access, ok)
 	s, found, err := console.Listen(where, o)
 	if errors.Is(err, console.ErrListen) {
 		n.log.Warn("There is no console: its port cannot be opened ("+consoleKey+")", "err", err)
@@ -123,9 +128,28 @@ func onlyLocal(hostPort string) bool {
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
 }
 
+// logConsoleAccess warns about settings that restrict or open the console unexpectedly.
+func (n *instance) logConsoleAccess(access config.ConsoleAccess, showsBroker bool) {
+	switch {
+	case access.Mode == config.ConsoleLocked:
+		n.log.Warn("The console is locked, because this node is secured and no listener accepts passwords without a client certificate: " +
+			"enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous")
+	case !showsBroker:
+		n.log.Warn("The console cannot show this broker: " +
+			"it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
+	case access.Mode == config.ConsoleClusterLogin && n.cfg.String("console.users.file") != "":
+		n.log.Warn("console.users.file has no effect: people log in to the console with their users of the cluster")
+	case access.Mode == config.ConsoleAnonymous && access.Secured:
+		n.log.Warn("The console needs no login (console.allow.anonymous): its visitors are User:ANONYMOUS on listener " + access.Listener)
+	}
+	if access.Mode != config.ConsoleAnonymous && n.cfg.Bool("console.allow.anonymous") {
+		n.log.Warn("console.allow.anonymous has no effect: it needs a listener without authentication, and no console.users.file")
+	}
+}
+
 // ownCluster returns how the console reaches this node's cluster.
-func (n *instance) ownCluster() (console.ClusterOptions, bool) {
-	name, mechanisms := n.Security().ConsoleListener(sampler.LoginMechanisms)
+func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptions, bool) {
+	name, mechanisms := access.Listener, access.Mechanisms
 	b := n.Image().Broker(n.cfg.NodeID())
 	if name == "" || b == nil {
 		return console.ClusterOptions{}, false
@@ -142,9 +166,27 @@ func (n *instance) ownCluster() (console.ClusterOptions, bool) {
 		}
 		advertised := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 		o.Bootstrap = []string{advertised}
-		o.Dial = n.dialOwn(advertised, name)
+		if access.Mode == config.ConsoleClusterLogin || access.Mode == config.ConsoleAnonymous && o.Authorizer != nil {
+			o.Visit = n.visit(advertised, name)
+		} else {
+			o.Dial = n.dialOwn(advertised, name)
+		}
 	}
 	return o, len(o.Bootstrap) > 0
+}
+
+// visit returns how users connect to a listener in their own name and from their own address.
+func (n *instance) visit(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
+	route := brokerRoute{
+		advertised: advertised,
+		attach:     func(from netip.Addr) (net.Conn, error) { return n.Server().Attach(listener, from) },
+		handshake: func(ctx context.Context, address string, nc net.Conn) (net.Conn, error) {
+			return n.Security().ConsoleHandshake(ctx, listener, address, nc)
+		},
+	}
+	return func(who auth.Principal, from netip.Addr) sampler.Visitor {
+		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), who: who, from: from}
+	}
 }
 
 // dialOwn connects to this broker's actual address, because the advertised one may not be

@@ -195,6 +195,9 @@ func (n *Node) logger(name string) *slog.Logger { return n.log.With(logging.Logg
 // Security returns the TLS and SASL settings of the listeners.
 func (n *Node) Security() *security.Listeners { return n.security }
 
+// Server returns the server of the broker listeners.
+func (n *Node) Server() *server.Server { return n.server }
+
 // Address returns the host:port at which this machine reaches a broker listener, or "" if the node has no listener
 // of that name. It may differ from the advertised address.
 func (n *Node) Address(listener string) string {

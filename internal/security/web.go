@@ -28,41 +28,32 @@ func (s *Listeners) WebTLS(name string) func() *tls.Config {
 	return nil
 }
 
-// ConsoleListener returns the listener that the console uses, and how people log in on it. If the
-// cluster has logins anywhere, the console has them too: another listener may be open because only
-// this machine can reach it, and that would not be true for the console. Among several, the one
-// between brokers is reachable from here and trusts the brokers' certificates.
-// supported are the SASL mechanisms that the console implements. The name is "" if no listener is usable.
-func (s *Listeners) ConsoleListener(supported []string) (name string, mechanisms []string) {
-	logins := false
+// ConsoleAccess returns who can use the console of this node, and the listener that it connects to.
+func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
+	n := config.NodeAuth{
+		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.Everyone,
+		UsersFile: s.cfg.String("console.users.file") != "", AllowAnonymous: s.cfg.Bool("console.allow.anonymous"),
+	}
+	controllers := s.cfg.ControllerListenerNames()
+	var names []string
 	for _, l := range s.cfg.Listeners() {
-		byPassword, usable := s.forPeople(l, supported)
-		if byPassword != nil && !logins {
-			name, logins = "", true
-		}
-		if !usable || logins && byPassword == nil {
-			continue
-		}
-		if name == "" || l.Name == s.cfg.InterBrokerListener() {
-			name, mechanisms = l.Name, byPassword
-		}
+		names = append(names, l.Name)
 	}
-	return name, mechanisms
+	for _, name := range append(names, controllers...) {
+		l := config.ListenerAuth{Name: name, Controller: slices.Contains(controllers, name)}
+		if logins := s.Logins(name); logins != nil {
+			l.SASL, l.Mechanisms = true, logins.Mechanisms
+		}
+		if s.tls[name] != nil {
+			l.ClientAuth, _ = s.settings(name)("ssl.client.auth")
+		}
+		n.Listeners = append(n.Listeners, l)
+	}
+	return n.Console()
 }
 
-// forPeople returns the mechanisms by which people can log in on a listener, or nil if it has no
-// logins. usable is false if the console cannot connect there in somebody's name.
-func (s *Listeners) forPeople(l config.Listener, supported []string) (mechanisms []string, usable bool) {
-	if logins := s.Logins(l.Name); logins != nil {
-		mechanisms = slices.DeleteFunc(slices.Clone(logins.Mechanisms), func(m string) bool { return !slices.Contains(supported, m) })
-		return mechanisms, len(mechanisms) > 0
-	}
-	wants, _ := s.settings(l.Name)("ssl.client.auth")
-	return nil, s.tls[l.Name] == nil || wants != "required"
-}
-
-// ConsoleHandshake does the TLS handshake on a connection of the console. This node's certificate is only
-// shown where a login follows. Elsewhere it would give the console's users the rights of the node.
+// ConsoleHandshake does the TLS handshake on a connection of the console. It never presents this node's
+// certificate, which would lend the node's identity to the console's users.
 // On a listener without TLS it returns nc. On an error it closes nc.
 func (s *Listeners) ConsoleHandshake(ctx context.Context, listener, address string, nc net.Conn) (net.Conn, error) {
 	l := s.tls[listener]
@@ -72,9 +63,7 @@ func (s *Listeners) ConsoleHandshake(ctx context.Context, listener, address stri
 	host, _, err := net.SplitHostPort(address)
 	if err == nil {
 		conf := l.current.Load().Client(host)
-		if s.logins[listener] == nil {
-			conf.GetClientCertificate = nil
-		}
+		conf.GetClientCertificate = nil
 		secured := tls.Client(nc, conf)
 		if err = secured.HandshakeContext(ctx); err == nil {
 			return secured, nil

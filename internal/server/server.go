@@ -95,7 +95,8 @@ type Server struct {
 	creations   *ratelimit.Limiter // new connections of all listeners
 	roomState   roomState
 	listeners   []net.Listener
-	room        *sync.Cond // signalled when a connection closes or the limits change
+	security    map[string]*Security // by listener name
+	room        *sync.Cond           // signalled when a connection closes or the limits change
 }
 
 // New returns a server that calls h. Until Serve it only runs the sweep.
@@ -130,6 +131,10 @@ func (s *Server) Serve(name string, l net.Listener) { s.ServeSecured(name, l, Se
 func (s *Server) ServeSecured(name string, l net.Listener, security Security) {
 	s.mu.Lock()
 	s.listeners = append(s.listeners, l)
+	if s.security == nil {
+		s.security = map[string]*Security{}
+	}
+	s.security[name] = &security
 	s.mu.Unlock()
 	s.loops.Add(1)
 	go s.runAccept(name, l, &security)

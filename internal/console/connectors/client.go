@@ -168,27 +168,3 @@ func (c Cluster) do(ctx context.Context, method, path string, into any) error {
 	}
 	return nil
 }
-
-// Hidden replaces the values of keys that hold secrets.
-const Hidden = "hidden"
-
-// HideSecrets returns a config without passwords. References to a config provider stay.
-func HideSecrets(config map[string]string) map[string]string {
-	shown := make(map[string]string, len(config))
-	for key, value := range config {
-		lower := strings.ToLower(key)
-		for _, word := range []string{
-			"password", "passwd", "secret", "token", "credential", "jaas", "api.key", "access.key", "private.key",
-			"keystore.key", "userinfo", "user.info",
-		} {
-			if strings.Contains(lower, word) && value != "" && !strings.HasPrefix(value, "${") {
-				value = Hidden
-			}
-		}
-		if u, err := url.Parse(value); err == nil && u.User != nil {
-			value = Hidden // a connection string
-		}
-		shown[key] = value
-	}
-	return shown
-}

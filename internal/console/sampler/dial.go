@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strconv"
 	"time"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
 // dialFunc connects to an address.
@@ -48,14 +51,35 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 	}
 }
 
+// DialFrom connects to a broker for a user at the address from. If both are on the loopback
+// network, the connection has the user's address; otherwise it has this machine's.
+func DialFrom(ctx context.Context, from netip.Addr, network, address string) (net.Conn, error) {
+	d := net.Dialer{Timeout: dialTimeout}
+	nc, err := d.DialContext(ctx, network, address)
+	if err != nil || !from.IsLoopback() {
+		return nc, err
+	}
+	local, ok := nc.LocalAddr().(*net.TCPAddr)
+	if !ok || !local.IP.IsLoopback() || local.IP.Equal(from.AsSlice()) || (local.IP.To4() != nil) != from.Is4() {
+		return nc, nil
+	}
+	defer nc.Close()
+	d.LocalAddr = &net.TCPAddr{IP: from.AsSlice()}
+	return d.DialContext(ctx, network, nc.RemoteAddr().String())
+}
+
 // errLinkLocal rejects link-local addresses. One of them provides a machine's credentials in
 // clouds.
 var errLinkLocal = errors.New("addresses of 169.254.0.0/16 and fe80::/10 are not asked")
 
 // DialAdded connects to brokers of clusters that users have added. It refuses link-local
-// addresses.
-func DialAdded(ctx context.Context, network, address string) (net.Conn, error) {
+// addresses, and those for which forbidden returns true. forbidden may be nil.
+func DialAdded(ctx context.Context, network, address string, forbidden func(context.Context, netip.AddrPort) bool) (net.Conn, error) {
 	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, err
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
 		return nil, err
 	}
@@ -69,6 +93,9 @@ func DialAdded(ctx context.Context, network, address string) (net.Conn, error) {
 		if linkLocal(ip) {
 			last = fmt.Errorf("%s: %w", ip, errLinkLocal)
 			continue
+		}
+		if forbidden != nil && forbidden(ctx, netip.AddrPortFrom(ip.Unmap().WithZone(""), uint16(number))) {
+			return nil, failure.Forbidden("This address belongs to the console's own cluster, which cannot be added a second time.")
 		}
 		conn, err := d.DialContext(ctx, network, net.JoinHostPort(ip.String(), port))
 		if err == nil {

@@ -2,7 +2,9 @@ package sampler
 
 import (
 	"context"
+	"crypto/sha256"
 	"net"
+	"net/netip"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/connectors"
@@ -40,4 +42,15 @@ type Options struct {
 	LocalBrokers []int32
 	// Dial reaches a broker; nil: by its address.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Visit, if set, replaces Dial: each principal and client address gets connections of its own.
+	Visit func(who auth.Principal, from netip.Addr) Visitor
+}
+
+// Visitor connects one principal at one client address to a cluster.
+type Visitor interface {
+	// Dial connects to a broker.
+	Dial(ctx context.Context, network, address string) (net.Conn, error)
+	// Permissions returns a digest of the ACLs that affect the principal. Responses that were cached
+	// with another digest must not be shown.
+	Permissions() [sha256.Size]byte
 }

@@ -2,9 +2,12 @@ package sampler
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 // Poller repeats a request and keeps the latest result. It is fast while somebody is watching.
@@ -84,6 +87,8 @@ func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
 		if p.onUpdate != nil {
 			p.onUpdate(prev, answer)
 		}
+	} else if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		p.Newest.Store(nil) // the permission has been revoked
 	}
 	p.mu.Lock()
 	p.err = err

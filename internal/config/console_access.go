@@ -1,0 +1,93 @@
+package config
+
+import "slices"
+
+// ListenerAuth describes how a listener authenticates its clients.
+type ListenerAuth struct {
+	Name       string
+	Controller bool     // it is in controller.listener.names
+	SASL       bool     // its protocol is SASL_PLAINTEXT or SASL_SSL
+	Mechanisms []string // sasl.enabled.mechanisms
+	ClientAuth string   // the ssl.client.auth in effect, or "" without TLS
+}
+
+// Authenticates reports whether the listener has SASL or accepts client certificates.
+func (l ListenerAuth) Authenticates() bool {
+	return l.SASL || l.ClientAuth == "required" || l.ClientAuth == "requested"
+}
+
+// ConsoleMode is who can use the console of a node.
+type ConsoleMode int
+
+// The modes of a console.
+const (
+	// ConsoleLocked serves only the health routes and a page that explains how to enable a login.
+	ConsoleLocked ConsoleMode = iota
+	// ConsoleAnonymous needs no login. Visitors are User:ANONYMOUS.
+	ConsoleAnonymous
+	// ConsoleUsersFile authenticates with console.users.file. All its users are User:ANONYMOUS.
+	ConsoleUsersFile
+	// ConsoleClusterLogin authenticates users with their SASL credentials.
+	ConsoleClusterLogin
+)
+
+// NodeAuth holds the settings that determine who can use the console of a node.
+type NodeAuth struct {
+	Listeners   []ListenerAuth
+	InterBroker string
+	// DenyByDefault is true with an authorizer and without allow.everyone.if.no.acl.found.
+	DenyByDefault  bool
+	UsersFile      bool // console.users.file is set
+	AllowAnonymous bool // console.allow.anonymous
+}
+
+// ConsoleAccess is how users get into the console of a node, and how it connects to the broker.
+type ConsoleAccess struct {
+	Mode ConsoleMode
+	// Secured is true if a listener authenticates or the authorizer denies by default.
+	Secured bool
+	// Listener is the broker listener that the console connects to, or "" if none is usable.
+	Listener string
+	// Mechanisms are the SASL mechanisms of ConsoleClusterLogin.
+	Mechanisms []string
+}
+
+// Console decides who can use the console. The server and `brolga secure --check` both use it.
+// A secured node is never open unless AllowAnonymous is set: a listener without authentication
+// may be safe only because other machines cannot reach it, which is not true of the console.
+func (n NodeAuth) Console() ConsoleAccess {
+	a := ConsoleAccess{Secured: n.DenyByDefault || slices.ContainsFunc(n.Listeners, ListenerAuth.Authenticates)}
+	open := n.pick(func(l ListenerAuth) bool { return !l.SASL })
+	login := n.pick(func(l ListenerAuth) bool { return len(l.passwordMechanisms()) > 0 })
+	switch {
+	case login.Name != "" && (!n.AllowAnonymous || n.UsersFile || open.Name == ""):
+		a.Mode, a.Listener, a.Mechanisms = ConsoleClusterLogin, login.Name, login.passwordMechanisms()
+	case n.UsersFile:
+		a.Mode, a.Listener = ConsoleUsersFile, open.Name
+	case !a.Secured || n.AllowAnonymous:
+		a.Mode, a.Listener = ConsoleAnonymous, open.Name
+	}
+	return a
+}
+
+// pick returns a matching broker listener, or the zero value. It skips those that require a client
+// certificate, because the console would have to present the node's. It prefers the inter-broker
+// listener, which this node can reach on all brokers and whose certificates it trusts.
+func (n NodeAuth) pick(matches func(ListenerAuth) bool) ListenerAuth {
+	var found ListenerAuth
+	for _, l := range n.Listeners {
+		if !l.Controller && l.ClientAuth != "required" && matches(l) && (found.Name == "" || l.Name == n.InterBroker) {
+			found = l
+		}
+	}
+	return found
+}
+
+func (l ListenerAuth) passwordMechanisms() []string {
+	if !l.SASL {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(l.Mechanisms), func(m string) bool {
+		return m != "PLAIN" && m != "SCRAM-SHA-256" && m != "SCRAM-SHA-512"
+	})
+}

@@ -1,0 +1,108 @@
+package console
+
+import (
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+)
+
+// lockout limits failed logins by user name and by address. Attempts in progress count against the
+// limit, so concurrent requests get no more passwords checked than sequential ones.
+type lockout struct {
+	now func() time.Time
+
+	mu       sync.Mutex
+	finished *sync.Cond // an attempt has ended
+	byKey    map[string]*attempts
+}
+
+type attempts struct {
+	failed  []time.Time
+	running int
+}
+
+const (
+	maxTries      = 10
+	triesWindow   = time.Minute
+	maxTriedNames = 10_000
+)
+
+func newLockout(now func() time.Time) *lockout {
+	l := &lockout{now: now, byKey: map[string]*attempts{}}
+	l.finished = sync.NewCond(&l.mu)
+	return l
+}
+
+// addressKey returns the key of an address. An IPv6 host can use its whole /64 network.
+func addressKey(addr netip.Addr) string {
+	if addr.Is6() {
+		addr = netip.PrefixFrom(addr, 64).Masked().Addr()
+	}
+	return "address " + addr.String()
+}
+
+// begin reserves an attempt for all keys, or returns false if one is locked. It waits while the
+// attempts in progress could reach the limit. After true, the caller must call end.
+func (l *lockout) begin(keys ...string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for {
+		undecided := false
+		for _, key := range keys {
+			if a := l.byKey[key]; a != nil {
+				if l.recent(a) >= maxTries {
+					return false
+				}
+				undecided = undecided || len(a.failed)+a.running >= maxTries
+			}
+		}
+		if !undecided {
+			break
+		}
+		l.finished.Wait()
+	}
+	l.evict()
+	for _, key := range keys {
+		if l.byKey[key] == nil {
+			l.byKey[key] = &attempts{}
+		}
+		l.byKey[key].running++
+	}
+	return true
+}
+
+// end records the result of an attempt.
+func (l *lockout) end(failed bool, keys ...string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, key := range keys {
+		a := l.byKey[key]
+		if a.running--; failed {
+			a.failed = append(a.failed, l.now())
+		}
+		if a.running == 0 && len(a.failed) == 0 {
+			delete(l.byKey, key)
+		}
+	}
+	l.finished.Broadcast()
+}
+
+// recent drops the failures that are too old, and returns the number of the others.
+func (l *lockout) recent(a *attempts) int {
+	now := l.now()
+	a.failed = slices.DeleteFunc(a.failed, func(at time.Time) bool { return now.Sub(at) >= triesWindow })
+	return len(a.failed)
+}
+
+// evict shrinks a full table. Keys with the fewest failures go first, so that a flood of other names
+// does not unlock one that is being guessed.
+func (l *lockout) evict() {
+	for failures := 0; len(l.byKey) >= maxTriedNames && failures <= maxTries; failures++ {
+		for key, a := range l.byKey {
+			if a.running == 0 && l.recent(a) <= failures {
+				delete(l.byKey, key)
+			}
+		}
+	}
+}

@@ -1,0 +1,109 @@
+package console
+
+import (
+	"context"
+	"crypto/sha256"
+	"net"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+)
+
+// userViews holds the connections and cached responses of one principal, separately for each
+// client address, because ACLs can depend on the address.
+type userViews struct {
+	s       *Server
+	ctx     context.Context // the views are closed when it ends
+	id      string
+	options ClusterOptions
+	limit   int
+
+	mu  sync.Mutex
+	all []*userView // the most recently used is last
+}
+
+// userView is a cluster as one principal sees it from one address.
+type userView struct {
+	from        netip.Addr
+	visitor     sampler.Visitor
+	permissions [sha256.Size]byte // when cluster was opened
+	cluster     *cluster
+	close       context.CancelFunc
+}
+
+const (
+	// maxUserAddresses and maxAnonymousAddresses limit the views of a principal. One more replaces
+	// the least recently used.
+	maxUserAddresses      = 4
+	maxAnonymousAddresses = 32
+	// staleViewGrace is how long running requests can still use the connections of a replaced view.
+	staleViewGrace = 10 * time.Second
+)
+
+// at returns the cluster as it is seen from an address. If the principal's permissions have
+// changed, everything that was cached is discarded.
+func (vs *userViews) at(from netip.Addr) (*cluster, error) {
+	vs.mu.Lock()
+	defer vs.mu.Unlock()
+	if i := slices.IndexFunc(vs.all, func(v *userView) bool { return v.from == from }); i >= 0 {
+		v := vs.all[i]
+		vs.all = slices.Delete(vs.all, i, i+1)
+		if v.visitor.Permissions() == v.permissions {
+			vs.all = append(vs.all, v)
+			return v.cluster, nil
+		}
+		time.AfterFunc(staleViewGrace, v.close)
+	}
+	if len(vs.all) >= vs.limit {
+		vs.all[0].close()
+		vs.all = slices.Delete(vs.all, 0, 1)
+	}
+	o, visitor := visiting(vs.options, from)
+	v := &userView{from: from, visitor: visitor, permissions: visitor.Permissions()}
+	ctx, stop := context.WithCancel(vs.ctx)
+	k, err := vs.s.openCluster(ctx, vs.id, o)
+	if err != nil {
+		stop()
+		return nil, err
+	}
+	k.Start()
+	if !vs.s.people.start(func() { <-ctx.Done(); k.Close() }) {
+		stop()
+		k.Close()
+		return nil, context.Canceled
+	}
+	v.cluster, v.close = k, stop
+	vs.all = append(vs.all, v)
+	return k, nil
+}
+
+// visiting returns the options for the connections of a user at an address.
+func visiting(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visitor) {
+	var v sampler.Visitor = remoteVisitor{from}
+	if o.Visit != nil {
+		who := auth.Anonymous
+		if o.Login != nil {
+			who = auth.User(o.Login.User)
+		}
+		v = o.Visit(who, from)
+	}
+	if o.Dial == nil {
+		o.Dial = v.Dial
+	}
+	return o, v
+}
+
+// remoteVisitor is a user of a cluster that does not run in this process.
+type remoteVisitor struct{ from netip.Addr }
+
+// Dial implements sampler.Visitor.
+func (v remoteVisitor) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return sampler.DialFrom(ctx, v.from, network, address)
+}
+
+// Permissions implements sampler.Visitor. The ACLs are unknown, so cached responses only expire.
+func (remoteVisitor) Permissions() [sha256.Size]byte { return [sha256.Size]byte{} }

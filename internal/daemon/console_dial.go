@@ -1,0 +1,169 @@
+package daemon
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/metadata"
+)
+
+// visitor connects a user of the console to this node's cluster without lending the node's address.
+// This broker sees the user's own address. Other brokers see the node's, so they are used only
+// while no ACL could make that an advantage.
+type visitor struct {
+	route      brokerRoute
+	image      func() *metadata.Image
+	authorizer *auth.Authorizer // nil without one
+	who        auth.Principal
+	from       netip.Addr
+
+	mu     sync.Mutex
+	index  *auth.Index // from which latest was derived
+	latest visitorACLs
+}
+
+// brokerRoute is how the console reaches the brokers of its node's cluster.
+type brokerRoute struct {
+	advertised string // this broker's host:port
+	attach     func(from netip.Addr) (net.Conn, error)
+	handshake  func(ctx context.Context, address string, nc net.Conn) (net.Conn, error)
+}
+
+// visitorACLs summarizes the ACLs that affect a visitor.
+type visitorACLs struct {
+	digest [sha256.Size]byte
+	// byHost is true if an ACL denies the visitor's address, or allows only other addresses.
+	byHost bool
+}
+
+func (v *visitor) acls() visitorACLs {
+	if v.authorizer == nil || v.authorizer.IsSuper(v.who) {
+		return visitorACLs{}
+	}
+	image := v.image()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if image.ACLIndex() == v.index {
+		return v.latest
+	}
+	v.index, v.latest = image.ACLIndex(), visitorACLs{}
+	digest, who := sha256.New(), v.who.String()
+	for record := range image.ACLs() {
+		acl := record.Entry()
+		applies := acl.Principal == who || acl.Principal == auth.UserType+":"+auth.Wildcard
+		// With allow.everyone.if.no.acl.found, an ACL for one user takes the resource from all others.
+		if applies || v.authorizer.Everyone {
+			fmt.Fprintln(digest, acl.String())
+		}
+		if applies && acl.Host != auth.Wildcard && hostMatches(acl.Host, v.from) == (acl.Permission == auth.Deny) {
+			v.latest.byHost = true
+		}
+	}
+	digest.Sum(v.latest.digest[:0])
+	return v.latest
+}
+
+// hostMatches reports whether the address or CIDR range of an ACL contains addr.
+func hostMatches(host string, addr netip.Addr) bool {
+	if one, err := netip.ParseAddr(host); err == nil {
+		return one.Unmap().WithZone("") == addr
+	}
+	prefix, err := netip.ParsePrefix(host)
+	return err == nil && prefix.Contains(addr)
+}
+
+// Permissions implements sampler.Visitor.
+func (v *visitor) Permissions() [sha256.Size]byte { return v.acls().digest }
+
+// Dial implements sampler.Visitor.
+func (v *visitor) Dial(ctx context.Context, network, address string) (nc net.Conn, err error) {
+	if address == v.route.advertised {
+		if nc, err = v.route.attach(v.from); err != nil {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+		}
+		return v.route.handshake(ctx, address, nc)
+	}
+	if nc, err = sampler.DialFrom(ctx, v.from, network, address); err != nil {
+		return nil, err
+	}
+	if local, ok := nc.LocalAddr().(*net.TCPAddr); !ok || !v.from.IsLoopback() || local.AddrPort().Addr().Unmap() != v.from {
+		if err := v.checkHostACLs("dial"); err != nil {
+			nc.Close()
+			return nil, err
+		}
+		nc = borrowedConn{nc, v}
+	}
+	return v.route.handshake(ctx, address, nc)
+}
+
+func (v *visitor) checkHostACLs(op string) error {
+	if !v.acls().byHost {
+		return nil
+	}
+	return &net.OpError{Op: op, Net: "tcp", Err: failure.Forbidden("Your ACLs depend on the client's host, " +
+		"and other brokers would see the address of this node instead of yours. Use the console of the broker that has the data.")}
+}
+
+// borrowedConn is a connection to another broker from the node's address.
+type borrowedConn struct {
+	net.Conn
+	v *visitor
+}
+
+// Write fails once an ACL makes the address matter.
+func (c borrowedConn) Write(b []byte) (int, error) {
+	if err := c.v.checkHostACLs("write"); err != nil {
+		return 0, err
+	}
+	return c.Conn.Write(b)
+}
+
+// isOwnEndpoint reports whether an address may be a listener of this node's cluster. Clusters that
+// users add must not lead there, because such a listener may trust the node's address.
+func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
+	var endpoints []metadata.Endpoint
+	image := n.Image()
+	for b := range image.Brokers() {
+		endpoints = append(endpoints, b.Endpoints...)
+	}
+	for c := range image.Controllers() {
+		endpoints = append(endpoints, c.Endpoints...)
+	}
+	var hosts []string
+	for _, e := range endpoints {
+		if int(e.Port) == int(to.Port()) {
+			hosts = append(hosts, e.Host)
+		}
+	}
+	for _, l := range slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()) {
+		if l.Port == int(to.Port()) || strings.HasSuffix(n.Address(l.Name), ":"+strconv.Itoa(int(to.Port()))) {
+			hosts = append(hosts, "localhost")
+		}
+	}
+	return slices.ContainsFunc(hosts, func(host string) bool {
+		addrs, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // the console cannot reach a host that it cannot resolve
+		return slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == to.Addr() || isLocal(a) && isLocal(to.Addr()) })
+	})
+}
+
+// isLocal reports whether an address belongs to this machine, or if that is unknown.
+func isLocal(addr netip.Addr) bool {
+	if addr = addr.Unmap(); addr.IsLoopback() || addr.IsUnspecified() {
+		return true
+	}
+	own, err := net.InterfaceAddrs()
+	return err != nil || slices.ContainsFunc(own, func(a net.Addr) bool {
+		prefix, ok := a.(*net.IPNet)
+		return ok && prefix.IP.Equal(addr.AsSlice())
+	})
+}
