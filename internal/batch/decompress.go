@@ -178,3 +178,20 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		}
 	}
 }
+
+// Stream calls read with the decompressed form of src, so that a caller can keep only a part of it.
+// The reader is valid until read returns. read must limit how much it reads.
+func Stream(codec Codec, src []byte, read func(io.Reader) error) error {
+	if !codec.Valid() {
+		return errorf(UnsupportedCompression, "Unknown compression type id: %d", codec)
+	}
+	if codec == None {
+		return read(bytes.NewReader(src))
+	}
+	d, err := openDecompressor(codec, src)
+	if err != nil {
+		return errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", codec, err)
+	}
+	defer closeDecompressor(d)
+	return read(d)
+}

@@ -312,8 +312,9 @@ func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 	if resp.StatusCode != http.StatusRequestEntityTooLarge {
 		t.Errorf("a large body: %d", resp.StatusCode)
 	}
-	endless := &call{w: httptest.NewRecorder(), r: httptest.NewRequest("POST", "/", io.MultiReader(strings.NewReader(`{"name":"`), forever{}))}
-	if f, _ := failure.Explain(endless.readBody(&view.NewTopic{})); f.Status != http.StatusRequestEntityTooLarge {
+	endless := &call{w: httptest.NewRecorder(), route: &route{}, memory: &lease{pool: w.s.memory},
+		r: httptest.NewRequest("POST", "/", io.MultiReader(strings.NewReader(`{"name":"`), forever{}))}
+	if f, _ := failure.Explain(endless.receiveBody()); f.Status != http.StatusRequestEntityTooLarge {
 		t.Errorf("an endless body: %d", f.Status)
 	}
 	req := httptest.NewRequest("GET", w.url+"/api/v1/meta", nil)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
@@ -12,7 +13,6 @@ import (
 	"strconv"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
-	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -27,20 +27,14 @@ type call struct {
 	pathValue func(name string) string
 	dryRun    bool
 	route     *route
+	body      []byte
+	memory    *lease
 }
-
-// maxBodyBytes is the largest body of a request: a produced message and its
-// JSON escapes.
-const maxBodyBytes = sampler.MaxBatchBytes
 
 // readBody decodes a JSON body. Unknown fields are errors, because they would otherwise be
 // ignored silently.
 func (c *call) readBody(into any) error {
-	if c.r.ContentLength > maxBodyBytes {
-		return badBody(&http.MaxBytesError{Limit: maxBodyBytes})
-	}
-	body := http.MaxBytesReader(c.w, c.r.Body, maxBodyBytes)
-	d := json.NewDecoder(body)
+	d := json.NewDecoder(bytes.NewReader(c.body))
 	d.DisallowUnknownFields()
 	if err := d.Decode(into); err != nil {
 		return badBody(err)
@@ -51,13 +45,16 @@ func (c *call) readBody(into any) error {
 	return nil
 }
 
+func tooLarge(message string) error {
+	return &failure.Error{Status: http.StatusRequestEntityTooLarge, Code: failure.CodeInvalid, Message: message}
+}
+
 func badBody(err error) error {
-	var tooLarge *http.MaxBytesError
+	var exceeded *http.MaxBytesError
 	var typed *json.UnmarshalTypeError
 	switch {
-	case errors.As(err, &tooLarge):
-		return &failure.Error{Status: http.StatusRequestEntityTooLarge, Code: failure.CodeInvalid,
-			Message: fmt.Sprintf("The request is larger than %d bytes.", tooLarge.Limit)}
+	case errors.As(err, &exceeded):
+		return tooLarge(fmt.Sprintf("The request is larger than %d bytes.", exceeded.Limit))
 	case errors.Is(err, io.EOF):
 		return failure.Invalid("", "The body is missing.")
 	case errors.As(err, &typed):
@@ -82,6 +79,10 @@ func (c *call) respond(a any, err error) error {
 	}
 	b, err := encode(a)
 	if err != nil {
+		return err
+	}
+	// A slow client keeps the response in memory. The result of a change must be reported anyway.
+	if err := c.memory.add(int64(cap(b))); err != nil && !c.route.Changes {
 		return err
 	}
 	c.w.Header().Set("Content-Type", "application/json; charset=utf-8")

@@ -21,6 +21,7 @@ type cluster struct {
 func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {
+	o.Reads = s.reads
 	k, err := sampler.Open(ctx, id, o, s.log, s.now)
 	if err != nil {
 		return nil, err

@@ -89,7 +89,7 @@ func checkNewCluster(in *view.NewCluster) error {
 		}
 	}
 	in.BootstrapServers = servers
-	_, _, err := sampler.SecurityOptions(in.Properties)
+	_, _, err := sampler.SecurityOptions(in.Properties, false)
 	return err
 }
 

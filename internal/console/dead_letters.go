@@ -45,7 +45,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 			return errStopScan
 		}
 		page.Letters = append(page.Letters, deadLetter(r, memory))
-		return nil
+		return c.memory.add(int64(min(recordBytes(r), 20<<10))) // a letter has a stack trace
 	})
 	if err != nil {
 		return view.DeadLetterPage{}, err

@@ -16,12 +16,21 @@ import (
 
 var clusterVariable = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^KAFKA_CLUSTERS_(\d{1,3})_(NAME|BOOTSTRAP_?SERVERS|READ_?ONLY|PROPERTIES_[A-Z0-9_]+|` +
-		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD))$`)
+		`KAFKA_?CONNECT_\d{1,3}_(?:NAME|ADDRESS|USER_?NAME|PASSWORD)|SSL_(?:TRUST|KEY)_?STORE_?(?:LOCATION|PASSWORD|TYPE)|SSL_VERIFY_?SSL)$`)
 })
 
+// propertyName returns the Java client's property for a variable such as PROPERTIES_SSL_PROTOCOL or
+// SSL_TRUSTSTORELOCATION.
+func propertyName(variable string) string {
+	if rest, ok := strings.CutPrefix(variable, "SSL_"); ok {
+		return "ssl." + strings.Replace(strings.ToLower(strings.ReplaceAll(rest, "_", "")), "store", "store.", 1)
+	}
+	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(variable, "PROPERTIES_"), "_", "."))
+}
+
 // EnvironmentClusters returns the clusters defined by KAFKA_CLUSTERS_<n>_NAME,
-// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…> and _KAFKACONNECT_<n>_<…>, the variables of Kafka
-// UI. As there, the longer names may have an underscore between their words.
+// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…> and _KAFKACONNECT_<n>_<…>, the variables
+// of Kafka UI. As there, the longer names may have an underscore between their words.
 func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 	byNumber := map[int]*ClusterOptions{}
 	connect := map[int]connectVariables{}
@@ -47,6 +56,10 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 			o.Bootstrap = splitServers(value)
 		case "READONLY", "READ_ONLY":
 			o.ReadOnly = strings.EqualFold(value, "true")
+		case "SSL_VERIFYSSL", "SSL_VERIFY_SSL":
+			if strings.EqualFold(value, "false") {
+				o.Properties["ssl.endpoint.identification.algorithm"] = ""
+			}
 		default:
 			if rest, ok := strings.CutPrefix(strings.Replace(m[2], "KAFKA_CONNECT", "KAFKACONNECT", 1), "KAFKACONNECT_"); ok {
 				if connect[n] == nil {
@@ -55,8 +68,7 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 				connect[n].set(rest, value)
 				continue
 			}
-			property := strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(m[2], "PROPERTIES_"), "_", "."))
-			o.Properties[property] = value
+			o.Properties[propertyName(m[2])] = value
 		}
 	}
 	var all []ClusterOptions

@@ -44,6 +44,11 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 		if q.Limit > 0 && out.written == q.Limit {
 			return errStopScan
 		}
+		encoded := escapedFactor * int64(recordBytes(r)+16*len(r.Headers))
+		if err := c.memory.add(encoded); err != nil {
+			return err
+		}
+		defer c.memory.release(encoded)
 		return out.write(r)
 	})
 	out.table.Flush()

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
+	"github.com/brolga-io/brolga/internal/server"
 )
 
 // identity is the sender of a request.
@@ -74,12 +75,6 @@ func (s *Server) admit(c *call) error {
 	if !isAPI || !strings.HasPrefix(rest, "/") {
 		return s.page(c, path)
 	}
-	select {
-	case s.inFlight <- struct{}{}:
-		defer func() { <-s.inFlight }()
-	default:
-		return failure.TooMany("The console is busy with too many requests. Try again in a moment.")
-	}
 	return s.serveAPI(c, rest)
 }
 
@@ -107,7 +102,8 @@ func (s *Server) serveAPI(c *call, path string) error {
 
 // serveRoute is called by the mux for a route.
 func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
-	c := &call{Context: r.Context(), s: s, w: w, r: r, route: rt, pathValue: r.PathValue}
+	c := &call{Context: r.Context(), s: s, w: w, r: r, route: rt, pathValue: r.PathValue, memory: &lease{pool: s.memory}}
+	defer c.memory.end()
 	if err := c.serve(); err != nil {
 		c.respondError(err)
 	}
@@ -118,7 +114,8 @@ func (c *call) serve() error {
 	s, rt := c.s, c.route
 	c.dryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
 	c.identity = s.identify(c.r)
-	if s.LoginRequired() && c.identity.session == nil && rt.ID != "getMeta" && rt.ID != "login" {
+	anonymous := s.LoginRequired() && c.identity.session == nil
+	if anonymous && rt.ID != "getMeta" && rt.ID != "login" {
 		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Log in first."}
 	}
 	if err := c.checkMayChange(); err != nil {
@@ -126,6 +123,20 @@ func (c *call) serve() error {
 	}
 	if rt.Method != http.MethodGet && !jsonBody(c.r) {
 		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "The body must be application/json."}
+	}
+	if rt.Body != nil {
+		if err := c.receiveBody(); err != nil {
+			return err
+		}
+	}
+	if !anonymous { // clients without a session must not use up the capacity of those with one
+		select {
+		case s.inFlight <- struct{}{}:
+			defer func() { <-s.inFlight }()
+		default:
+			return failure.TooMany("The console is busy with too many requests. Try again in a moment.")
+		}
+		defer server.KeepConn(c)()
 	}
 	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout)) // not supported by the recorders in tests
 	return rt.serve(c)

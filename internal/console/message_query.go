@@ -214,7 +214,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 			}
 			at, stop = clamp(at, b), clamp(stop, b)
 		}
-		r := newPartitionReader(number, s.forward, at, stop)
+		r := newPartitionReader(number, s.forward, at, stop, p.topic.PartitionMemory())
 		s.readers = append(s.readers, r)
 		if n := stop - at; s.forward {
 			s.progress.Total += view.Int64(max(0, n))

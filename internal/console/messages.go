@@ -34,7 +34,7 @@ func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 		m := p.message(r)
 		m.Outcome = txnOutcomes.outcome(c, r)
 		page.Messages = append(page.Messages, m)
-		return nil
+		return c.memory.add(messageBytes(&m))
 	})
 	if err != nil {
 		return view.MessagePage{}, err
@@ -124,6 +124,9 @@ func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset 
 		": it was deleted or compacted away, or does not exist yet.")
 }
 
+// escapedFactor estimates the memory for encoding a byte of a record as JSON, where it can become six.
+const escapedFactor = 8
+
 // Size limits for a complete message.
 const (
 	fullBytes    = 1 << 20
@@ -139,7 +142,11 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 	if n <= 0 {
 		n = fullBytes
 	}
-	m := message(r, min(n, maxFullBytes))
+	n = min(n, maxFullBytes)
+	if err := c.memory.add(escapedFactor * int64(min(recordBytes(r), 4*n))); err != nil {
+		return view.Message{}, err
+	}
+	m := message(r, n)
 	if k, _, t, err := c.findTopic(); err == nil {
 		m.Outcome = newOutcomes(&queryPlan{k: k, topic: t}).outcome(c, r)
 	}

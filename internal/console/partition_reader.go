@@ -23,23 +23,23 @@ type partitionReader struct {
 	err       error
 
 	// State of a window when reading backwards:
-	window int64 // offsets
-	from   int64 // where it begins
-	readTo int64 // end of what has been read
-	found  []*kgo.Record
-	bytes  int
+	window   int64 // offsets
+	from     int64 // where it begins
+	readTo   int64 // end of what has been read
+	found    []*kgo.Record
+	bytes    int // of found
+	read     int // bytes of all records of the window, which those in found keep in memory
+	maxBytes int // limit of bytes
 }
 
-// Limits for windows when reading backwards: the initial and maximum number of offsets, and
-// the bytes kept from one.
+// Limits for windows when reading backwards: the initial and maximum number of offsets.
 const (
-	firstWindow    = 64
-	largestWindow  = 20_000
-	maxWindowBytes = 16 << 20
+	firstWindow   = 64
+	largestWindow = 20_000
 )
 
-func newPartitionReader(number int32, forward bool, at, stop int64) *partitionReader {
-	r := &partitionReader{partition: number, forward: forward, next: at, stop: stop, window: firstWindow}
+func newPartitionReader(number int32, forward bool, at, stop int64, maxBytes int) *partitionReader {
+	r := &partitionReader{partition: number, forward: forward, next: at, stop: stop, window: firstWindow, maxBytes: maxBytes}
 	if !forward {
 		r.startWindow()
 	}
@@ -71,7 +71,7 @@ func (r *partitionReader) position() int64 {
 // startWindow starts the window before next.
 func (r *partitionReader) startWindow() {
 	r.from = max(r.stop, r.next-r.window)
-	r.readTo, r.found, r.bytes = r.from, nil, 0
+	r.readTo, r.found, r.bytes, r.read = r.from, nil, 0, 0
 }
 
 // nextFetch returns where to read next.
@@ -94,15 +94,21 @@ func (r *partitionReader) add(f sampler.Fetched, keep func(*kgo.Record) bool) {
 		return
 	}
 	for _, rec := range f.Records {
+		r.read += recordBytes(rec)
 		if rec.Offset >= r.from && rec.Offset < r.next && keep(rec) {
 			r.found = append(r.found, rec)
 			r.bytes += recordBytes(rec)
 		}
 	}
-	for r.bytes > maxWindowBytes && len(r.found) > 1 {
+	for r.bytes > r.maxBytes && len(r.found) > 1 {
 		r.bytes -= recordBytes(r.found[0])
-		r.found = r.found[1:]
+		r.found[0], r.found = nil, r.found[1:]
 		r.from = r.found[0].Offset // earlier records will be read again later
+	}
+	if covered := f.Next - r.from; r.read > 2*r.maxBytes && covered > 0 && r.next-f.Next > covered {
+		r.window = covered // the records are large: skip to a window that fits
+		r.startWindow()
+		return
 	}
 	if f.Next > r.readTo && f.Next < r.next {
 		r.readTo = f.Next
@@ -116,7 +122,7 @@ func (r *partitionReader) finishWindow() {
 	slices.Reverse(r.found)
 	r.buf, r.found = r.found, nil
 	r.next = r.from
-	if len(r.buf) < int(r.window)/4 {
+	if r.read < r.maxBytes && (len(r.buf) < int(r.window)/4 || r.window < firstWindow) {
 		r.window = min(2*r.window, largestWindow)
 	}
 	if !r.done() {

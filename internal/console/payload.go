@@ -3,13 +3,16 @@ package console
 import (
 	"encoding/base64"
 	"encoding/binary"
+	"fmt"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
 // payload returns at most n bytes for display.
@@ -89,6 +92,7 @@ func bigEndian(b []byte) string {
 }
 
 // message returns a record with at most n bytes of its key, its value and each header.
+// Headers are left out when they exceed a total size.
 func message(r *kgo.Record, n int) view.Message {
 	m := view.Message{
 		Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
@@ -96,13 +100,23 @@ func message(r *kgo.Record, n int) view.Message {
 		Compression: codecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
 		ProducerID: view.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
 	}
+	const headerOverhead, minHeaderBytes = 128, 8 << 10
+	left := max(n, minHeaderBytes)
 	for _, h := range r.Headers {
-		m.Headers = append(m.Headers, view.Header{Name: validUTF8(h.Key), Value: payload(h.Value, n)})
+		if left <= 0 {
+			break
+		}
+		name := strings.Clone(wording.Clip(h.Key, max(n, previewBytes)))
+		m.Headers = append(m.Headers, view.Header{Name: validUTF8(name), Value: payload(h.Value, n)})
+		left -= headerOverhead + min(len(h.Key), n) + min(len(h.Value), n)
 	}
 	if r.Attrs.IsControl() {
 		m.Control = markerName(r.Key)
 	}
 	m.Note = describeInternal(r)
+	if m.Note == "" && len(m.Headers) < len(r.Headers) {
+		m.Note = fmt.Sprintf("Only %d of %d headers are shown.", len(m.Headers), len(r.Headers))
+	}
 	return m
 }
 
@@ -157,4 +171,14 @@ func isText(r *kgo.Record) bool {
 		}
 	}
 	return true
+}
+
+// messageBytes estimates the memory of a message.
+func messageBytes(m *view.Message) int64 {
+	const overhead = 128
+	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Fields)*previewBytes
+	for _, h := range m.Headers {
+		n += overhead + len(h.Name) + len(h.Value.Data)
+	}
+	return int64(n)
 }

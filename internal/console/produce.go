@@ -63,6 +63,7 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
 	records := make([]*kgo.Record, 0, len(in.Messages)*copies)
+	total := int64(0)
 	for i, m := range in.Messages {
 		r, err := c.newRecord(k, t, m)
 		if err != nil {
@@ -75,13 +76,19 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo
 		if r.Timestamp.IsZero() {
 			r.Timestamp = c.s.now()
 		}
+		if total += int64(copies) * int64(recordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
+			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes at once.", maxProduceBytes))
+		}
 		for range copies {
 			copied := *r
 			copied.Partition = k.choosePartition(t, m.Partition, r.Key)
 			records = append(records, &copied)
 		}
 	}
-	return records, nil
+	// Copies share their bytes until the producer puts them into batches.
+	const copyOverhead = 400
+	extra := int64(len(records)-len(in.Messages))*copyOverhead + min(max(0, total-int64(len(c.body))), 2*sampler.MaxBatchBytes)
+	return records, c.memory.add(extra)
 }
 
 // choosePartition returns the requested partition, or else the one for the key, or else the

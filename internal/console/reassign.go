@@ -106,7 +106,12 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	known := true
 	plan := view.Reassign{}
 	placer := placement.New(brokers, rand.New(rand.NewPCG(0, 0)))
+	planned := map[string]bool{}
 	for _, name := range in.Topics {
+		if planned[name] {
+			continue
+		}
+		planned[name] = true
 		t, err := m.Topic(name)
 		if err != nil {
 			return view.Plan{}, err

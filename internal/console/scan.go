@@ -81,7 +81,7 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		if err != nil {
 			return err
 		}
-		r.buf = r.buf[1:]
+		r.buf[0], r.buf = nil, r.buf[1:]
 	}
 	s.progress.Stopped = s.stopped
 	s.progress.Millis = view.Millis(s.now().Sub(s.begun).Milliseconds())

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/console/budget"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/ui"
 	"github.com/brolga-io/brolga/internal/server"
 )
@@ -27,6 +29,8 @@ type Server struct {
 	people   *people
 	streams  *streams
 	inFlight chan struct{}
+	memory   *budget.Pool
+	reads    *sampler.ReadBudget
 
 	http  *http.Server
 	done  chan struct{}
@@ -60,6 +64,7 @@ func New(o Options) (*Server, error) {
 	}
 	s.sessions = newSessions(o.Now)
 	s.lockout = newLockout(o.Now)
+	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
@@ -71,6 +76,7 @@ func New(o Options) (*Server, error) {
 	s.http = &http.Server{
 		Handler:           s,
 		BaseContext:       func(net.Listener) context.Context { return ctx },
+		ConnContext:       server.WebConnContext,
 		ReadHeaderTimeout: 10 * time.Second,
 		ReadTimeout:       2 * time.Minute, // enough for a large body over a slow link
 		IdleTimeout:       2 * time.Minute,

@@ -17,6 +17,7 @@ const (
 	pageSize           = 500
 	previewBytes       = 256
 	maxProduceMessages = 100_000
+	maxProduceBytes    = 1 << 30 // of all copies
 	maxFilterBytes     = 4 << 10
 	maxStreamsPerUser  = 20
 )

@@ -30,6 +30,7 @@ type pushStream struct {
 	dropped int64
 	waited  time.Duration // for the client, in this round
 	tails   streamTails
+	next    time.Time // of the next periodic push
 }
 
 // subscription is a view that a channel keeps up to date.
@@ -40,6 +41,7 @@ type subscription struct {
 	updated time.Time
 	sent    any // as it was sent; nil if nothing has been sent
 	problem string
+	charged int64 // bytes reserved for sent
 }
 
 // refreshEvery is how often a subscription is updated without known changes, because ages and
@@ -75,7 +77,9 @@ func (c *call) openStream(_ struct{}, out *eventWriter) error {
 		case event := <-ch.tails.events:
 			err = ch.send(view.StreamEvent{Tail: &event})
 		case <-tick.C:
-			err = ch.push()
+			if !c.s.now().Before(ch.next) {
+				err = ch.push()
+			}
 		case <-heartbeat.C:
 			if c.sessionEnded() {
 				return nil
@@ -113,14 +117,22 @@ func (ch *pushStream) updateSubscriptions(request any) {
 		return // the request was for a tail
 	}
 	gone := func(name string) {
-		ch.subs = slices.DeleteFunc(ch.subs, func(have *subscription) bool { return have.Name == name })
+		ch.subs = slices.DeleteFunc(ch.subs, func(have *subscription) bool {
+			if have.Name == name {
+				ch.c.memory.release(have.charged)
+			}
+			return have.Name == name
+		})
 	}
 	for _, name := range s.Remove {
 		gone(name)
 		ch.tails.remove(name)
 	}
 	for _, f := range s.Follow {
-		ch.tails.add(f)
+		if !ch.tails.add(f) {
+			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream follows at most %d topics. Close one.", maxStreamsPerUser)))
+			_ = ch.send(view.StreamEvent{Tail: &view.TailPush{Sub: f.Name, Event: view.TailEvent{Error: &p}}}) // the next push fails too
+		}
 	}
 	for _, add := range s.Add {
 		gone(add.Name)
@@ -137,14 +149,17 @@ func (ch *pushStream) updateSubscriptions(request any) {
 
 // subscribe changes what a stream shows.
 func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
-	const longestName = 100
-	if len(in.Add) > maxSubs || len(in.Follow) > maxSubs {
+	const longestName, maxSubscriptionBytes, maxFollowBytes = 100, 1 << 10, 16 << 10
+	if len(in.Add) > maxSubs || len(in.Remove) > 2*maxSubs || len(in.Follow) > maxSubs {
 		return view.Subscribed{}, failure.Invalid("add", fmt.Sprintf("A stream shows at most %d things.", maxSubs))
 	}
 	for i, f := range in.Follow {
 		if f.Name == "" || len(f.Name) > longestName {
 			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i),
 				fmt.Sprintf("A name of at most %d letters is missing.", longestName))
+		}
+		if err := checkRetained(fmt.Sprintf("follow.%d", i), f, maxFollowBytes); err != nil {
+			return view.Subscribed{}, err
 		}
 	}
 	for i, s := range in.Add {
@@ -154,6 +169,9 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 			return view.Subscribed{}, failure.Invalid(field+".name", fmt.Sprintf("A name of at most %d letters is missing.", longestName))
 		case !slices.Contains(s.Kind.Values(), string(s.Kind)):
 			return view.Subscribed{}, failure.Invalid(field+".kind", "There is no such kind.")
+		}
+		if err := checkRetained(field, s, maxSubscriptionBytes); err != nil {
+			return view.Subscribed{}, err
 		}
 	}
 	answer := make(chan []string, 1)
@@ -171,6 +189,12 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 // push sends the changes.
 func (ch *pushStream) push() error {
 	ch.waited = 0
+	begun := ch.c.s.now()
+	defer func() { // expensive subscriptions are updated less often
+		const pauseFactor, maxPause = 4, 2 * time.Second
+		now := ch.c.s.now()
+		ch.next = now.Add(min(pauseFactor*(now.Sub(begun)-ch.waited), maxPause))
+	}()
 	for _, s := range ch.subs {
 		if err := ch.update(s); err != nil {
 			return err
@@ -205,6 +229,9 @@ func (ch *pushStream) update(s *subscription) error {
 	}
 	s.cluster, s.changes, s.updated = k, changes, now
 	data, err := ch.c.subscriptionData(s.Subscription)
+	if err == nil {
+		err = ch.charge(s, decodedFactor*int64(len(data)))
+	}
 	if err != nil {
 		return ch.sendProblem(s, err)
 	}
@@ -228,6 +255,27 @@ func (ch *pushStream) update(s *subscription) error {
 	return ch.send(view.StreamEvent{Delta: &view.Delta{Sub: s.Name, Ops: ops}})
 }
 
+// decodedFactor estimates how much larger decoded JSON is than its text.
+const decodedFactor = 8
+
+// charge sets the memory that is reserved for a subscription's last update.
+func (ch *pushStream) charge(s *subscription, bytes int64) error {
+	err := ch.c.memory.add(bytes - s.charged)
+	if err == nil {
+		s.charged = bytes
+	}
+	return err
+}
+
+// checkRetained rejects a subscription or a tail that is too large to keep for the life of a stream.
+func checkRetained(field string, v any, limit int) error {
+	b, err := json.Marshal(v)
+	if err == nil && len(b) > limit {
+		return failure.Invalid(field, fmt.Sprintf("It is larger than %d bytes.", limit))
+	}
+	return err
+}
+
 // cost estimates the size of operations as JSON.
 func cost(ops []view.Op) int {
 	n := 0
@@ -244,7 +292,8 @@ func (ch *pushStream) sendProblem(s *subscription, err error) error {
 		return nil
 	}
 	s.problem = p.Message
-	s.sent = nil
+	ch.c.memory.release(s.charged)
+	s.sent, s.charged = nil, 0
 	return ch.send(view.StreamEvent{Error: &view.SubError{Sub: s.Name, Problem: p}})
 }
 
@@ -259,7 +308,7 @@ func (c *call) subscriptionData(s view.Subscription) (json.RawMessage, error) {
 
 // forSubscription returns a call with the parameters of a subscription.
 func (c *call) forSubscription(s view.Subscription) *call {
-	return &call{Context: c.Context, s: c.s, identity: c.identity, route: c.route, pathValue: func(name string) string {
+	return &call{Context: c.Context, s: c.s, identity: c.identity, route: c.route, memory: c.memory, pathValue: func(name string) string {
 		switch name {
 		case "cluster":
 			return s.Cluster

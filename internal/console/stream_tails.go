@@ -25,9 +25,12 @@ func newStreamTails(ctx context.Context, c *call) streamTails {
 	return streamTails{ctx: ctx, c: c, events: make(chan view.TailPush), stop: map[string]context.CancelFunc{}, running: &sync.WaitGroup{}}
 }
 
-// add starts a tail and ends one of the same name.
-func (ts streamTails) add(f view.Follow) {
+// add starts a tail and ends one of the same name. It returns false if the stream has too many.
+func (ts streamTails) add(f view.Follow) bool {
 	ts.remove(f.Name)
+	if len(ts.stop) >= maxStreamsPerUser {
+		return false
+	}
 	ctx, cancel := context.WithCancel(ts.ctx)
 	ts.stop[f.Name] = cancel
 	c := ts.c.forSubscription(view.Subscription{Cluster: f.Cluster, Topic: f.Topic})
@@ -42,6 +45,7 @@ func (ts streamTails) add(f view.Follow) {
 			_ = sleep(ctx, tailRetry)
 		}
 	})
+	return true
 }
 
 // tailRetry is the pause before another attempt to start a tail, for example because the topic
@@ -93,7 +97,13 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 		if k := c.find(s.Cluster); k != nil {
 			k.Touch()
 		}
+		if err := c.Err(); err != nil {
+			return view.Looks{}, err
+		}
 		data, err := c.subscriptionData(s)
+		if err == nil {
+			err = c.memory.add(2 * int64(len(data))) // it is encoded once more
+		}
 		if err != nil {
 			_, p := c.explainError(err)
 			all.Events = append(all.Events, view.StreamEvent{Error: &view.SubError{Sub: s.Name, Problem: p}})

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -151,7 +152,7 @@ func TestEveryKindIsShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	producer := view.Int64(id)
-	c := &call{Context: t.Context(), s: w.s, route: &route{}}
+	c := &call{Context: t.Context(), s: w.s, memory: &lease{pool: w.s.memory}, route: &route{}}
 	for _, kind := range view.SubKind("").Values() {
 		b, err := c.subscriptionData(view.Subscription{
 			Name: "x", Kind: view.SubKind(kind), Cluster: "fake", Topic: "t", Group: "g", Broker: &one, Producer: &producer,
@@ -178,7 +179,8 @@ func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 // A slow client is told how many updates it has missed, and nothing is stored for it.
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
-	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}}}
+	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},
+		memory: &lease{pool: budget.New(requestMemory)}}
 	ch := &pushStream{
 		c: c, out: newEventWriter(c), subs: []*subscription{{Subscription: view.Subscription{Name: "x", Kind: view.SubClusters}, changes: -1}},
 	}

@@ -2,10 +2,12 @@ package console
 
 import (
 	"context"
+	"errors"
+	"maps"
 	"slices"
-	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/filter"
@@ -16,25 +18,27 @@ import (
 
 // Limits of a tail.
 const (
-	tailRate    = 500
-	maxTailRate = 5000
-	maxTailBack = 1000
+	tailRate        = 500
+	maxTailRate     = 5000
+	maxTailBack     = 1000
+	maxPendingBytes = 4 << 20
 )
 
-// tail follows a topic with its own consumer, so that long polls do not delay each other. Only
-// its own goroutine uses it.
+// tail follows a topic. It polls with a sampler.Fetcher, which bounds the memory for decoded
+// records. Only its own goroutine uses it.
 type tail struct {
 	c      *call
 	k      *cluster
 	topic  string
 	out    tailOutput
-	client *kgo.Client
+	next   map[int32]int64 // offset by partition
 	filter *filter.Program
 	record filter.Record
 	limit  *ratelimit.Limiter
 	query  *queryPlan
 
 	pending []view.Message
+	charged int64 // messageBytes of the messages that have not been sent
 	status  view.TailStatus
 	before  view.Int64 // status.Seen one second ago
 	problem string     // the error that was sent last, if no message has come since
@@ -81,10 +85,11 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 		return err
 	}
 	defer end()
-	if err := t.connect(p, q); err != nil {
-		return err
+	t.next = map[int32]int64{}
+	for number, b := range p.bounds {
+		t.next[number] = b.End
 	}
-	defer t.client.Close()
+	defer t.dropPending()
 	if err := out.begin(); err != nil {
 		return ignoreDisconnect(err)
 	}
@@ -107,36 +112,20 @@ func newTailLimiter(perSecond int, now func() time.Time) *ratelimit.Limiter {
 	return ratelimit.New(now, float64(perSecond), time.Duration(burst)*time.Second/time.Duration(perSecond))
 }
 
-func (t *tail) connect(p *queryPlan, q view.TailQuery) error {
-	from := map[int32]kgo.Offset{}
-	for number, b := range p.bounds {
-		from[number] = kgo.NewOffset().At(b.End)
-	}
-	opts := []kgo.Opt{
-		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{t.topic: from}),
-		kgo.FetchMaxWait(500 * time.Millisecond), kgo.FetchMaxBytes(4 << 20), kgo.FetchMaxPartitionBytes(1 << 20),
-		kgo.MaxConcurrentFetches(2), kgo.ConsumeResetOffset(kgo.NewOffset().AtEnd()),
-	}
-	if q.Isolation == view.ReadCommitted {
-		opts = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
-	}
-	var err error
-	t.client, err = kgo.NewClient(append(append([]kgo.Opt{}, t.k.ClientOptions...), opts...)...)
-	return err
-}
-
 // sendRecent sends some existing messages.
 func (t *tail) sendRecent(p *queryPlan, n int) error {
 	if n <= 0 {
 		return nil
 	}
+	defer t.dropPending()
 	var newest []view.Message
 	s := p.scan(pageBudget)
 	err := s.run(t.c, func(r *kgo.Record) error {
-		if len(newest) == n {
+		m := p.message(r)
+		if len(newest) == n || !t.reserve(&m) {
 			return errStopScan
 		}
-		newest = append(newest, p.message(r))
+		newest = append(newest, m)
 		return nil
 	})
 	if err != nil {
@@ -152,12 +141,8 @@ func (t *tail) sendRecent(p *queryPlan, n int) error {
 
 // follow receives new messages and sends them at its own pace.
 func (t *tail) follow(st *stream) error {
-	ctx, cancel := context.WithCancel(st.ctx)
-	polled := make(chan kgo.Fetches)
-	var polling sync.WaitGroup
-	polling.Go(func() { t.runPoll(ctx, polled) })
-	defer polling.Wait()
-	defer cancel()
+	poll := time.NewTimer(0)
+	defer poll.Stop()
 	tick := time.NewTicker(pushEvery)
 	defer tick.Stop()
 	second := time.NewTicker(time.Second)
@@ -165,16 +150,14 @@ func (t *tail) follow(st *stream) error {
 	heartbeat := time.NewTicker(heartbeatEvery)
 	defer heartbeat.Stop()
 	for {
-		source := polled
-		if t.status.Paused {
-			source = nil // when the client library's buffers are full, it stops fetching
-		}
 		var err error
 		select {
 		case <-st.ctx.Done():
 			return nil
-		case f := <-source:
-			err = t.add(f)
+		case <-poll.C:
+			var pause time.Duration
+			pause, err = t.poll(st.ctx)
+			poll.Reset(pause)
 		case <-tick.C:
 			err = t.flush()
 		case <-second.C:
@@ -196,33 +179,62 @@ func (t *tail) follow(st *stream) error {
 	}
 }
 
-// afterError is the pause after a failed fetch. The client library returns errors that last, such as
-// a right that was taken away, without one.
+// afterError is the pause after a failed fetch.
 const afterError = time.Second
 
-func (t *tail) runPoll(ctx context.Context, polled chan<- kgo.Fetches) {
-	for ctx.Err() == nil {
-		f := t.client.PollRecords(ctx, maxTailRate)
-		select {
-		case polled <- f:
-		case <-ctx.Done():
-		}
-		if f.Err() == nil {
-			continue
-		}
-		select {
-		case <-time.After(afterError):
-		case <-ctx.Done():
+// poll fetches new records and returns the pause before the next poll.
+func (t *tail) poll(ctx context.Context) (time.Duration, error) {
+	if t.status.Paused {
+		return pushEvery, nil
+	}
+	begun, seen := t.c.s.now(), t.status.Seen
+	failed := t.fetch(ctx)
+	switch {
+	case failed == nil && t.status.Seen > seen:
+		return min(t.c.s.now().Sub(begun), pushEvery), nil // leave CPU time for the broker
+	case failed == nil:
+		return pushEvery / 2, nil
+	case ctx.Err() == nil && t.problem != failed.Error():
+		t.problem = failed.Error()
+		return afterError, t.sendError(failed)
+	case t.status.Seen > seen:
+		return pushEvery, nil
+	}
+	return afterError, nil
+}
+
+// fetch reads all partitions once, and returns the error of one that has failed.
+func (t *tail) fetch(ctx context.Context) error {
+	k, _, topic, err := t.c.findTopic() // the user's permissions may have changed
+	if err != nil {
+		return err
+	}
+	t.k = k
+	var positions []sampler.FetchFrom
+	for number, offset := range t.next {
+		positions = append(positions, sampler.FetchFrom{Partition: number, Offset: offset})
+	}
+	f := &sampler.Fetcher{
+		Cluster: k.Cluster, Topic: topic, Committed: t.query.query.Isolation == view.ReadCommitted, MaxBytes: 1 << 20, NoWait: true,
+	}
+	for number, got := range f.Fetch(ctx, positions) {
+		switch {
+		case errors.Is(got.Err, kerr.OffsetOutOfRange):
+			t.seekToEnd(number)
+		case got.Err != nil:
+			err = got.Err
+		default:
+			t.next[number] = got.Next
+			t.add(got.Records)
 		}
 	}
+	return err
 }
 
 // add filters new messages. If there is no room, they replace the oldest.
-func (t *tail) add(f kgo.Fetches) error {
-	var failed error
+func (t *tail) add(records []*kgo.Record) {
 	most := max(1, t.limit.Available())
-	f.EachError(func(_ string, _ int32, err error) { failed = err })
-	f.EachRecord(func(r *kgo.Record) {
+	for _, r := range records {
 		t.problem = ""
 		t.status.Seen++
 		if t.filter != nil {
@@ -232,21 +244,42 @@ func (t *tail) add(f kgo.Fetches) error {
 				t.status.Errors++
 			}
 			if !hit {
-				return
+				continue
 			}
 		}
 		t.status.Matched++
-		if len(t.pending) >= most {
-			t.pending = t.pending[1:]
+		m := t.query.message(r)
+		for len(t.pending) > 0 && (len(t.pending) >= most || t.charged+messageBytes(&m) > maxPendingBytes) {
+			t.c.memory.release(pendingFactor * messageBytes(&t.pending[0]))
+			t.charged -= messageBytes(&t.pending[0])
+			t.pending[0], t.pending = view.Message{}, t.pending[1:]
 			t.status.Dropped++
 		}
-		t.pending = append(t.pending, t.query.message(r))
-	})
-	if failed != nil && t.c.Err() == nil && t.problem != failed.Error() {
-		t.problem = failed.Error()
-		return t.sendError(failed)
+		if t.reserve(&m) {
+			t.pending = append(t.pending, m)
+		} else {
+			t.status.Dropped++
+		}
 	}
-	return nil
+	t.record = filter.Record{} // it would keep the last record in memory
+}
+
+// pendingFactor accounts for the JSON form of pending messages.
+const pendingFactor = 3
+
+// reserve reserves the memory for a message until dropPending, or returns false.
+func (t *tail) reserve(m *view.Message) bool {
+	n := messageBytes(m)
+	if t.charged+n > maxPendingBytes || t.c.memory.add(pendingFactor*n) != nil {
+		return false
+	}
+	t.charged += n
+	return true
+}
+
+func (t *tail) dropPending() {
+	t.c.memory.release(pendingFactor * t.charged)
+	t.pending, t.charged = nil, 0
 }
 
 func (t *tail) flush() error {
@@ -254,7 +287,7 @@ func (t *tail) flush() error {
 		return nil
 	}
 	batch := t.pending
-	t.pending = nil
+	defer t.dropPending()
 	t.status.Sent += view.Int64(len(batch))
 	t.limit.Take(len(batch))
 	return t.out.send(view.TailEvent{Messages: batch})
@@ -274,22 +307,20 @@ func (t *tail) control(request any) {
 
 // skip continues with the latest messages and drops those that were not shown.
 func (t *tail) skip() {
-	t.pending = nil
-	m := t.k.Meta.Newest.Load()
-	if m == nil || m.Topics[t.topic] == nil {
-		return
-	}
+	t.dropPending()
+	t.seekToEnd(slices.Collect(maps.Keys(t.next))...)
+}
+
+func (t *tail) seekToEnd(partitions ...int32) {
 	want := map[sampler.TopicPartition]int64{}
-	for p := range m.Topics[t.topic].Partitions {
-		want[sampler.TopicPartition{Topic: t.topic, Partition: int32(p)}] = sampler.AtEnd
+	for _, p := range partitions {
+		want[sampler.TopicPartition{Topic: t.topic, Partition: p}] = sampler.AtEnd
 	}
-	ends := map[int32]kgo.EpochOffset{}
 	for p, l := range t.k.ListOffsets(t.c, 0, want) {
 		if l.Err == nil {
-			ends[p.Partition] = kgo.EpochOffset{Epoch: -1, Offset: l.Offset}
+			t.next[p.Partition] = l.Offset
 		}
 	}
-	t.client.SetOffsets(map[string]map[int32]kgo.EpochOffset{t.topic: ends})
 }
 
 func (t *tail) sendError(err error) error {

@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
@@ -74,15 +73,19 @@ func (m *metricsServer) close() {
 
 func (n *Node) metricsHandler() http.Handler {
 	mux := http.NewServeMux()
-	all := sync.OnceValue(func() http.Handler {
-		return promhttp.HandlerFor(n.metrics.Gatherer(), promhttp.HandlerOpts{MaxRequestsInFlight: 4})
-	})
+	scrapes := make(chan struct{}, 4)
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		if some := n.metrics.Only(r.URL.Query()["name[]"]); some != nil {
-			promhttp.HandlerFor(some, promhttp.HandlerOpts{}).ServeHTTP(w, r)
+		select {
+		case scrapes <- struct{}{}:
+			defer func() { <-scrapes }()
+		case <-r.Context().Done():
 			return
 		}
-		all().ServeHTTP(w, r)
+		gatherer := n.metrics.Only(r.URL.Query()["name[]"])
+		if gatherer == nil {
+			gatherer = n.metrics.Gatherer()
+		}
+		promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unhealthy()) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unready()) })

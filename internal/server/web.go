@@ -1,8 +1,11 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
+	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,41 +16,101 @@ import (
 // limitedListener limits the number of connections.
 type limitedListener struct {
 	net.Listener
-	slots chan struct{}
+	limit int
+
+	mu    sync.Mutex
+	conns []*limitedConn // the least recently used is first
 }
 
-// LimitConns limits l to n connections.
+// LimitConns limits l to n connections. At the limit a new connection replaces an old one, so idle
+// or slow clients cannot keep others out. See WebConnContext and KeepConn.
 func LimitConns(l net.Listener, n int) net.Listener {
-	return &limitedListener{l, make(chan struct{}, n)}
+	return &limitedListener{Listener: l, limit: max(n, 1)}
 }
 
-// Accept accepts the next connection. Connections above the limit are closed immediately.
+// Accept accepts the next connection, and closes another one if that exceeds the limit.
 func (l *limitedListener) Accept() (net.Conn, error) {
-	for {
-		conn, err := l.Listener.Accept()
-		if err != nil {
-			return nil, err
-		}
-		select {
-		case l.slots <- struct{}{}:
-			return &limitedConn{Conn: conn, slots: l.slots}, nil
-		default:
-			conn.Close()
+	nc, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	c := &limitedConn{Conn: nc, l: l}
+	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
+		if c.from = tcp.AddrPort().Addr().Unmap(); c.from.Is6() {
+			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // a host can use its whole network
 		}
 	}
+	var victim *limitedConn
+	l.mu.Lock()
+	if len(l.conns) >= l.limit {
+		victim = l.victimLocked()
+	}
+	l.conns = append(l.conns, c)
+	l.mu.Unlock()
+	if victim != nil {
+		victim.Close()
+	}
+	return c, nil
 }
 
-// limitedConn frees its place once.
+// victimLocked chooses the least recently used connection of the address that has the most. Those of
+// KeepConn are considered only if they are more than three quarters of all.
+func (l *limitedListener) victimLocked() *limitedConn {
+	candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.kept })
+	if 4*len(candidates) < len(l.conns) {
+		candidates = l.conns
+	}
+	count := map[netip.Addr]int{}
+	for _, c := range candidates {
+		count[c.from]++
+	}
+	return slices.MaxFunc(candidates, func(a, b *limitedConn) int { return count[a.from] - count[b.from] })
+}
+
+// limitedConn is a connection of a limitedListener.
 type limitedConn struct {
 	net.Conn
-	slots chan struct{}
-	once  sync.Once
+	l    *limitedListener
+	from netip.Addr
+	kept bool // guarded by l.mu
 }
 
 // Close closes the connection.
 func (c *limitedConn) Close() error {
-	c.once.Do(func() { <-c.slots })
+	c.l.mu.Lock()
+	c.l.conns = slices.DeleteFunc(c.l.conns, func(other *limitedConn) bool { return other == c })
+	c.l.mu.Unlock()
 	return c.Conn.Close()
+}
+
+func (c *limitedConn) setKept(kept bool) {
+	c.l.mu.Lock()
+	defer c.l.mu.Unlock()
+	c.kept = kept
+	if i := slices.Index(c.l.conns, c); i >= 0 {
+		c.l.conns = append(slices.Delete(c.l.conns, i, i+1), c)
+	}
+}
+
+type webConnKey struct{}
+
+// WebConnContext is the ConnContext of an http.Server whose handlers call KeepConn.
+func WebConnContext(ctx context.Context, nc net.Conn) context.Context {
+	if secured, ok := nc.(*tls.Conn); ok {
+		nc = secured.NetConn()
+	}
+	return context.WithValue(ctx, webConnKey{}, nc)
+}
+
+// KeepConn makes LimitConns prefer closing other connections to that of a request, until done is
+// called. Call it only when the request has been received completely and is authorized.
+func KeepConn(ctx context.Context) (done func()) {
+	c, ok := ctx.Value(webConnKey{}).(*limitedConn)
+	if !ok {
+		return func() {}
+	}
+	c.setKept(true)
+	return func() { c.setKept(false) }
 }
 
 // URL returns the address of a listener for users. configured is what it was opened with. If it

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -91,16 +92,28 @@ func (n inNode) String() string {
 
 // matchNode requires a match of a regular expression.
 type matchNode struct {
-	a  operand
-	re *regexp.Regexp
+	a    operand
+	re   *regexp.Regexp
+	size int // see regexpSize
 }
 
+// maxRegexpSteps limits the size of an expression times the length of the text that it is applied to.
+const maxRegexpSteps = 1 << 27
+
+var errRegexpCost = errors.New("the text is too long for this regular expression")
+
 func (n matchNode) test(r *Record) (bool, error) {
-	hit := false
+	hit, steps := false, 0
 	err := n.a.each(r, func(v value) bool {
+		if steps += n.size * len(v.text); steps > maxRegexpSteps {
+			return false
+		}
 		hit = !v.isNull() && n.re.MatchString(v.text)
 		return !hit
 	})
+	if steps > maxRegexpSteps {
+		return false, errRegexpCost
+	}
 	return hit, err
 }
 

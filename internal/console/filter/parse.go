@@ -3,6 +3,7 @@ package filter
 import (
 	"fmt"
 	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,9 +80,10 @@ func newParser(src string) (*parser, error) {
 }
 
 type parser struct {
-	tokens []token
-	i      int
-	depth  int
+	regexpSize int // so far
+	tokens     []token
+	i          int
+	depth      int
 }
 
 func (p *parser) peek() token { return p.tokens[p.i] }
@@ -276,11 +278,36 @@ func (p *parser) regularExpression(a operand) (node, error) {
 	if t.kind != tokText {
 		return nil, p.errorAt(t, "Behind matches stands a regular expression in quotes.")
 	}
+	size := 0
+	if parsed, err := syntax.Parse(t.text, syntax.Perl); err == nil { // Compile reports the error
+		size = regexpSize(parsed)
+	}
+	if p.regexpSize += size; p.regexpSize > maxRegexpSize {
+		return nil, p.errorAt(t, "The regular expression is too large. Use smaller repetition counts.")
+	}
 	re, err := regexp.Compile(t.text)
 	if err != nil {
 		return nil, p.errorAt(t, "The regular expression is wrong: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
 	}
-	return matchNode{a, re}, nil
+	return matchNode{a, re, size}, nil
+}
+
+// maxRegexpSize limits the instructions of all regular expressions of a filter.
+const maxRegexpSize = 5000
+
+// regexpSize estimates the instructions that an expression compiles to.
+func regexpSize(re *syntax.Regexp) int {
+	n := 1
+	if re.Op == syntax.OpLiteral {
+		n = len(re.Rune)
+	}
+	for _, sub := range re.Sub {
+		n += regexpSize(sub)
+	}
+	if re.Op == syntax.OpRepeat {
+		n *= max(re.Min, re.Max, 1)
+	}
+	return n
 }
 
 func (p *parser) argument() (operand, error) {

@@ -66,9 +66,12 @@ const watchTime = 15 * time.Second
 
 // Open creates the clients of a cluster. It sends no requests before Start.
 func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func() time.Time) (*Cluster, error) {
+	if o.Reads == nil {
+		o.Reads = NewReadBudget()
+	}
 	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
 		Events: newEventLog(), History: newHistory(), TopicConfigs: newTopicConfigs()}
-	security, secure, err := SecurityOptions(o.Properties)
+	security, secure, err := SecurityOptions(o.Properties, o.Source != view.SourceAdded)
 	if err != nil {
 		return nil, err
 	}

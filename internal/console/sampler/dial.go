@@ -40,6 +40,12 @@ func dialer(dial dialFunc, secure *tls.Config) dialFunc {
 		if config.ServerName == "" {
 			config.ServerName = host
 		}
+		if verify := config.VerifyConnection; verify != nil {
+			config.VerifyConnection = func(state tls.ConnectionState) error {
+				state.ServerName = host // it is empty for an IP address
+				return verify(state)
+			}
+		}
 		handshakeCtx, cancel := context.WithTimeout(ctx, dialTimeout)
 		defer cancel()
 		tlsConn := tls.Client(conn, config)

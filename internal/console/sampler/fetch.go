@@ -23,6 +23,7 @@ type Fetched struct {
 	Records []*kgo.Record
 	Next    int64 // next offset to read
 	Err     error
+	end     int64 // high watermark or last stable offset
 }
 
 // Fetcher reads partitions of a topic from their leaders, without a fetch session and without
@@ -33,10 +34,18 @@ type Fetcher struct {
 	Committed bool
 	Control   bool
 	MaxBytes  int32 // of one partition
+	NoWait    bool  // respond at once at the end of the log
 }
 
 // maxFetchBytes is the maximum size of a response.
-const maxFetchBytes = 16 << 20
+const maxFetchBytes = 8 << 20
+
+// PartitionMemory returns how many bytes of decoded records a reader should hold for each partition
+// of a topic.
+func (t *Topic) PartitionMemory() int {
+	const total, least, most = 32 << 20, 16 << 10, 4 << 20
+	return min(max(total/max(1, len(t.Partitions)), least), most)
+}
 
 // Fetch reads from several positions in parallel, with one request per leader. If a leader has
 // moved, it tries the new one.
@@ -103,12 +112,31 @@ func (f *Fetcher) fetchOnce(ctx context.Context, positions []FetchFrom) map[int3
 // fetchFromLeader sends one request. Partitions that did not fit into the response are
 // requested again, one by one.
 func (f *Fetcher) fetchFromLeader(ctx context.Context, leader int32, positions []FetchFrom) map[int32]Fetched {
+	all := f.send(ctx, leader, positions)
+	if len(positions) > 1 {
+		for _, a := range positions {
+			if g := all[a.Partition]; g.Err == nil && g.Next == a.Offset && a.Offset < g.end {
+				all[a.Partition] = f.send(ctx, leader, []FetchFrom{a})[a.Partition]
+			}
+		}
+	}
+	return all
+}
+
+// send sends one request and decodes the response, within the console's limit of concurrent fetches.
+func (f *Fetcher) send(ctx context.Context, leader int32, positions []FetchFrom) map[int32]Fetched {
 	all := map[int32]Fetched{}
 	fail := func(err error) map[int32]Fetched {
 		for _, a := range positions {
 			all[a.Partition] = Fetched{Next: a.Offset, Err: err}
 		}
 		return all
+	}
+	select {
+	case f.Cluster.Reads.fetches <- struct{}{}:
+		defer func() { <-f.Cluster.Reads.fetches }()
+	case <-ctx.Done():
+		return fail(ctx.Err())
 	}
 	resp, err := f.Cluster.Client.Broker(int(leader)).RetriableRequest(ctx, f.request(positions))
 	if err != nil {
@@ -123,18 +151,14 @@ func (f *Fetcher) fetchFromLeader(ctx context.Context, leader int32, positions [
 		for j := range answer.Topics[i].Partitions {
 			p := &answer.Topics[i].Partitions[j]
 			for _, a := range positions {
-				if a.Partition == p.Partition {
+				if a.Partition == p.Partition && ctx.Err() == nil {
 					all[p.Partition] = f.decode(a, p)
 				}
 			}
 		}
 	}
-	if len(positions) > 1 {
-		for _, a := range positions {
-			if g := all[a.Partition]; g.Err == nil && g.Next == a.Offset {
-				all[a.Partition] = f.fetchFromLeader(ctx, leader, []FetchFrom{a})[a.Partition]
-			}
-		}
+	if err := ctx.Err(); err != nil {
+		return fail(err)
 	}
 	return all
 }
@@ -142,6 +166,9 @@ func (f *Fetcher) fetchFromLeader(ctx context.Context, leader int32, positions [
 func (f *Fetcher) request(positions []FetchFrom) *kmsg.FetchRequest {
 	req := kmsg.NewPtrFetchRequest()
 	req.MaxWaitMillis, req.MinBytes, req.MaxBytes = 100, 1, maxFetchBytes
+	if f.NoWait {
+		req.MaxWaitMillis = 0
+	}
 	if f.Committed {
 		req.IsolationLevel = 1
 	}
@@ -149,7 +176,7 @@ func (f *Fetcher) request(positions []FetchFrom) *kmsg.FetchRequest {
 	t.Topic, t.TopicID = f.Topic.Name, f.Topic.ID
 	for _, a := range positions {
 		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.FetchOffset, p.PartitionMaxBytes = a.Partition, a.Offset, f.MaxBytes
+		p.Partition, p.FetchOffset, p.PartitionMaxBytes = a.Partition, a.Offset, min(f.MaxBytes, int32(f.Topic.PartitionMemory()))
 		t.Partitions = append(t.Partitions, p)
 	}
 	req.Topics = append(req.Topics, t)
@@ -161,10 +188,11 @@ func (f *Fetcher) decode(a FetchFrom, p *kmsg.FetchResponseTopicPartition) Fetch
 		return Fetched{Next: a.Offset, Err: err}
 	}
 	o := kgo.ProcessFetchPartitionOpts{KeepControlRecords: f.Control, Offset: a.Offset, Topic: f.Topic.Name, Partition: a.Partition}
+	end := p.HighWatermark
 	if f.Committed {
-		o.IsolationLevel = kgo.ReadCommitted()
+		o.IsolationLevel, end = kgo.ReadCommitted(), p.LastStableOffset
 	}
-	part, last := kgo.ProcessFetchPartition(o, p, kgo.DefaultDecompressor(), nil)
+	part, last := f.Cluster.Reads.decodeRecords(o, p, min(4*int64(f.MaxBytes), int64(f.Topic.PartitionMemory())))
 	if part.Err != nil && len(part.Records) == 0 {
 		return Fetched{Next: a.Offset, Err: part.Err}
 	}
@@ -172,5 +200,5 @@ func (f *Fetcher) decode(a FetchFrom, p *kmsg.FetchResponseTopicPartition) Fetch
 	if n := len(part.Records); n > 0 {
 		next = max(next, part.Records[n-1].Offset+1)
 	}
-	return Fetched{Records: part.Records, Next: next}
+	return Fetched{Records: part.Records, Next: next, end: end}
 }

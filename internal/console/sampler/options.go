@@ -40,6 +40,8 @@ type Options struct {
 	Listeners []view.Advertised
 	// LocalBrokers run on this machine: their metrics may be on localhost.
 	LocalBrokers []int32
+	// Reads is shared with the other clusters of the console. If it is nil, the cluster has its own.
+	Reads *ReadBudget
 	// Dial reaches a broker; nil: by its address.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Visit, if set, replaces Dial: each principal and client address gets connections of its own.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// The supported properties of a Java client. Certificates have to be text (PEM), not file
+// The properties of a Java client that users can enter. Certificates have to be text (PEM), not file
 // names, so that somebody who adds a cluster cannot read files of this machine.
 const (
 	propProtocol   = "security.protocol"
@@ -32,9 +33,20 @@ const (
 	propVerifyHost = "ssl.endpoint.identification.algorithm"
 )
 
-// SecurityOptions converts the properties of a Java client. secure is nil without TLS.
-func SecurityOptions(props map[string]string) (opts []kgo.Opt, secure *tls.Config, err error) {
+// operatorProperties can be set only in the console's own configuration.
+var operatorProperties = []string{
+	"ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.type",
+	"ssl.keystore.location", "ssl.keystore.password", "ssl.keystore.type", "ssl.key.password",
+	"ssl.protocol", "ssl.enabled.protocols", "ssl.cipher.suites",
+}
+
+// SecurityOptions converts the properties of a Java client. secure is nil without TLS. Key store and
+// trust store files are read only if the properties are fromOperator.
+func SecurityOptions(props map[string]string, fromOperator bool) (opts []kgo.Opt, secure *tls.Config, err error) {
 	known := []string{propProtocol, propMechanism, propJAAS, propTrust, propCertChain, propKey, propVerifyHost}
+	if fromOperator {
+		known = append(known, operatorProperties...)
+	}
 	for _, name := range slices.Sorted(maps.Keys(props)) {
 		if !slices.Contains(known, name) {
 			return nil, nil, failure.Invalid("properties."+name, "This property is not known here. Known are "+strings.Join(known, ", ")+".")
@@ -60,7 +72,21 @@ func SecurityOptions(props map[string]string) (opts []kgo.Opt, secure *tls.Confi
 	return opts, secure, nil
 }
 
+// storeConfig returns the TLS settings for properties that name key stores or trust stores.
+func storeConfig(props map[string]string) (*tls.Config, error) {
+	loaded, err := auth.LoadTLS(func(key string) (string, bool) { v, ok := props[key]; return v, ok }, os.ReadFile)
+	if err != nil {
+		return nil, err
+	}
+	config := loaded.Client("")
+	config.VerifyConnection = func(state tls.ConnectionState) error { return loaded.Client(state.ServerName).VerifyConnection(state) }
+	return config, nil
+}
+
 func tlsConfig(props map[string]string) (*tls.Config, error) {
+	if slices.ContainsFunc(operatorProperties, func(name string) bool { return props[name] != "" }) {
+		return storeConfig(props)
+	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: auth.PublicRoots()}
 	if pem := props[propTrust]; pem != "" {
 		config.RootCAs = x509.NewCertPool()

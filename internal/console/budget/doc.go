@@ -1,0 +1,2 @@
+// Package budget limits the memory that all requests of a console use together.
+package budget

@@ -1,0 +1,78 @@
+package budget
+
+import (
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+)
+
+// Pool is a number of bytes that requests share. It is safe for concurrent use.
+type Pool struct {
+	limit      int64
+	used       atomic.Int64
+	collecting sync.Mutex
+}
+
+// New returns a pool of limit bytes.
+func New(limit int64) *Pool { return &Pool{limit: limit} }
+
+// ErrExhausted is the error (HTTP 429) of a request that does not fit into a pool.
+var ErrExhausted = failure.TooMany("The console does not have enough memory for this request now. " +
+	"Try again, or request less: fewer partitions, messages or subscriptions.")
+
+// Acquire takes n bytes, or returns ErrExhausted. It does not wait.
+func (p *Pool) Acquire(n int64) error {
+	for {
+		used := p.used.Load()
+		if n > p.limit-used {
+			return ErrExhausted
+		}
+		if p.used.CompareAndSwap(used, used+n) {
+			return nil
+		}
+	}
+}
+
+// Release returns n bytes.
+func (p *Pool) Release(n int64) { p.used.Add(-n) }
+
+// Used returns the number of bytes that are taken.
+func (p *Pool) Used() int64 { return p.used.Load() }
+
+// Buffer returns an empty buffer with a capacity of size bytes. It and overhead more bytes are
+// charged to the pool until the garbage collector frees the buffer, so slices of it can be kept
+// anywhere. If the pool is full, Buffer collects garbage before it returns ErrExhausted.
+func (p *Pool) Buffer(size, overhead int64) ([]byte, error) {
+	const minSize = 64 // the runtime may combine smaller objects and never run their cleanups
+	size = max(size, minSize)
+	if err := p.acquireCollecting(size + overhead); err != nil {
+		return nil, err
+	}
+	b := make([]byte, size)
+	runtime.AddCleanup(&b[0], p.Release, size+overhead)
+	return b[:0], nil
+}
+
+func (p *Pool) acquireCollecting(n int64) error {
+	if err := p.Acquire(n); err == nil || n > p.limit {
+		return err
+	}
+	p.collecting.Lock()
+	defer p.collecting.Unlock()
+	if p.Acquire(n) == nil {
+		return nil
+	}
+	runtime.GC()
+	// Cleanups run in the background. The wait also limits how often collections are forced.
+	const polls, pause = 100, 5 * time.Millisecond
+	for range polls {
+		if p.Acquire(n) == nil {
+			return nil
+		}
+		<-time.After(pause)
+	}
+	return ErrExhausted
+}
