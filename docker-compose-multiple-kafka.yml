@@ -12,8 +12,8 @@ services:
     hostname: kafka1
     container_name: kafka1
     ports:
-      - "9092:9092"
-      - "8080:8080"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"
     environment:
       CLUSTER_ID: Zg7nR3vXQ0a5wBfK1mPd8A
       KAFKA_PROCESS_ROLES: broker,controller
@@ -35,7 +35,7 @@ services:
     hostname: kafka2
     container_name: kafka2
     ports:
-      - "9093:9093"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
     environment:
       CLUSTER_ID: Zg7nR3vXQ0a5wBfK1mPd8A
       KAFKA_PROCESS_ROLES: broker,controller
@@ -57,7 +57,7 @@ services:
     hostname: kafka3
     container_name: kafka3
     ports:
-      - "9094:9094"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"
     environment:
       CLUSTER_ID: Zg7nR3vXQ0a5wBfK1mPd8A
       KAFKA_PROCESS_ROLES: broker,controller

@@ -2,7 +2,8 @@
 # clients log in.
 #
 #   brolga secure
-#   kubectl create secret generic brolga --from-file=brolga-secure/node
+#   kubectl create secret generic brolga --from-file=brolga-secure/node \
+#     --from-file=brolga-1.pem=brolga-secure/node2/node.pem --from-file=brolga-2.pem=brolga-secure/node3/node.pem
 #   kubectl apply -f deploy/kubernetes/brolga.yaml
 #   kubectl exec brolga-0 -- kafka-topics --bootstrap-server brolga:9092 \
 #     --command-config /etc/kafka/secrets/client.properties --list
@@ -79,10 +80,13 @@ spec:
       containers:
         - name: brolga
           image: brolga/brolga
-          # The pod's ordinal is the end of its name; node ids begin with 1.
+          # The pod's ordinal is the end of its name; node ids begin with 1. A pod uses the key with its
+          # name if the secret has one, and otherwise node.pem.
           command: ["bash", "-c"]
           args:
             - >-
+              key=/etc/kafka/secrets/${HOSTNAME}.pem; [ -f $key ] || key=/etc/kafka/secrets/node.pem;
+              export KAFKA_SSL_KEYSTORE_LOCATION=$key;
               exec /etc/confluent/docker/run
               KAFKA_NODE_ID=$(( ${HOSTNAME##*-} + 1 ))
               KAFKA_ADVERTISED_LISTENERS=SASL_SSL://${HOSTNAME}.brolga:9092
@@ -103,8 +107,6 @@ spec:
               value: 1@brolga-0.brolga:9093,2@brolga-1.brolga:9093,3@brolga-2.brolga:9093
             - name: KAFKA_SSL_KEYSTORE_TYPE
               value: PEM
-            - name: KAFKA_SSL_KEYSTORE_LOCATION
-              value: /etc/kafka/secrets/node.pem
             - name: KAFKA_SSL_TRUSTSTORE_TYPE
               value: PEM
             - name: KAFKA_SSL_TRUSTSTORE_LOCATION

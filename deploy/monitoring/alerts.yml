@@ -126,3 +126,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} found a damaged log and goes on with what is left of it"
           description: "The disk may be failing. The log of the broker names the partition."
+
+      - alert: BrolgaCertificateExpiring
+        expr: brolga_server_certificate_expiry_timestamp_seconds - time() < 14 * 24 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of listener {{ $labels.listener }} on {{ $labels.instance }} expires in less than 14 days"
+          description: "Replace the key store, or run brolga secure again. The node reloads it within ten seconds."

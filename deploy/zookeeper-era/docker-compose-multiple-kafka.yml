@@ -8,7 +8,7 @@ services:
     hostname: zoo1
     container_name: zoo1
     ports:
-      - "2181:2181"
+      - "127.0.0.1:2181:2181"
     environment:
       ZOOKEEPER_CLIENT_PORT: 2181
       ZOOKEEPER_SERVER_ID: 1
@@ -19,7 +19,7 @@ services:
     hostname: kafka1
     container_name: kafka1
     ports:
-      - "9092:9092"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
     environment:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka1:19092,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT
@@ -35,7 +35,7 @@ services:
     hostname: kafka2
     container_name: kafka2
     ports:
-      - "9093:9093"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
     environment:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka2:19093,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9093
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT
@@ -51,7 +51,7 @@ services:
     hostname: kafka3
     container_name: kafka3
     ports:
-      - "9094:9094"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"
     environment:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka3:19094,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9094
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT
@@ -66,7 +66,7 @@ services:
     image: brolga/brolga
     container_name: kafka-ui
     ports:
-      - "8080:8080"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"
     depends_on:
       - kafka1
       - kafka2

@@ -8,7 +8,7 @@ services:
     hostname: zoo1
     container_name: zoo1
     ports:
-      - "2181:2181"
+      - "127.0.0.1:2181:2181"
     environment:
       ZOOKEEPER_CLIENT_PORT: 2181
       ZOOKEEPER_SERVER_ID: 1
@@ -19,8 +19,8 @@ services:
     hostname: kafka1
     container_name: kafka1
     ports:
-      - "9092:9092"
-      - "9999:9999"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:9999:9999"
     environment:
       KAFKA_ADVERTISED_LISTENERS: LISTENER_DOCKER_INTERNAL://kafka1:19092,LISTENER_DOCKER_EXTERNAL://${DOCKER_HOST_IP:-127.0.0.1}:9092
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT
@@ -40,7 +40,7 @@ services:
     image: brolga/brolga
     container_name: kafka-ui
     ports:
-      - "8080:8080"
+      - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"
     depends_on:
       - kafka1
     environment:

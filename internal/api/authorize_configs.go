@@ -1,6 +1,8 @@
 package api
 
 import (
+	"strings"
+
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -20,6 +22,18 @@ func (a *API) mayConfigs(c *Call, op auth.Operation, kind int8, name string) wir
 		if !a.mayCluster(c, op) {
 			return wire.ClusterAuthorizationFailed
 		}
+	}
+	return wire.None
+}
+
+// mayNameTopic requires WRITE on the topic that a config sets as a group's dead-letter topic,
+// because the broker writes there in its own name. It returns the error code.
+func (a *API) mayNameTopic(c *Call, kind int8, key string, value *string) wire.ErrorCode {
+	if kind != resourceGroup || key != "errors.deadletterqueue.topic.name" || value == nil {
+		return wire.None
+	}
+	if topic := strings.TrimSpace(*value); topic != "" && !a.mayTopic(c, auth.Write, topic) {
+		return wire.TopicAuthorizationFailed
 	}
 	return wire.None
 }
@@ -46,6 +60,11 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 	var rows []wire.AlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = split(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
 		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
+		for _, config := range r.Configs {
+			if code == wire.None {
+				code = a.mayNameTopic(c, r.ResourceType, config.Name, config.Value)
+			}
+		}
 		if code != wire.None {
 			message := code.Error()
 			rows = append(rows, wire.AlterConfigsResponseAlterConfigsResourceResponse{
@@ -66,6 +85,12 @@ func authorizeIncrementalAlterConfigs(
 	var rows []wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse
 	req.Resources, _ = split(req.Resources, func(r *wire.IncrementalAlterConfigsRequestAlterConfigsResource) bool {
 		code := a.mayConfigs(c, auth.AlterConfigs, r.ResourceType, r.ResourceName)
+		for _, config := range r.Configs {
+			const deleteOperation = 1
+			if code == wire.None && config.ConfigOperation != deleteOperation {
+				code = a.mayNameTopic(c, r.ResourceType, config.Name, config.Value)
+			}
+		}
 		if code != wire.None {
 			message := code.Error()
 			rows = append(rows, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{

@@ -63,6 +63,11 @@ func (d configDescription) unknown(names []string) []configRow {
 		}
 		row := configRow{Name: name, ReadOnly: true, IsSensitive: true, ConfigSource: int8(config.SourceStaticBroker)}
 		d.synonyms(&row, []config.Synonym{{Name: name, Source: config.SourceStaticBroker}})
+		// `brolga secure --check` requests this key by name. A full listing stays equal to Kafka's.
+		if name == "allow.everyone.if.no.acl.found" && len(d.keys) > 0 && d.a.Authorizer != nil {
+			value := strconv.FormatBool(d.a.Authorizer.Everyone)
+			row.Value, row.IsSensitive = &value, false
+		}
 		rows = append(rows, row)
 	}
 	return rows

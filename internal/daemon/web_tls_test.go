@@ -44,6 +44,7 @@ func TestWebTLS(t *testing.T) {
 	second := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
 	n.Security().Reload()
 	get("The console is on", second)
+	mustEqual(t, n.Security().CertificateExpiry()["console"], second.Leaf.NotAfter.Unix())
 
 	if _, err := tryStart(t, t.TempDir(), "console.listener=https://127.0.0.1:0"); err == nil {
 		t.Error("a console with https needs no certificate")

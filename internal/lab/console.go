@@ -24,7 +24,7 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	console.LetPeopleLogIn(&own)             // the properties are the administrator's
 	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, Clusters: []console.ClusterOptions{own}}
 	if l.o.secured != nil {
-		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate()); err != nil {
+		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate(1)); err != nil {
 			return nil, fmt.Errorf("its certificate: %w", err)
 		}
 	}

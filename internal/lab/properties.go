@@ -51,7 +51,7 @@ func (o *Options) properties(id int32) []byte {
 		line("metrics.listener", "none")
 	}
 	if o.secured != nil {
-		b.WriteString(o.secured.Properties(clients, "CONTROLLER"))
+		b.WriteString(o.secured.NodeProperties(int(id), clients, "CONTROLLER"))
 	}
 	return b.Bytes()
 }

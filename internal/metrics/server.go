@@ -8,7 +8,8 @@ type Server struct {
 	ConnectionsAccepted    Counter
 	ConnectionsRefused     Counter // by a limit
 	Connections            Source[map[string]int]
-	BrokerState            Source[int] // Kafka's BrokerState
+	BrokerState            Source[int]              // Kafka's BrokerState
+	CertificateExpiry      Source[map[string]int64] // Unix seconds, by listener
 }
 
 // Values of BrokerState.
@@ -35,6 +36,12 @@ func (s *Server) collect(out *emitter) {
 	out.plainCounter("brolga_server_connections_refused_total", "Connections refused by a limit.", &s.ConnectionsRefused)
 	if state, ok := s.BrokerState.call(); ok {
 		out.gauge("kafka_server_kafkaserver_brokerstate", "3 while the broker serves, 2 before.", state)
+	}
+	if expiry, ok := s.CertificateExpiry.call(); ok {
+		d := out.desc("brolga_server_certificate_expiry_timestamp_seconds", "When the listener's certificate chain expires.", "listener")
+		for listener, at := range expiry {
+			out.value(d, float64(at), listener)
+		}
 	}
 	perListener, ok := s.Connections.call()
 	if !ok {

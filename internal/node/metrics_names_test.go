@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/auth/authtest"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -99,7 +100,10 @@ func monitoringNames(t *testing.T) (names []string) {
 func TestDashboardNames(t *testing.T) {
 	t.Parallel()
 	ours := monitoringNames(t)
-	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
+	store := filepath.Join(t.TempDir(), "node.pem")
+	authtest.NewAuthority(t).Store(store, "node", "localhost")
+	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0",
+		"console.listener=https://127.0.0.1:0", "ssl.keystore.type=PEM", "ssl.keystore.location="+store) // for the expiry of a certificate
 	defer n.stop()
 	ctx := limit(t)
 	c := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.DefaultProduceTopic("t"),

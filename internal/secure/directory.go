@@ -31,6 +31,8 @@ type Options struct {
 	Hosts []string
 	// Ports are those of the clients' listeners, one per node.
 	Ports []int
+	// Nodes is the number of nodes that get a private key: at least 3, and one for each port.
+	Nodes int
 	// DataDir is the data directory in server.properties. Without it there is no such file.
 	DataDir string
 	Now     time.Time
@@ -40,6 +42,7 @@ type Options struct {
 type Directory struct {
 	path   string
 	logins config.Properties // password by user
+	nodes  int
 	// authority is the authority's certificate in the PEM format.
 	authority string
 	// Hosts are the names and addresses that the nodes' certificate is for, and Until is its end.
@@ -73,7 +76,12 @@ func Make(o Options) (*Directory, error) {
 		return nil, err
 	}
 	d := &Directory{path: path}
-	for dir, mode := range map[string]fs.FileMode{"": closed, "node": open, "clients": closed} {
+	modes := map[string]fs.FileMode{"": closed, "clients": closed}
+	for d.nodes < max(composeNodes, o.Nodes, len(o.Ports)) || exists(d.file(nodeDir(d.nodes+1))) {
+		d.nodes++
+		modes[nodeDir(d.nodes)] = open
+	}
+	for dir, mode := range modes {
 		if err := os.MkdirAll(d.file(dir), mode); err != nil {
 			return nil, err
 		}
@@ -89,20 +97,39 @@ func Make(o Options) (*Directory, error) {
 	if d.logins, err = openLogins(d.file("logins.properties")); err != nil {
 		return nil, err
 	}
-	node := d.Certificate()
-	if err := d.findHosts(node, o.Hosts); err != nil {
+	if err := d.findHosts(d.Certificate(1), o.Hosts); err != nil {
 		return nil, err
 	}
 	if err := d.write(o); err != nil {
 		return nil, err
 	}
-	// The certificate comes last: where there is one, everything else was written too.
-	text, until, err := ca.issue(d.Hosts, o.Now)
-	if err != nil {
-		return nil, err
+	// The first node's certificate comes last: where there is one, everything else was written too.
+	for node := d.nodes; node >= 1; node-- {
+		var text []byte
+		if text, d.Until, err = ca.issue(d.Hosts, o.Now); err != nil {
+			return nil, err
+		}
+		if err := replaceFile(d.Certificate(node), text, public); err != nil {
+			return nil, err
+		}
 	}
-	d.Until = until
-	return d, replaceFile(node, text, public)
+	return d, nil
+}
+
+// composeNodes is the number of nodes in the Compose and Kubernetes files.
+const composeNodes = 3
+
+// nodeDir returns the directory with the files of a node, counted from 1.
+func nodeDir(node int) string {
+	if node == 1 {
+		return "node"
+	}
+	return "node" + strconv.Itoa(node)
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
 }
 
 func (d *Directory) file(name string) string { return filepath.Join(d.path, name) }

@@ -93,7 +93,7 @@ func TestSecretsAreClosed(t *testing.T) {
 		t.Errorf("%v %v", info.Mode(), err)
 	}
 	err = filepath.WalkDir(dir, func(path string, e os.DirEntry, err error) error {
-		if err != nil || e.IsDir() || filepath.Base(filepath.Dir(path)) == "node" {
+		if err != nil || e.IsDir() || strings.HasPrefix(filepath.Base(filepath.Dir(path)), "node") {
 			return err
 		}
 		info, err := e.Info()
@@ -128,5 +128,23 @@ func TestAuthorityEnds(t *testing.T) {
 	}
 	if d.Until.After(now.Add(authorityLife)) {
 		t.Errorf("valid until %v", d.Until)
+	}
+}
+
+func TestEachNodeHasItsOwnKey(t *testing.T) {
+	o := Options{Dir: t.TempDir(), Hosts: []string{"localhost"}, Now: time.Now()}
+	seen := map[string]bool{}
+	for _, o.Nodes = range []int{4, 0} { // a later run renews all nodes
+		d, err := Make(o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for node := 1; node <= 4; node++ {
+			key, _, _ := strings.Cut(read(t, d.Certificate(node)), "-----END PRIVATE KEY")
+			if seen[key] {
+				t.Errorf("node %d has a key that was used before", node)
+			}
+			seen[key] = true
+		}
 	}
 }

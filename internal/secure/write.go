@@ -5,6 +5,7 @@ import (
 	"embed"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -39,16 +40,8 @@ func (d *Directory) write(o Options) error {
 			return err
 		}
 	}
-	if err := replaceFile(d.file("node/ca.pem"), []byte(d.authority), public); err != nil {
-		return err
-	}
-	// In a container, the tools need the client's file as well.
-	for _, name := range []string{"jaas.conf", "client.properties"} {
-		text, err := render(name, values)
-		if err == nil {
-			err = createFile(d.file(filepath.Join("node", name)), text, public)
-		}
-		if err != nil {
+	for node := 1; node <= d.nodes; node++ {
+		if err := d.writeNode(nodeDir(node), values); err != nil {
 			return err
 		}
 	}
@@ -60,6 +53,28 @@ func (d *Directory) write(o Options) error {
 		text, err := render(name, values)
 		if err == nil {
 			err = createFile(d.file(name), text, secret)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// writeNode writes the files of a node, except its key. Nodes after the first get copies of its files,
+// which may have been edited.
+func (d *Directory) writeNode(dir string, values map[string]any) error {
+	if err := replaceFile(d.file(filepath.Join(dir, "ca.pem")), []byte(d.authority), public); err != nil {
+		return err
+	}
+	// In a container, the tools need the client's file as well.
+	for _, name := range []string{"jaas.conf", "client.properties"} {
+		text, err := os.ReadFile(d.file(filepath.Join(nodeDir(1), name)))
+		if err != nil {
+			text, err = render(name, values)
+		}
+		if err == nil {
+			err = createFile(d.file(filepath.Join(dir, name)), text, public)
 		}
 		if err != nil {
 			return err
@@ -94,12 +109,17 @@ func (d *Directory) scram() string {
 // Properties returns the settings of a node whose clients and brokers use a listener with the
 // protocol SASL_SSL, as lines of server.properties. Controllers may have listeners of their own.
 func (d *Directory) Properties(listener string, controllers ...string) string {
+	return d.NodeProperties(1, listener, controllers...)
+}
+
+// NodeProperties is Properties, which is for the first node, with the private key of any node.
+func (d *Directory) NodeProperties(node int, listener string, controllers ...string) string {
 	var b strings.Builder
 	line := func(key, value string) { fmt.Fprintf(&b, "%s=%s\n", key, value) }
 	line("ssl.keystore.type", "PEM")
-	line("ssl.keystore.location", d.Certificate())
+	line("ssl.keystore.location", d.Certificate(node))
 	line("ssl.truststore.type", "PEM")
-	line("ssl.truststore.location", d.file("node/ca.pem"))
+	line("ssl.truststore.location", d.file(filepath.Join(nodeDir(node), "ca.pem")))
 	line("sasl.enabled.mechanisms", auth.Plain+","+auth.ScramSHA512)
 	line("sasl.mechanism.inter.broker.protocol", auth.ScramSHA512)
 	prefix := func(name string) string { return "listener.name." + strings.ToLower(name) + "." }
@@ -120,8 +140,10 @@ func (d *Directory) Properties(listener string, controllers ...string) string {
 // Clients returns the directory with the files for clients.
 func (d *Directory) Clients() string { return d.file("clients") }
 
-// Certificate returns the file with the nodes' key and certificate.
-func (d *Directory) Certificate() string { return d.file("node/node.pem") }
+// Certificate returns the file with the key and certificate of a node, counted from 1.
+func (d *Directory) Certificate(node int) string {
+	return d.file(filepath.Join(nodeDir(node), "node.pem"))
+}
 
 // ClientProperties returns the settings with which a Java client connects as the administrator.
 func (d *Directory) ClientProperties() map[string]string {

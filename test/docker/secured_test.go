@@ -150,7 +150,7 @@ for o in yaml.safe_load_all(open("deploy/kubernetes/brolga.yaml")):
 		name := fmt.Sprintf("brolga-%d", i)
 		words := []string{"docker", "run", "--detach", "--name", name, "--hostname", name, "--network", network,
 			"--network-alias", name + ".brolga", "--network-alias", "brolga",
-			"--volume", dir + "/node:/etc/kafka/secrets:ro"}
+			"--volume", dir + "/" + []string{"node", "node2", "node3"}[i] + ":/etc/kafka/secrets:ro"}
 		for _, e := range spec.Env {
 			words = append(words, "--env", e.Name+"="+e.Value)
 		}

@@ -192,12 +192,12 @@ func askConfigs(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
 }
 
 // brokerConfigs returns the configuration that a broker runs with.
-func (t *clusterView) brokerConfigs(broker int32) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
+func (t *clusterView) brokerConfigs(broker int32, names ...string) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	asked := *t.Client
 	if asked.Only != nil && broker != t.self {
 		asked.Only = t.Broker(int(broker))
 	}
-	resp, err := admin.Call[*kmsg.DescribeConfigsResponse](&asked, "describeConfigs", askConfigs(broker))
+	resp, err := admin.Call[*kmsg.DescribeConfigsResponse](&asked, "describeConfigs", askConfigs(broker, names...))
 	if err != nil {
 		return nil, err
 	}

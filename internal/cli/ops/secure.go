@@ -22,6 +22,7 @@ type secureArgs struct {
 	dir        string
 	hosts      []string
 	port       int
+	nodeCount  int
 	check      bool
 }
 
@@ -60,6 +61,7 @@ start by a server.properties or, with --bootstrap-server, into each running brok
 	f.StringVar(&a.dir, "dir", "brolga-secure", "`directory` for all the files")
 	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "`name` or address by which clients reach the node; may be repeated")
 	f.IntVar(&a.port, "port", 9092, "`port` for clients")
+	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes that get a private key; at least 3")
 	f.BoolVar(&a.check, "check", false, "tell who gets in and what is open")
 	a.connection.flags(cmd)
 	a.local.flags(cmd)
@@ -79,7 +81,9 @@ func (a *secureArgs) make(env *process.Env) error {
 	if err != nil {
 		return err
 	}
-	d, err := secure.Make(secure.Options{Dir: a.dir, Hosts: a.hosts, Ports: []int{a.port}, DataDir: data, Now: env.Now()})
+	d, err := secure.Make(secure.Options{
+		Dir: a.dir, Hosts: a.hosts, Ports: []int{a.port}, Nodes: a.nodeCount, DataDir: data, Now: env.Now(),
+	})
 	if err != nil {
 		return err
 	}

@@ -1,12 +1,14 @@
 package ops
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -22,6 +24,7 @@ import (
 type nodeAccess struct {
 	about string
 	get   config.Lookup
+	isSet func(key string) bool // get also returns defaults
 	// certificate returns the certificate of a listener, or nil if it cannot be known here.
 	certificate func(listener, address string) (*x509.Certificate, error)
 }
@@ -35,6 +38,7 @@ type entrance struct {
 	address   string // as configured
 	hostPort  string
 	encrypted bool
+	foreign   bool   // it belongs to another node
 	who       string // who gets in
 	open      string // why it should not stay so, or ""
 }
@@ -83,11 +87,27 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeAccess, error) {
 		for _, e := range entries {
 			if e.Value != nil {
 				values[e.Name] = *e.Value
+			} else if e.Name == everyoneKey {
+				values[e.Name] = t.hiddenEveryone(broker.ID)
 			}
 		}
 		all = append(all, newRemoteAccess(broker, values))
 	}
 	return all, nil
+}
+
+const everyoneKey = "allow.everyone.if.no.acl.found"
+
+// hiddenEveryone returns allow.everyone.if.no.acl.found, which brolga discloses only if it is requested
+// by name. It is "unknown" for Kafka and earlier releases.
+func (t *clusterView) hiddenEveryone(broker int32) string {
+	entries, _ := t.brokerConfigs(broker, everyoneKey) // the check reports an unknown value
+	for _, e := range entries {
+		if e.Name == everyoneKey && e.Value != nil {
+			return *e.Value
+		}
+	}
+	return "unknown"
 }
 
 // newLocalAccess describes a node that would start here.
@@ -98,11 +118,12 @@ func newLocalAccess(cfg *localConfig) nodeAccess {
 		switch key { // the authorizer's own keys are not among the server's
 		case "super.users":
 			return super, true
-		case "allow.everyone.if.no.acl.found":
+		case everyoneKey:
 			return strconv.FormatBool(everyone), true
 		}
 		return cfg.Lookup(key)
 	}
+	n.isSet = cfg.IsSet
 	n.certificate = n.storedCertificate
 	return n
 }
@@ -115,6 +136,7 @@ func newRemoteAccess(broker admin.Node, values map[string]string) nodeAccess {
 			v, ok := values[key]
 			return v, ok
 		},
+		isSet: func(key string) bool { return values[key] != "" },
 		certificate: func(_, address string) (*x509.Certificate, error) {
 			if loopback(address) && !loopback(net.JoinHostPort(broker.Host, "0")) {
 				return nil, nil // only its own machine can see that one
@@ -173,48 +195,108 @@ func (n *nodeAccess) rights() string {
 	if names := n.value("", "super.users"); names != "" {
 		super = strings.ReplaceAll(names, ";", ", ")
 	}
-	if n.value("", "allow.everyone.if.no.acl.found") == "true" {
+	switch n.value("", everyoneKey) {
+	case "true":
 		return super + " may do everything, others all that no ACL is about."
+	case "unknown":
+		return super + " may do everything, others possibly all that no ACL is about: the broker hides the value of " + everyoneKey + "."
 	}
 	return super + " may do everything, others what ACLs allow them."
 }
 
-// entrances returns the listeners of a node, its console and its metrics.
+// entrances returns the listeners of a node, the controllers of a broker, its console and its metrics.
 func (n *nodeAccess) entrances() []entrance {
 	var all []entrance
-	logins := false
-	protocols := map[string]string{}
-	for _, pair := range config.SplitList(n.value("", "listener.security.protocol.map")) {
-		name, protocol, _ := strings.Cut(pair, ":")
-		protocols[strings.ToUpper(name)] = strings.ToUpper(protocol)
+	node := config.NodeAuth{
+		DenyByDefault: n.value("", "authorizer.class.name") != "" && n.value("", everyoneKey) != "true",
+		UsersFile:     n.value("", "console.users.file") != "",
 	}
+	optIn, canLock := n.get("console.allow.anonymous")
+	node.AllowAnonymous = strings.EqualFold(optIn, "true")
+	controllers := config.SplitList(strings.ToUpper(n.value("", "controller.listener.names")))
 	for _, l := range config.SplitList(n.value("", "listeners")) {
 		name, address, _ := strings.Cut(l, "://")
-		protocol := protocols[strings.ToUpper(name)]
-		if protocol == "" {
-			protocol = strings.ToUpper(name)
+		all = append(all, n.listener(name, address))
+		if !slices.Contains(controllers, strings.ToUpper(name)) {
+			node.Listeners = append(node.Listeners, n.authentication(name))
 		}
-		logins = logins || strings.HasPrefix(protocol, "SASL_")
-		all = append(all, n.listener(name, address, protocol))
+	}
+	for _, name := range controllers {
+		l := n.authentication(name)
+		l.Controller = true
+		node.Listeners = append(node.Listeners, l)
+	}
+	access := node.Console()
+	if access.Mode == config.ConsoleLocked && !canLock {
+		access.Mode = config.ConsoleAnonymous // an earlier release
+	}
+	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
+		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
 	for _, key := range []string{"console.listener", "metrics.listener"} {
 		if where := n.value("", key); strings.Contains(where, "://") { // not none
-			all = append(all, n.web(key, where, logins))
+			all = append(all, n.web(key, where, access.Mode))
 		}
 	}
 	return all
 }
 
-func (n *nodeAccess) listener(name, address, protocol string) entrance {
-	e := entrance{name: name, address: address, hostPort: address, encrypted: strings.HasSuffix(protocol, "SSL")}
-	local := loopback(address)
+// protocol returns the security protocol of a listener.
+func (n *nodeAccess) protocol(listener string) string {
+	for _, pair := range config.SplitList(n.value("", "listener.security.protocol.map")) {
+		if name, protocol, _ := strings.Cut(pair, ":"); strings.EqualFold(strings.TrimSpace(name), listener) {
+			return strings.ToUpper(strings.TrimSpace(protocol))
+		}
+	}
+	if name := strings.ToUpper(listener); slices.Contains([]string{"SSL", "SASL_SSL", "SASL_PLAINTEXT"}, name) {
+		return name
+	}
+	return "PLAINTEXT"
+}
+
+// ownClientAuth returns ssl.client.auth for a listener to which the global value does not apply.
+func (n *nodeAccess) ownClientAuth(listener string) string {
+	if n.isSet("listener.name." + strings.ToLower(listener) + ".ssl.client.auth") {
+		return n.value(listener, "ssl.client.auth")
+	}
+	return ""
+}
+
+func (n *nodeAccess) authentication(name string) config.ListenerAuth {
+	protocol := n.protocol(name)
+	l := config.ListenerAuth{
+		Name: name, SASL: strings.HasPrefix(protocol, "SASL_"), Mechanisms: config.SplitList(n.value(name, "sasl.enabled.mechanisms")),
+	}
+	switch protocol {
+	case "SSL":
+		l.ClientAuth = n.value(name, "ssl.client.auth")
+	case "SASL_SSL":
+		l.ClientAuth = n.ownClientAuth(name)
+	}
+	return l
+}
+
+func (n *nodeAccess) listener(name, address string) entrance {
+	e := entrance{name: name, address: address, hostPort: address, encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
+	local, l := loopback(address), n.authentication(name)
+	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
+	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
 	switch {
-	case strings.HasPrefix(protocol, "SASL_"):
-		e.who = "users with a password (" + n.value(name, "sasl.enabled.mechanisms") + ")"
+	case tokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && l.ClientAuth != "required":
+		e.who = "everybody, as any user (unsigned tokens)"
+		if !local {
+			e.open = "OAUTHBEARER tokens are not verified; set " + jwks
+		}
+	case l.SASL:
+		credential := "a password"
+		if tokens {
+			credential = map[bool]string{true: "a token", false: "a password or a token"}[len(l.Mechanisms) == 1]
+		}
+		e.who = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
 		if !local && !e.encrypted {
 			e.open = "whoever is between can read records and logins; make it SASL_SSL"
 		}
-	case protocol == "SSL" && n.value(name, "ssl.client.auth") == "required":
+	case l.ClientAuth == "required":
 		e.who = "those with a certificate"
 	case local:
 		e.who = "everybody on this machine"
@@ -224,31 +306,52 @@ func (n *nodeAccess) listener(name, address, protocol string) entrance {
 	return e
 }
 
-// web describes the console or the metrics. People log in to the console if the cluster has logins.
-func (n *nodeAccess) web(key, where string, logins bool) entrance {
+// controllers describes the controllers of a broker if it reaches them without authentication. A
+// loopback address does not show that they are closed, because they may listen on all interfaces.
+func (n *nodeAccess) controllers(listener string, secured bool) []entrance {
+	if l := n.authentication(listener); l.SASL || l.ClientAuth == "required" {
+		return nil
+	}
+	var all []entrance
+	quorum := cmp.Or(n.value("", "controller.quorum.voters"), n.value("", "controller.quorum.bootstrap.servers"))
+	for _, entry := range config.SplitList(quorum) {
+		address := entry[strings.Index(entry, "@")+1:]
+		e := entrance{name: "controller", address: address, hostPort: address, encrypted: n.protocol(listener) == "SSL", foreign: true}
+		if e.who = "everybody who reaches it"; secured || !loopback(address) {
+			e.open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
+				"so whoever reaches it can change topics, ACLs and users; use controllers with a secured listener"
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// web describes the console or the metrics.
+func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) entrance {
 	name, _, _ := strings.Cut(key, ".")
 	scheme, address, _ := strings.Cut(where, "://")
 	address, _, _ = strings.Cut(address, "/")
 	e := entrance{name: name, address: where, hostPort: address, encrypted: scheme == "https", who: "everybody on this machine"}
-	local := loopback(address)
+	local, isConsole := loopback(address), name == consoleEntrance
 	switch {
-	case name != consoleEntrance:
-		if !local {
-			e.who = "everybody" // numbers and names of topics, which a monitoring system has to read
-		}
+	case isConsole && mode == config.ConsoleLocked:
+		e.who = "nobody: it is locked until a login is configured"
 		return e
-	case logins:
+	case isConsole && mode == config.ConsoleClusterLogin:
 		e.who = "users of the cluster, with a password"
-	case n.value("", "console.users.file") != "":
+	case isConsole && mode == config.ConsoleUsersFile:
 		e.who = "people in console.users.file"
-	case !local:
+	case e.encrypted && n.ownClientAuth(name) == "required":
+		e.who = "those with a certificate"
+	case local:
+	case isConsole:
 		e.who, e.open = "everybody", "whoever reaches it sees and changes the cluster; set console.users.file, or "+key+
 			" to an address on localhost"
-		return e
 	default:
-		return e
+		e.who, e.open = "everybody", "whoever reaches /metrics reads the names of topics and groups; set "+key+
+			" to an address on localhost, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
-	if !local && !e.encrypted {
+	if !local && !e.encrypted && e.open == "" {
 		e.open = "passwords cross the network in the clear; give " + key + " an address with https"
 	}
 	return e
@@ -256,7 +359,7 @@ func (n *nodeAccess) web(key, where string, logins bool) entrance {
 
 // certificateTrouble says that a certificate cannot be used or ends soon.
 func (n *nodeAccess) certificateTrouble(e entrance, now time.Time) string {
-	if !e.encrypted {
+	if !e.encrypted || e.foreign {
 		return ""
 	}
 	c, err := n.certificate(e.name, e.hostPort)

@@ -9,6 +9,7 @@ import (
 // --check names every way into a node, and fails if one is open to other machines.
 func TestSecureCheck(t *testing.T) {
 	const roles = "process.roles=broker,controller\nnode.id=1\n"
+	const mutualTLS = "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nconsole.listener=http://:8080\n"
 	for _, c := range []struct {
 		file string
 		code int
@@ -23,10 +24,15 @@ func TestSecureCheck(t *testing.T) {
 		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1,
 			[]string{"OPEN     console: whoever reaches it sees and changes the cluster"}},
 		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +
-			"console.listener=http://0.0.0.0:8080\n", 1,
+			"sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\nconsole.listener=http://0.0.0.0:8080\n", 1,
 			[]string{"users of the cluster, with a password", "OPEN     console: passwords cross the network in the clear"}},
 		{roles + "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.keystore.location=/none\n", 0,
 			[]string{"those with a certificate", "WARNING  SSL: its certificate cannot be used"}},
+		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=http://:9404\n", 1, []string{"OPEN     metrics:"}},
+		{roles + mutualTLS, 0, []string{"nobody: it is locked"}},
+		{roles + mutualTLS + "console.allow.anonymous=true\n", 1, []string{"OPEN     console:"}},
+		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +
+			"controller.quorum.bootstrap.servers=zoo1:2181\n" + mutualTLS, 1, []string{"OPEN     controller:", "zoo1:2181"}},
 	} {
 		code, out, errs := runOwnCommand(t, nil, "secure", "--check", writeFile(t, c.file))
 		if code != c.code {
