@@ -13,7 +13,8 @@
 //
 // Each stream has one goroutine, which ends with its request. It never waits for a slow client:
 // updates that do not fit are dropped and counted. Request bodies, pages, scans, streams and caches
-// have limits. Text from a cluster is only sent as JSON and never as HTML.
+// have limits, and share a memory budget (limits.go, sampler/records.go). Text from a cluster is
+// only sent as JSON and never as HTML.
 //
 // The console stores nothing but the clusters and searches that users have added. What a user may do
 // in a cluster is decided by the cluster.

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/filter"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -221,6 +222,8 @@ func (t *tail) fetch(ctx context.Context) error {
 		switch {
 		case errors.Is(got.Err, kerr.OffsetOutOfRange):
 			t.seekToEnd(number)
+		case got.Err != nil && (kerr.IsRetriable(got.Err) || failure.Unreachable(got.Err) && !errors.As(got.Err, new(*failure.Error))):
+			// the leader is changing: the next poll tries again
 		case got.Err != nil:
 			err = got.Err
 		default:
