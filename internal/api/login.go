@@ -1,11 +1,15 @@
 package api
 
 import (
-	"crypto/sha256"
+	"bytes"
+	"cmp"
+	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -286,21 +290,40 @@ func (s *Logins) find(mechanism string) auth.ScramLookup {
 	}
 }
 
-// strangers returns what unknown users are told. The secret is made of the keys of many users, each of
-// whom knows only his own. It changes when one of them gets a new password.
+// processSecret is the secret of fake salts while the metadata has no broker.
+var processSecret = sync.OnceValue(rand.Text)
+
+// strangers returns the source of fake salts for unknown users. Its secret is the id of a log directory of the first
+// broker, which is random, independent of passwords, the same on all nodes and stable across restarts. A client needs
+// DESCRIBE on the cluster to see such an id, and with that permission it can list the users anyway.
 func (s *Logins) strangers(mechanism string) auth.Strangers {
-	const enough = 100
-	image, sum, n := s.Image(), sha256.New(), 0
-	fmt.Fprint(sum, image.ClusterID())
-	var iterations []int
-	for c := range image.ScramCredentials() {
-		sum.Write(c.ServerKey)
-		if c.Mechanism == auth.ScramNumber(mechanism) {
-			iterations = append(iterations, int(c.Iterations))
+	number := auth.ScramNumber(mechanism)
+	if number == 0 {
+		return auth.Strangers{}
+	}
+	image := s.Image()
+	fake := auth.Strangers{Secret: []byte(processSecret())}
+	for b := range image.Brokers() {
+		id := b.IncarnationID // metadata versions before 3.7 have no directories
+		if len(b.LogDirs) > 0 {
+			id = slices.MinFunc(b.LogDirs, func(x, y wire.UUID) int { return bytes.Compare(x[:], y[:]) })
 		}
-		if n++; n == enough {
+		fake.Secret = id[:]
+		break
+	}
+	const sampleSize = 100
+	var sample []auth.ScramCredential
+	for c := range image.ScramCredentials() {
+		if c.Mechanism == number {
+			sample = append(sample, auth.ScramCredential{Salt: c.Salt, Iterations: int(c.Iterations)})
+		}
+		if len(sample) == sampleSize {
 			break
 		}
 	}
-	return auth.Strangers{Secret: sum.Sum(nil), Iterations: iterations}
+	slices.SortStableFunc(sample, func(x, y auth.ScramCredential) int { return cmp.Or(x.Iterations-y.Iterations, len(x.Salt)-len(y.Salt)) })
+	for _, c := range sample {
+		fake.Iterations, fake.Salts = append(fake.Iterations, c.Iterations), append(fake.Salts, c.Salt)
+	}
+	return fake
 }

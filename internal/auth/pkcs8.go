@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/des"
@@ -10,12 +11,16 @@ import (
 	"crypto/sha512"
 	"crypto/x509/pkix"
 	"encoding/asn1"
+	"encoding/binary"
 	"errors"
 	"hash"
+	"slices"
+	"unicode/utf16"
 )
 
 // Encrypted private keys (PKCS #8, RFC 5958) as openssl writes them: PBES2 with PBKDF2 and a
-// block cipher in CBC mode (RFC 8018). Older schemes are rejected.
+// block cipher in CBC mode (RFC 8018), or PBE-SHA1-3DES (RFC 7292), which Kafka's documentation uses.
+// Other schemes are rejected.
 
 type encryptedKey struct {
 	Algorithm pkix.AlgorithmIdentifier
@@ -39,6 +44,7 @@ var errKeyScheme = errors.New("the private key's encryption is not supported: wr
 // keyHashes are the hash functions of PBKDF2 by object identifier. The default is SHA-1.
 var keyHashes = map[string]func() hash.Hash{
 	"": sha1.New, "1.2.840.113549.2.7": sha1.New, "1.2.840.113549.2.9": sha256.New, "1.2.840.113549.2.11": sha512.New,
+	"1.2.840.113549.2.8": sha256.New224, "1.2.840.113549.2.10": sha512.New384,
 }
 
 // keyCiphers are the block ciphers by object identifier.
@@ -55,35 +61,17 @@ var keyCiphers = map[string]struct {
 // decryptPKCS8 decrypts a private key.
 func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	var sealed encryptedKey
-	var scheme pbes2Parameters
-	var derive pbkdf2Parameters
-	var iv []byte
-	for _, part := range []struct {
-		from func() []byte
-		to   any
-	}{
-		{func() []byte { return der }, &sealed},
-		{func() []byte { return sealed.Algorithm.Parameters.FullBytes }, &scheme},
-		{func() []byte { return scheme.KeyDerivation.Parameters.FullBytes }, &derive},
-		{func() []byte { return scheme.Cipher.Parameters.FullBytes }, &iv},
-	} {
-		if _, err := asn1.Unmarshal(part.from(), part.to); err != nil {
-			return nil, errKeyScheme
-		}
-	}
-	newHash, known := keyHashes[derive.Hash.Algorithm.String()]
-	suite, ok := keyCiphers[scheme.Cipher.Algorithm.String()]
-	if !known || !ok || derive.Iterations < 1 || derive.Iterations > maxKeyIterations {
+	if _, err := asn1.Unmarshal(der, &sealed); err != nil {
 		return nil, errKeyScheme
 	}
 	if password == "" {
 		return nil, errors.New("the private key has a password, and none is given (ssl.key.password)")
 	}
-	key, err := pbkdf2.Key(newHash, password, derive.Salt, derive.Iterations, suite.keyBytes)
-	if err != nil {
-		return nil, err
+	open := pbes2Cipher
+	if sealed.Algorithm.Algorithm.String() == pbeSHA1TripleDES {
+		open = tripleDESCipher
 	}
-	block, err := suite.open(key)
+	block, iv, err := open(sealed.Algorithm.Parameters.FullBytes, password)
 	if err != nil {
 		return nil, err
 	}
@@ -97,4 +85,68 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 		return nil, errors.New("the password of the private key is wrong")
 	}
 	return clear[:len(clear)-padding], nil
+}
+
+func pbes2Cipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
+	var scheme pbes2Parameters
+	var derive pbkdf2Parameters
+	for _, part := range []struct {
+		from *[]byte
+		to   any
+	}{{&parameters, &scheme}, {&scheme.KeyDerivation.Parameters.FullBytes, &derive}, {&scheme.Cipher.Parameters.FullBytes, &iv}} {
+		if _, err := asn1.Unmarshal(*part.from, part.to); err != nil {
+			return nil, nil, errKeyScheme
+		}
+	}
+	newHash, known := keyHashes[derive.Hash.Algorithm.String()]
+	suite, ok := keyCiphers[scheme.Cipher.Algorithm.String()]
+	if !known || !ok || derive.Iterations < 1 || derive.Iterations > maxKeyIterations {
+		return nil, nil, errKeyScheme
+	}
+	key, err := pbkdf2.Key(newHash, password, derive.Salt, derive.Iterations, suite.keyBytes)
+	if err != nil {
+		return nil, nil, err
+	}
+	block, err = suite.open(key)
+	return block, iv, err
+}
+
+const pbeSHA1TripleDES = "1.2.840.113549.1.12.1.3"
+
+func tripleDESCipher(parameters []byte, password string) (block cipher.Block, iv []byte, err error) {
+	var p struct {
+		Salt       []byte
+		Iterations int
+	}
+	if _, err := asn1.Unmarshal(parameters, &p); err != nil || len(p.Salt) == 0 || p.Iterations < 1 || p.Iterations > maxKeyIterations {
+		return nil, nil, errKeyScheme
+	}
+	var secret []byte
+	for _, unit := range utf16.Encode([]rune(password + "\x00")) {
+		secret = binary.BigEndian.AppendUint16(secret, unit)
+	}
+	const forKey, forIV = 1, 2
+	block, err = des.NewTripleDESCipher(derivePKCS12(forKey, p.Salt, secret, p.Iterations, 3*des.BlockSize))
+	return block, derivePKCS12(forIV, p.Salt, secret, p.Iterations, des.BlockSize), err
+}
+
+// derivePKCS12 is the key derivation of RFC 7292, appendix B.2, with SHA-1. salt and secret must not be empty.
+func derivePKCS12(purpose byte, salt, secret []byte, iterations, size int) (derived []byte) {
+	const v = sha1.BlockSize
+	fill := func(b []byte) []byte { return bytes.Repeat(b, v/len(b)+2)[:(len(b)+v-1)/v*v] }
+	input := slices.Concat(fill([]byte{purpose}), fill(salt), fill(secret))
+	for len(derived) < size {
+		sum := sha1.Sum(input)
+		for range iterations - 1 {
+			sum = sha1.Sum(sum[:])
+		}
+		derived = append(derived, sum[:]...)
+		for block := range slices.Chunk(input[v:], v) {
+			for i, carry := v-1, 1; i >= 0; i-- {
+				carry += int(block[i]) + int(sum[i%sha1.Size])
+				block[i], carry = byte(carry), carry>>8
+			}
+		}
+	}
+	return derived[:size]
 }

@@ -3,6 +3,9 @@ package auth
 import (
 	"crypto/hmac"
 	"crypto/sha256"
+	"crypto/sha3"
+	"crypto/subtle"
+	"encoding/base64"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -50,13 +53,20 @@ type ScramServer struct {
 	mechanism    string
 	conversation *scram.ServerConversation
 	known        bool
+	// The credential and the messages of the first round, for finishRepeatedNonce.
+	credential               ScramCredential
+	clientFirst, serverFirst string
 }
 
-// Strangers says what users are told that do not exist, so that they look like others: each gets a
-// salt and a number of iterations that stay the same.
+// Strangers generates the salt and iteration count of users that do not exist, so that the first SCRAM response does not
+// reveal which users do. The values for a name are stable.
 type Strangers struct {
-	Secret     []byte // known to the cluster's nodes only
-	Iterations []int  // of some users, for strangers to have theirs equally often; nil for the usual number
+	// Secret must be unknown to clients, and must not be derived from a password: the salts would allow offline guessing.
+	Secret []byte
+	// Iterations are those of a sample of real users. Unknown users get the same distribution; nil means 4096.
+	Iterations []int
+	// Salts are the salts of the same users, in the same order. Only their length and alphabet are used; nil means 24 bytes.
+	Salts [][]byte
 }
 
 // NewScramServer starts a login.
@@ -65,9 +75,10 @@ func NewScramServer(mechanism string, find ScramLookup, strangers Strangers) *Sc
 	lookup := func(user string) (scram.StoredCredentials, error) {
 		c, ok := find(user)
 		s.known = ok
-		if !ok {
-			c = strangers.credential(mechanism, user)
+		if fake := strangers.credential(mechanism, user); !ok { // computed for all users, so that both cases take equally long
+			c = fake
 		}
+		s.credential = c
 		return scram.StoredCredentials{
 			KeyFactors: scram.KeyFactors{Salt: string(c.Salt), Iters: c.Iterations}, StoredKey: c.StoredKey, ServerKey: c.ServerKey,
 		}, nil
@@ -90,11 +101,35 @@ const (
 func (s *Strangers) credential(mechanism, user string) ScramCredential {
 	mac := hmac.New(sha256.New, s.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
-	sum, size, iterations := mac.Sum(nil), scramHash(mechanism)().Size(), fakeIterations
-	if n := uint64(len(s.Iterations)); n > 0 {
-		iterations = s.Iterations[binary.BigEndian.Uint64(sum[fakeSaltBytes:])%n]
+	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()
+	c := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
+	model := make([]byte, fakeSaltBytes)
+	// Scaling, unlike a remainder, keeps the choice of most names when a sorted sample grows.
+	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(s.Iterations)) >> 32); i < len(s.Iterations) {
+		c.Iterations = s.Iterations[i]
+		if i < len(s.Salts) {
+			model = s.Salts[i]
+		}
 	}
-	return ScramCredential{Salt: sum[:fakeSaltBytes], Iterations: iterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
+	c.Salt = saltLike(model, seed)
+	return c
+}
+
+// saltLike expands seed to a salt with the length and alphabet of model. Java's tools write a 130-bit number in base 36.
+func saltLike(model, seed []byte) []byte {
+	const digits, longest = "0123456789abcdefghijklmnopqrstuvwxyz", 26
+	salt := sha3.SumSHAKE256(fmt.Append(nil, seed, len(model)), len(model))
+	if len(model) == 0 || strings.Trim(string(model), digits) != "" {
+		return salt
+	}
+	first := 1 + int(salt[0])%(len(digits)-1)
+	for i, b := range salt {
+		salt[i] = digits[int(b)%len(digits)]
+	}
+	if salt[0] = digits[first]; len(salt) >= longest && model[0] == '1' {
+		salt[0], salt[1] = '1', digits[first%24] // 2^130 begins with 1o
+	}
+	return salt
 }
 
 // invalidCredentials is what Kafka says when a mechanism does not accept a message.
@@ -109,8 +144,19 @@ func (s *ScramServer) Step(token []byte) (answer []byte, user string, err error)
 	if s.conversation.Username() == "" && strings.Contains(string(token), ",tokenauth=true") {
 		return nil, "", refused // delegation tokens are not supported
 	}
+	first := s.conversation.Username() == ""
+	if first && (!strings.HasPrefix(string(token), "n,") || strings.HasSuffix(string(token), ",r=")) {
+		return nil, "", refused // Kafka accepts neither a channel binding flag nor an empty nonce
+	}
+	final := !first && !s.conversation.Done()
 	text, err := s.conversation.Step(string(token))
-	if err != nil {
+	valid := s.conversation.Valid()
+	if first {
+		s.clientFirst, s.serverFirst = string(token), text
+	} else if final && err != nil {
+		text, valid = s.finishRepeatedNonce(string(token))
+	}
+	if err != nil && !valid || !first && !final {
 		return nil, "", refused
 	}
 	name, onBehalf := s.conversation.Username(), s.conversation.AuthzID()
@@ -119,10 +165,40 @@ func (s *ScramServer) Step(token []byte) (answer []byte, user string, err error)
 		return nil, "", refused
 	case !s.conversation.Done():
 		return []byte(text), "", nil
-	case !s.conversation.Valid() || !s.known:
+	case !valid || !s.known:
 		return nil, "", refused
 	}
 	return []byte(text), name, nil
+}
+
+// finishRepeatedNonce verifies the final message of librdkafka before 2.6.1, which has the client's nonce followed by the
+// complete nonce of the server's first message. Only this form is accepted. The proof still covers the server's random
+// nonce, so a recorded exchange cannot be replayed. It returns the server's final message.
+func (s *ScramServer) finishRepeatedNonce(message string) (response string, valid bool) {
+	fields := strings.Split(s.clientFirst, ",") // flag, authorization id, user, nonce: the library has checked them
+	nonce, _, _ := strings.Cut(strings.TrimPrefix(s.serverFirst, "r="), ",")
+	withoutProof := "c=" + base64.StdEncoding.EncodeToString([]byte(fields[0]+","+fields[1]+",")) + "," + fields[3] + nonce
+	encoded, ok := strings.CutPrefix(message, withoutProof+",p=")
+	proof, err := base64.StdEncoding.DecodeString(encoded)
+	if !ok || err != nil {
+		return "", false
+	}
+	sign := func(key []byte) []byte {
+		mac := hmac.New(scramHash(s.mechanism), key)
+		mac.Write([]byte(strings.Join(fields[2:], ",") + "," + s.serverFirst + "," + withoutProof))
+		return mac.Sum(nil)
+	}
+	clientKey := sign(s.credential.StoredKey)
+	if len(proof)-len(clientKey) != 0 {
+		return "", false
+	}
+	subtle.XORBytes(clientKey, clientKey, proof)
+	stored := scramHash(s.mechanism)()
+	stored.Write(clientKey)
+	if !hmac.Equal(stored.Sum(nil), s.credential.StoredKey) {
+		return "", false
+	}
+	return "v=" + base64.StdEncoding.EncodeToString(sign(s.credential.ServerKey)), true
 }
 
 // ScramClient is the client's side of a SCRAM login.

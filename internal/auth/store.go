@@ -6,10 +6,12 @@ import (
 	"crypto/sha1"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/base64"
 	"encoding/binary"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"software.sslmate.com/src/go-pkcs12"
@@ -84,22 +86,69 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 }
 
 // ParseTrustStore returns the trusted certificates in a store. The format is PEM, PKCS12 or
-// JKS.
+// JKS. As in Java, the certificate of a private key in the store is trusted, but not its issuers. Certificates that
+// cannot be parsed are skipped; it is an error if none is left.
 func ParseTrustStore(store []byte, password string) ([]*x509.Certificate, error) {
-	var trusted []*x509.Certificate
+	return parseTrustStore(store, password, func(error) {})
+}
+
+func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x509.Certificate, error) {
+	var encoded [][]byte
 	var err error
 	switch {
 	case isJKS(store):
-		trusted, err = jksTrusted(store, password)
+		encoded, err = jksTrusted(store, password)
 	case len(store) > 0 && store[0] == derBegins:
-		trusted, err = pkcs12.DecodeTrustStore(store, password)
+		encoded, err = pkcs12Trusted(store, password)
 	default:
-		trusted, err = pemCertificates(store)
+		encoded = pemCertificates(store)
 	}
-	if err == nil && len(trusted) == 0 {
-		err = errors.New("there is no trusted certificate in it")
+	if err != nil {
+		return nil, err
 	}
-	return trusted, err
+	var trusted []*x509.Certificate
+	none := errors.New("there is no trusted certificate in it")
+	for _, der := range encoded {
+		c, err := x509.ParseCertificate(der)
+		if err != nil {
+			skipped(err)
+			none = fmt.Errorf("there is no usable certificate in it: %w", err)
+			continue
+		}
+		trusted = append(trusted, c)
+	}
+	if trusted == nil {
+		return nil, none
+	}
+	return trusted, nil
+}
+
+// javaTrustAttribute is the object identifier with which keytool marks trusted certificates in PKCS12.
+const javaTrustAttribute = "2.16.840.1.113894.746875.1.1"
+
+func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) {
+	trusted, err := pkcs12.DecodeTrustStore(store, password)
+	if err != nil {
+		key, first, rest, keyErr := pkcs12.DecodeChain(store, password)
+		if keyErr != nil {
+			return nil, err
+		}
+		all := append([]*x509.Certificate{first}, rest...)
+		own, err := keyWithChain(key, all)
+		if err != nil {
+			return nil, err
+		}
+		trusted = []*x509.Certificate{own.Leaf}
+		// The library reveals the mark only in this error. keytool writes the key's chain first, and the marked entries after it.
+		_, err = pkcs12.ToPEM(store, password) //nolint:staticcheck // the deprecation concerns the blocks, which are not used
+		if err != nil && strings.Contains(err.Error(), javaTrustAttribute) {
+			trusted = append(trusted, all[min(len(own.Certificate), len(all)-1):]...)
+		}
+	}
+	for _, c := range trusted {
+		encoded = append(encoded, c.Raw)
+	}
+	return encoded, nil
 }
 
 func isJKS(store []byte) bool { return len(store) >= 4 && binary.BigEndian.Uint32(store) == jksMagic }
@@ -149,25 +198,18 @@ func jksKey(store []byte, storePassword, keyPassword string) (any, []*x509.Certi
 	return nil, nil, errNoKey
 }
 
-func jksTrusted(store []byte, password string) ([]*x509.Certificate, error) {
+func jksTrusted(store []byte, password string) ([][]byte, error) {
 	ks, err := openJKS(store, password)
 	if err != nil {
 		return nil, err
 	}
-	var trusted []*x509.Certificate
+	var trusted [][]byte
 	for _, alias := range ks.Aliases() {
-		if !ks.IsTrustedCertificateEntry(alias) {
-			continue
+		if entry, err := ks.GetTrustedCertificateEntry(alias); err == nil {
+			trusted = append(trusted, entry.Certificate.Content)
+		} else if chain, err := ks.GetPrivateKeyEntryCertificateChain(alias); err == nil && len(chain) > 0 {
+			trusted = append(trusted, chain[0].Content)
 		}
-		entry, err := ks.GetTrustedCertificateEntry(alias)
-		if err != nil {
-			return nil, err
-		}
-		parsed, err := x509.ParseCertificate(entry.Certificate.Content)
-		if err != nil {
-			return nil, err
-		}
-		trusted = append(trusted, parsed)
 	}
 	return trusted, nil
 }
@@ -180,11 +222,7 @@ func ParsePrivateKey(text []byte, password string) (any, error) {
 
 // pemKey returns the key and all certificates in a PEM text, which may be in any order.
 func pemKey(text []byte, password string) (any, []*x509.Certificate, error) {
-	for rest := text; ; {
-		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
-			return nil, nil, errNoKey
-		}
+	for _, block := range pemBlocks(text) {
 		der := block.Bytes
 		var key any
 		var err error
@@ -206,25 +244,30 @@ func pemKey(text []byte, password string) (any, []*x509.Certificate, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		chain, err := pemCertificates(text)
+		chain, err := x509.ParseCertificates(bytes.Join(pemCertificates(text), nil))
 		return key, chain, err
 	}
+	return nil, nil, errNoKey
 }
 
-func pemCertificates(text []byte) ([]*x509.Certificate, error) {
-	var all []*x509.Certificate
-	for {
-		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
-			return all, nil
+func pemCertificates(text []byte) (encoded [][]byte) {
+	for _, block := range pemBlocks(text) {
+		if block.Type == "CERTIFICATE" {
+			encoded = append(encoded, block.Bytes)
 		}
-		if block.Type != "CERTIFICATE" {
-			continue
-		}
-		c, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, c)
 	}
+	return encoded
+}
+
+// pemBlocks returns the valid blocks of a PEM text. Like Kafka, and unlike encoding/pem, it needs no line breaks, which
+// the continuation lines of a properties file remove.
+func pemBlocks(text []byte) (blocks []pem.Block) {
+	for _, part := range strings.Split(string(text), "-----BEGIN ")[1:] {
+		kind, rest, _ := strings.Cut(part, "-----")
+		body, _, closed := strings.Cut(rest, "-----END "+kind+"-----")
+		if der, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(body), "")); closed && err == nil {
+			blocks = append(blocks, pem.Block{Type: kind, Bytes: der})
+		}
+	}
+	return blocks
 }

@@ -24,6 +24,15 @@ type TLS struct {
 	suites     []uint16
 	clientAuth tls.ClientAuthType
 	checkHost  bool
+	suites13   []uint16 // the suites of TLS 1.3 in ssl.cipher.suites
+	warnings   []string
+}
+
+// Warnings returns a sentence for each protocol, cipher suite or trusted certificate that was skipped.
+func (t *TLS) Warnings() []string { return t.warnings }
+
+func (t *TLS) warn(format string, args ...any) {
+	t.warnings = append(t.warnings, fmt.Sprintf(format, args...))
 }
 
 // LoadTLS reads the settings and the stores they refer to. The error is a sentence that names
@@ -67,7 +76,7 @@ func store(kind string, value func(string) string, read func(string) ([]byte, er
 	var text []byte
 	for _, key := range inline {
 		if v := value(key); v != "" {
-			text = append(append(text, v...), '\n')
+			text = append(append(text, '\n'), v...) // with a line break first it is never taken for a binary store
 		}
 	}
 	switch {
@@ -105,7 +114,8 @@ func (t *TLS) loadTrusted(value func(string) string, read func(string) ([]byte, 
 	if err != nil || content == nil {
 		return err
 	}
-	if t.trusted, err = ParseTrustStore(content, value(kind+".password")); err != nil {
+	skipped := func(err error) { t.warn("Skipping a certificate in the truststore %s: %v", name, err) }
+	if t.trusted, err = parseTrustStore(content, value(kind+".password"), skipped); err != nil {
 		return fmt.Errorf("Failed to load SSL truststore %s: %w", name, err)
 	}
 	t.roots = x509.NewCertPool()
@@ -127,49 +137,53 @@ func (t *TLS) loadVersions(value func(string) string) error {
 			case "TLSv1.3":
 				found = append(found, tls.VersionTLS13)
 			default:
-				return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: %s is not available, only TLSv1.2 and TLSv1.3 are",
-					enabled, name)
+				t.warn("Skipping %s in ssl.enabled.protocols: only TLSv1.2 and TLSv1.3 are available", name)
 			}
+		}
+		if found == nil {
+			return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: none is available, only TLSv1.2 and TLSv1.3 are", enabled)
 		}
 		t.min, t.max = slices.Min(found), slices.Max(found)
 	}
 	switch protocol := value("ssl.protocol"); protocol {
 	case "", "TLS", "TLSv1.3":
 	case "TLSv1.2":
-		t.max = tls.VersionTLS12
+		t.max = t.min // ssl.enabled.protocols wins if it has TLSv1.3 only
+	case "SSL", "TLSv1", "TLSv1.1":
+		t.warn("Ignoring ssl.protocol=%s: only TLSv1.2 and TLSv1.3 are available", protocol)
 	default:
 		return fmt.Errorf("Invalid value %s for configuration ssl.protocol: it must be TLSv1.2 or TLSv1.3", protocol)
-	}
-	if t.min > t.max {
-		return errors.New("ssl.protocol=TLSv1.2 and ssl.enabled.protocols=TLSv1.3 have no version in common")
 	}
 	return nil
 }
 
 // loadSuites parses the names of cipher suites. Go does not allow selecting single suites of
-// TLS 1.3, so naming any of them enables all.
+// TLS 1.3, so any of them may be negotiated with a client that offers one of those named.
 func (t *TLS) loadSuites(names string) error {
 	if names == "" {
 		return nil
 	}
-	newest := false
 	for name := range strings.SplitSeq(names, ",") {
 		name = strings.TrimSpace(name)
 		i := slices.IndexFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return s.Name == name })
 		if i < 0 {
-			return fmt.Errorf("Invalid value %s for configuration ssl.cipher.suites: there is no such suite, or it is not safe", name)
+			t.warn("Skipping %s in ssl.cipher.suites: it is not available, or it is not safe", name)
+			continue
 		}
 		suite := tls.CipherSuites()[i]
 		if slices.Contains(suite.SupportedVersions, tls.VersionTLS12) {
 			t.suites = append(t.suites, suite.ID)
 		} else {
-			newest = true
+			t.suites13 = append(t.suites13, suite.ID)
 		}
+	}
+	if t.suites == nil && t.suites13 == nil {
+		return fmt.Errorf("Invalid value %s for configuration ssl.cipher.suites: there is no such suite, or it is not safe", names)
 	}
 	if len(t.suites) == 0 {
 		t.min = tls.VersionTLS13
 	}
-	if !newest {
+	if t.suites13 == nil {
 		t.max = tls.VersionTLS12
 	}
 	if t.min > t.max {
@@ -184,14 +198,24 @@ func (t *TLS) Server() (*tls.Config, error) {
 		return nil, errors.New("a listener with TLS needs a certificate: " +
 			"set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain")
 	}
-	return &tls.Config{
+	conf := &tls.Config{
 		Certificates: []tls.Certificate{*t.own}, ClientCAs: t.roots, ClientAuth: t.clientAuth,
 		MinVersion: t.min, MaxVersion: t.max, CipherSuites: t.suites,
 		// A session ticket would remain valid after its certificate has been replaced.
 		SessionTicketsDisabled: true,
 		// Kafka's responses are long, so starting with small records has no benefit.
 		DynamicRecordSizingDisabled: true,
-	}, nil
+	}
+	if t.suites13 != nil && t.max == tls.VersionTLS13 {
+		conf.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+			if slices.Contains(hello.SupportedVersions, tls.VersionTLS13) &&
+				!slices.ContainsFunc(hello.CipherSuites, func(id uint16) bool { return slices.Contains(t.suites13, id) }) {
+				return nil, errors.New("the client offers none of the TLS 1.3 suites in ssl.cipher.suites")
+			}
+			return conf, nil
+		}
+	}
+	return conf, nil
 }
 
 // Client returns the TLS configuration for connections to a host.
@@ -255,6 +279,9 @@ func (t *TLS) TrustsItself() error {
 // runs. A change of its names has to be allowed, because others may rely on them
 // (ssl.allow.dn.changes, ssl.allow.san.changes).
 func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
+	if t.roots == nil && earlier.roots != nil {
+		return errors.New("the truststore cannot be removed while the node runs: every public authority would be trusted")
+	}
 	if t.own == nil || earlier.own == nil {
 		return nil
 	}

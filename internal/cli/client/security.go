@@ -62,9 +62,9 @@ func saslMechanism(props Props) (sasl.Mechanism, error) {
 	case !slices.Contains(auth.Mechanisms, mechanism):
 		return nil, ConfigError("sasl.mechanism=" + mechanism + " is not supported: use " + strings.Join(auth.Mechanisms, ", "))
 	}
-	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])
+	entry, err := jaasEntry(props, mechanism)
 	if err != nil {
-		return nil, ConfigError("Invalid value for configuration sasl.jaas.config: " + err.Error())
+		return nil, err
 	}
 	if err := entry.Check(mechanism); err != nil {
 		return nil, ConfigError("Invalid value for configuration sasl.jaas.config: " + err.Error())
@@ -83,6 +83,29 @@ func saslMechanism(props Props) (sasl.Mechanism, error) {
 		return scramAuth(login).AsSha256Mechanism(), nil
 	}
 	return scramAuth(login).AsSha512Mechanism(), nil
+}
+
+// jaasEntry returns sasl.jaas.config or, if it is not set, the entry of the JAAS file that KAFKA_OPTS names.
+func jaasEntry(props Props, mechanism string) (auth.JAAS, error) {
+	if props["sasl.jaas.config"] == "" {
+		file, err := auth.LoadJAASFile(os.Getenv("KAFKA_OPTS"), os.ReadFile)
+		if err != nil {
+			return auth.JAAS{}, ConfigError(err.Error())
+		}
+		switch entry, err := file.Client(mechanism); {
+		case err != nil:
+			return entry, ConfigError(err.Error())
+		case entry.Module != "":
+			return entry, nil
+		case file.Path != "":
+			return entry, ConfigError(file.Path + " has no entry for " + mechanism + " in a section KafkaClient: add one, or set sasl.jaas.config")
+		}
+	}
+	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])
+	if err != nil {
+		return entry, ConfigError("Invalid value for configuration sasl.jaas.config: " + err.Error())
+	}
+	return entry, nil
 }
 
 const firstTokenTimeout = 20 * time.Second

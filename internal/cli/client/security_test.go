@@ -1,6 +1,8 @@
 package client
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -44,6 +46,20 @@ func TestSecurityMistakes(t *testing.T) {
 			t.Errorf("%v: %v", c.props, err)
 		case c.want != "" && (err == nil || !strings.HasPrefix(err.Error(), c.want)):
 			t.Errorf("%v: %v, want %s", c.props, err, c.want)
+		}
+	}
+}
+
+func TestToolsReadJAASFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "jaas.conf")
+	const text = "KafkaClient { " + auth.PlainModule + ` required username="${user}" password="b"; };`
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("KAFKA_OPTS", "-Duser=file -Djava.security.auth.login.config="+path)
+	for inline, want := range map[string]string{"": "file", auth.PlainModule + ` required username="inline";`: "inline"} {
+		if entry, err := jaasEntry(Props{"sasl.jaas.config": inline}, auth.Plain); err != nil || entry.Options["username"] != want {
+			t.Errorf("got %v, %v, want the user %s", entry, err, want)
 		}
 	}
 }

@@ -1,0 +1,132 @@
+package auth
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+)
+
+// JAASFile is the file that the Java system property java.security.auth.login.config names.
+type JAASFile struct {
+	Path       string // "" if no file is named
+	sections   map[string][]JAAS
+	properties map[string]string
+}
+
+// LoadJAASFile reads the JAAS file that javaOptions, the value of KAFKA_OPTS, names. Without one it returns an empty file.
+func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*JAASFile, error) {
+	f := &JAASFile{properties: systemProperties(javaOptions)}
+	// A second equals sign tells Java to use no other file.
+	path := strings.TrimPrefix(f.properties["java.security.auth.login.config"], "=")
+	if path == "" {
+		return f, nil
+	}
+	path, err := f.expand(strings.Trim(path, `"'`))
+	if err != nil {
+		return nil, fmt.Errorf("KAFKA_OPTS: %w", err)
+	}
+	f.Path = strings.TrimPrefix(strings.TrimPrefix(path, "file://"), "file:")
+	text, err := read(f.Path)
+	if err != nil {
+		return nil, fmt.Errorf("KAFKA_OPTS names a JAAS file that cannot be read: %w", err)
+	}
+	if f.sections, err = ParseJAASFile(string(text)); err != nil {
+		return nil, fmt.Errorf("%s: %w", f.Path, err)
+	}
+	return f, nil
+}
+
+// systemProperties returns the -Dname=value options, and the properties of a JVM that paths usually refer to.
+func systemProperties(javaOptions string) map[string]string {
+	all := map[string]string{"/": "/", "file.separator": "/", "path.separator": ":", "java.io.tmpdir": "/tmp"}
+	if dir, err := os.Getwd(); err == nil {
+		all["user.dir"] = dir
+	}
+	if dir, err := os.UserHomeDir(); err == nil {
+		all["user.home"] = dir
+	}
+	if name := os.Getenv("USER"); name != "" {
+		all["user.name"] = name
+	}
+	for option := range strings.FieldsSeq(javaOptions) {
+		if option[0] == '"' || option[0] == '\'' {
+			option = strings.Trim(option, option[:1])
+		}
+		if property, ok := strings.CutPrefix(option, "-D"); ok {
+			name, value, _ := strings.Cut(property, "=")
+			all[name] = value
+		}
+	}
+	return all
+}
+
+// expand replaces ${name} by a system property. As in Java, an undefined property is an error, and ${{…}} is literal.
+func (f *JAASFile) expand(text string) (string, error) {
+	var b strings.Builder
+	for {
+		before, rest, found := strings.Cut(text, "${")
+		name, after, closed := strings.Cut(rest, "}")
+		if !found || !closed {
+			return b.String() + text, nil
+		}
+		value, defined := f.properties[name]
+		switch {
+		case strings.HasPrefix(name, "{"):
+			value = "${" + name + "}"
+		case !defined:
+			return "", fmt.Errorf("the system property in ${%s} is not defined: add -D%[1]s=… to KAFKA_OPTS", name)
+		}
+		b.WriteString(before + value)
+		text = after
+	}
+}
+
+// Server returns the entry for a mechanism on a listener, from the section <listener>.KafkaServer or, if there is none,
+// KafkaServer. Its Module is "" if the section has no such entry.
+func (f *JAASFile) Server(listener, mechanism string) (JAAS, error) {
+	if own := f.sections[strings.ToLower(listener)+".KafkaServer"]; own != nil {
+		return f.entry(own, mechanism)
+	}
+	return f.entry(f.sections["KafkaServer"], mechanism)
+}
+
+// Client returns the entry for a mechanism in the section KafkaClient. Its Module is "" if there is none.
+func (f *JAASFile) Client(mechanism string) (JAAS, error) {
+	section := f.sections["KafkaClient"]
+	entry, err := f.entry(section, mechanism)
+	if err != nil || entry.Module != "" || mechanism == OAuthBearer {
+		return entry, err
+	}
+	// In Java, the modules of PLAIN and SCRAM both provide the user name and password for either mechanism.
+	other := Plain
+	if mechanism == Plain {
+		other = ScramSHA256
+	}
+	if entry, err = f.entry(section, other); entry.Module != "" {
+		entry.Module = moduleOf(mechanism)
+	}
+	return entry, err
+}
+
+// entry merges the entries of a mechanism's module. The first value of an option wins (Kafka's JaasContext).
+func (f *JAASFile) entry(section []JAAS, mechanism string) (JAAS, error) {
+	merged := JAAS{Options: map[string]string{}}
+	for i := len(section) - 1; i >= 0; i-- {
+		if section[i].Speaks(mechanism) {
+			merged.Module = section[i].Module
+			maps.Copy(merged.Options, section[i].Options)
+		}
+	}
+	for key, text := range merged.Options {
+		value, err := f.expand(text)
+		if err == nil && value == "" && text != "" {
+			err = fmt.Errorf("%s expands to an empty value", text)
+		}
+		if err != nil {
+			return JAAS{}, fmt.Errorf("%s: option %s: %w", f.Path, key, err)
+		}
+		merged.Options[key] = value
+	}
+	return merged, nil
+}
