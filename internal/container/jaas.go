@@ -1,8 +1,6 @@
 package container
 
 import (
-	"errors"
-	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,43 +15,29 @@ var jaasFile = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(
 
 // readJAAS turns the logins in the file that KAFKA_OPTS names into the broker's properties. In
 // such a file a section KafkaServer has the entries of all mechanisms, and one named
-// listener.KafkaServer those of a single listener.
+// listener.KafkaServer those of a single listener. The server reads the file itself, but Bitnami's default
+// users must not take the place of its entries.
 func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, error)) error {
-	m := jaasFile().FindStringSubmatch(e["KAFKA_OPTS"])
-	if m == nil {
-		return nil
-	}
-	path := strings.Trim(m[1], `"'`)
-	text, err := read(path)
+	file, err := auth.LoadJAASFile(e["KAFKA_OPTS"], read)
 	if err != nil {
-		return fmt.Errorf("KAFKA_OPTS names a JAAS file that cannot be read: %w", err)
+		return err
 	}
-	sections, err := auth.ParseJAASFile(string(text))
-	if err != nil {
-		return fmt.Errorf("%s: %w", path, err)
-	}
-	listeners := saslListeners(p)
-	if len(listeners) > 0 && !slices.ContainsFunc(listeners, func(l string) bool { return len(entriesFor(sections, l)) > 0 }) {
-		return errors.New(path + " has no section KafkaServer")
-	}
-	for _, listener := range listeners {
-		for _, entry := range entriesFor(sections, listener) {
-			for _, mechanism := range auth.Mechanisms {
-				key := "listener.name." + listener + "." + strings.ToLower(mechanism) + ".sasl.jaas.config"
-				if entry.Speaks(mechanism) && p[key] == "" {
-					p[key] = entry.String()
-				}
+	for _, listener := range saslListeners(p) {
+		for _, mechanism := range auth.Mechanisms {
+			key := "listener.name." + listener + "." + strings.ToLower(mechanism) + ".sasl.jaas.config"
+			if p[key] != "" {
+				continue
+			}
+			entry, err := file.Server(listener, mechanism)
+			if err != nil {
+				return err
+			}
+			if entry.Module != "" {
+				p[key] = entry.String()
 			}
 		}
 	}
 	return nil
-}
-
-func entriesFor(sections map[string][]auth.JAAS, listener string) []auth.JAAS {
-	if own := sections[listener+".KafkaServer"]; own != nil {
-		return own
-	}
-	return sections["KafkaServer"]
 }
 
 // saslListeners are the names of listeners with SASL, in lower case.

@@ -91,6 +91,7 @@ func keptProperties(e Environ, p map[string]string, at place) error {
 		return err
 	}
 	p["process.roles"] = "broker"
+	delete(p, "controller.quorum.voters") // Kafka ignores it in ZooKeeper mode
 	p["controller.quorum.bootstrap.servers"] = strings.Join(addresses, ",")
 	p["controller.listener.names"] = controllers
 	if p["listener.security.protocol.map"] == "" { // Kafka's default

@@ -54,6 +54,9 @@ func TestProperties(t *testing.T) {
 			[]string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092", "KAFKA_BROKER_ID=-1"}, `
 			node.id=1001
 			controller.quorum.bootstrap.servers=zoo1:2181`, "broker.id"},
+		{"a leftover voters variable", []string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092",
+			"KAFKA_CONTROLLER_QUORUM_VOTERS=1@k:9093"}, `
+			controller.quorum.bootstrap.servers=zoo1:2181`, "controller.quorum.voters"},
 		{"a secured broker with ZooKeeper", []string{"KAFKA_ZOOKEEPER_CONNECT=zoo1", "KAFKA_ADVERTISED_LISTENERS=SASL_SSL://k:9092",
 			"KAFKA_SECURITY_INTER_BROKER_PROTOCOL=SASL_SSL"}, `
 			listeners=SASL_SSL://0.0.0.0:9092`, "zookeeper.connect"},

@@ -156,6 +156,9 @@ func (c *container) configure() error {
 	for _, note := range c.words.notes {
 		c.info(note)
 	}
+	if voters := "KAFKA_CONTROLLER_QUORUM_VOTERS"; c.kind == Kept && c.env.has(voters) {
+		c.log("WARN", "Ignoring "+c.words.nameOf(voters)+", because "+zooKeeperConnect+" is set and KAFKA_PROCESS_ROLES is not")
+	}
 	if without := ignored(c.env); without != nil {
 		c.info("Accepted without effect, because there is no Java virtual machine: " + strings.Join(without, ", "))
 	}
@@ -377,6 +380,8 @@ func whoami() string {
 func (c *container) say(text string) { fmt.Fprintln(c.Stdout, text) }
 
 // info prints a line like the server.
-func (c *container) info(text string) {
-	fmt.Fprintf(c.Stdout, "[%s] INFO %s (brolga.container)\n", time.Now().Format("2006-01-02 15:04:05,000"), text)
+func (c *container) info(text string) { c.log("INFO", text) }
+
+func (c *container) log(level, text string) {
+	fmt.Fprintf(c.Stdout, "[%s] %s %s (brolga.container)\n", time.Now().Format("2006-01-02 15:04:05,000"), level, text)
 }
