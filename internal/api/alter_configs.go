@@ -1,11 +1,45 @@
 package api
 
-import "github.com/brolga-io/brolga/internal/wire"
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/brolga-io/brolga/internal/config"
+	"github.com/brolga-io/brolga/internal/metadata"
+	"github.com/brolga-io/brolga/internal/wire"
+)
 
 // AlterConfigs (key 33), versions 0–2: replaces every override of a resource.
 // Deprecated by IncrementalAlterConfigs and still used by old clients.
 func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
-	resp, err := a.controller(c).AlterConfigs(c.caller(a), req)
+	stores := storeCheck{a: a, c: c}
+	var rejected []wire.AlterConfigsResponseAlterConfigsResourceResponse
+	req.Resources, _ = split(req.Resources, func(r *wire.AlterConfigsRequestAlterConfigsResource) bool {
+		changes := map[string]*string{}
+		for _, entry := range r.Configs {
+			changes[entry.Name] = entry.Value
+		}
+		why := stores.check(r.ResourceType, r.ResourceName, changes, true)
+		if why != nil {
+			rejected = append(rejected, wire.AlterConfigsResponseAlterConfigsResourceResponse{
+				ErrorCode: wire.InvalidRequest, ErrorMessage: why, ResourceType: r.ResourceType, ResourceName: r.ResourceName,
+			})
+		}
+		return why == nil
+	})
+	resp := a.alterConfigsAtController(c, req)
+	resp.Responses = append(resp.Responses, rejected...)
+	return resp
+}
+
+func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
+	resp := new(wire.AlterConfigsResponse)
+	err := a.askController(c, req, c.Version, resp, func() (err error) {
+		resp, err = a.controller(c).AlterConfigs(c.caller(a), req)
+		return err
+	})
 	if err == nil {
 		a.AwaitMetadata()
 		return resp
@@ -32,6 +66,80 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	if hasLoggers(req) {
 		return a.alterWithLoggers(c, req)
 	}
+	stores := storeCheck{a: a, c: c}
+	// The rows keep the order of the request, which alterWithLoggers relies on.
+	valid, rejected := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}, map[int]*string{}
+	for i, r := range req.Resources {
+		changes := map[string]*string{}
+		for _, op := range r.Configs {
+			if changes[op.Name] = nil; op.ConfigOperation == opSet {
+				changes[op.Name] = op.Value
+			}
+		}
+		if why := stores.check(r.ResourceType, r.ResourceName, changes, false); why != nil {
+			rejected[i] = why
+		} else {
+			valid.Resources = append(valid.Resources, r)
+		}
+	}
+	resp := a.incrementalAlterAtController(c, &valid)
+	for i, r := range req.Resources {
+		if why := rejected[i]; why != nil {
+			row := alteredRow{ErrorCode: wire.InvalidRequest, ErrorMessage: why, ResourceType: r.ResourceType, ResourceName: r.ResourceName}
+			resp.Responses = slices.Insert(resp.Responses, min(i, len(resp.Responses)), row)
+		}
+	}
+	return resp
+}
+
+// storeCheck validates the stores for one request, and loads them at most once.
+type storeCheck struct {
+	a    *API
+	c    *Call
+	done bool
+}
+
+// check returns why a change of a listener's key store or trust store is rejected, or nil. Only the node that
+// reads the files can validate them, so it does that before the controller stores the change. A nil value deletes a key,
+// and replace deletes all others.
+func (s *storeCheck) check(kind int8, name string, changes map[string]*string, replace bool) *string {
+	a, c := s.a, s.c
+	if a.CheckStores == nil || kind != metadata.BrokerResource || name == "" {
+		return nil
+	}
+	sets := false
+	for key, value := range changes {
+		sets = sets || value != nil && config.IsListenerStoreKey(key)
+	}
+	var why string
+	switch own := name == strconv.Itoa(int(a.BrokerID)); {
+	case !sets, !own && c.forwarded != nil:
+		return nil
+	case !own:
+		why = fmt.Sprintf("Unexpected broker id, expected %d, but received %s", a.BrokerID, name)
+	case s.done:
+		why = "Each resource must appear at most once."
+	default:
+		s.done = true
+		proposed := map[string]string{}
+		if !replace {
+			maps.Copy(proposed, a.Config().PerBroker)
+		}
+		for key, value := range changes {
+			if delete(proposed, key); value != nil {
+				proposed[key] = *value
+			}
+		}
+		err := a.CheckStores(proposed)
+		if err == nil {
+			return nil
+		}
+		why = err.Error()
+	}
+	return &why
+}
+
+func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	resp := new(wire.IncrementalAlterConfigsResponse)
 	err := a.askController(c, req, incrementalAlterConfigsVersion, resp, func() (err error) {
 		resp, err = a.controller(c).IncrementalAlterConfigs(c.caller(a), req)

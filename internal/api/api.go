@@ -87,6 +87,8 @@ type Options struct {
 	Events *slog.Logger
 	// Logins authenticates clients; nil if no listener requires it.
 	Logins *Logins
+	// CheckStores validates this node's key stores and trust stores under proposed dynamic configs; nil skips the check.
+	CheckStores func(perBroker map[string]string) error
 	// Loggers manages the log levels of this process; may be nil.
 	Loggers Loggers
 	// Metrics of requests; may be nil.

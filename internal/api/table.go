@@ -54,7 +54,7 @@ func table() []row {
 		{30, 1, 3, active, typed(onController(auth.Alter, (*API).createAcls))},
 		{31, 1, 3, active, typed(onController(auth.Alter, (*API).deleteAcls))},
 		{32, 1, 4, here, typed(authorized(authorizeDescribeConfigs, (*API).describeConfigs))},
-		{33, 0, 2, active, typed(authorized(authorizeAlterConfigs, (*API).alterConfigs))},
+		{33, 0, 2, both, typed(authorized(authorizeAlterConfigs, (*API).alterConfigs))},
 		{34, 1, 2, here, typed(authorized(authorizeAlterReplicaLogDirs, (*API).alterReplicaLogDirs))},
 		{35, 1, 5, here, typed(onCluster(auth.Describe, (*API).describeLogDirs))},
 		{36, 0, 2, here, saslAuthenticate},

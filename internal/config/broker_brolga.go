@@ -30,4 +30,6 @@ var brolgaKeys = []Def{
 		Doc: "Milliseconds between the starts of two scrubbing passes over all logs. The first pass begins when the broker starts."},
 	{Name: "metrics.listener", Type: String, Default: "http://localhost:9404", Rule: Rule{Kind: NonEmpty}, Importance: Medium, Own: true,
 		Doc: "Address of /metrics, /healthz and /readyz: http://host:port, or https (listener.name.metrics.ssl.…); none turns it off."},
+	{Name: "sasl.node.migration.listeners", Type: List, Default: "", Importance: Low, Own: true,
+		Doc: "Listeners that also accept the nodes' own SCRAM credential, while inter.broker.listener.name is being changed."},
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -79,6 +80,29 @@ func needsListener(name string) bool {
 	return name == "ssl.key.password" || strings.HasPrefix(name, "ssl.keystore.") || strings.HasPrefix(name, "ssl.truststore.")
 }
 
+// IsListenerStoreKey reports whether name is a key store or trust store key with a listener prefix. These are the only
+// security keys that can be changed while a node runs.
+func IsListenerStoreKey(name string) bool {
+	listener, _, base := SplitListenerPrefix(name)
+	return listener != "" && needsListener(base)
+}
+
+// checkListenerSecurity rejects the other security keys of a listener. With them, ALTER_CONFIGS would suffice to add
+// a super user's password, to turn off authentication or to make the node call any URL.
+func checkListenerSecurity(configs map[string]string) error {
+	var fixed []string
+	for _, name := range sortedKeys(configs) {
+		if listener, _, base := SplitListenerPrefix(name); listener != "" && IsSecurityKey(base) && !needsListener(base) {
+			fixed = append(fixed, name)
+		}
+	}
+	if fixed == nil {
+		return nil
+	}
+	return invalid("Cannot update these configs dynamically: [", strings.Join(fixed, ", "),
+		"]. Change them in the broker's configuration file and restart the broker.")
+}
+
 // checkDynamicValue makes the checks that a file is spared.
 func checkDynamicValue(d Def, value, given string) error {
 	if d.Type == List && d.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
@@ -102,6 +126,9 @@ func checkDynamicValue(d Def, value, given string) error {
 // CheckRules reports whether what is in force keeps the rules that hold for a file,
 // and those that Kafka has for changes only. before is what was in force until now.
 func (e Effective) CheckRules(before Effective) error {
+	if err := cmp.Or(checkListenerSecurity(e.Cluster), checkListenerSecurity(e.PerBroker)); err != nil {
+		return err
+	}
 	merged := e.merged()
 	if err := merged.checkRules(); err != nil {
 		return err
@@ -249,6 +276,9 @@ func secret(name string) bool {
 func (e Effective) unchecked() error {
 	for _, level := range e.dynamic() {
 		if err := checkReadAtStart(level.configs); err != nil {
+			return err
+		}
+		if err := checkListenerSecurity(level.configs); err != nil {
 			return err
 		}
 		for name, value := range level.configs {

@@ -21,6 +21,9 @@ type Static struct {
 	set     map[string]string // known keys that were set, canonical
 	unknown []string          // unknown keys, sorted
 
+	unknownValues map[string]string
+	javaOptions   string // KAFKA_OPTS
+
 	superUsers string // as set, if there is an authorizer
 	everyone   bool   // the authorizer allows everything while there are no ACLs
 
@@ -75,7 +78,10 @@ func LoadFrom(props Properties, overrides []string, from Sources) (*Static, erro
 	if err != nil {
 		return nil, err
 	}
-	s := &Static{set: make(map[string]string, len(merged))}
+	s := &Static{set: make(map[string]string, len(merged)), unknownValues: map[string]string{}}
+	if from.Env != nil {
+		s.javaOptions, _ = from.Env("KAFKA_OPTS")
+	}
 	if err := s.parseValues(merged); err != nil {
 		return nil, err
 	}
@@ -99,6 +105,7 @@ func (s *Static) parseValues(props Properties) error {
 		if !ok || d.DynamicOnly {
 			if !ok && !removed(name) && !strings.HasPrefix(name, providersKey+".") {
 				s.unknown = append(s.unknown, name)
+				s.unknownValues[name] = strings.TrimSpace(props[name])
 			}
 			continue
 		}
@@ -219,3 +226,6 @@ func (s *Static) Set() map[string]string {
 	}
 	return out
 }
+
+// JavaOptions returns the environment variable KAFKA_OPTS, which may name a JAAS file.
+func (s *Static) JavaOptions() string { return s.javaOptions }

@@ -88,7 +88,7 @@ func (n *Node) buildServers() {
 		Metrics:             &n.metrics.Requests,
 		ControllerListeners: n.cfg.ControllerListenerNames(), ControllerAddress: n.controllerAddress,
 		Loggers: logging.LevelsOf(n.log), Logins: n.apiLogins(), Authorizer: n.security.Authorizer(),
-		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API),
+		Audit: n.logger(logging.Authorizer), Events: n.audit.Logger(), Log: n.logger(logging.API), CheckStores: n.security.CheckStores,
 	}
 	if !n.cfg.Alone() {
 		n.forwarder = membership.NewForwarder(func() *peer.Conn {

@@ -2,10 +2,13 @@ package oauth
 
 import (
 	"context"
+	"crypto/rsa"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -115,7 +118,9 @@ func (k *Keys) fetch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	keys, err := ParseKeys(content)
+	keys, err := parseKeys(content, func(id string, why error) {
+		k.cfg.Log.Warn("Skipping a key of the identity provider", "url", k.cfg.Name, "kid", id, "err", why)
+	})
 	if err == nil {
 		k.current.Store(&keys)
 	}
@@ -125,14 +130,49 @@ func (k *Keys) fetch(ctx context.Context) error {
 // ParseKeys reads a JWKS and returns the keys that can check signatures. Others, such as secret
 // ones and those for encryption, are left out.
 func ParseKeys(content []byte) ([]jose.JSONWebKey, error) {
-	var set struct{ Keys []json.RawMessage }
+	return parseKeys(content, func(string, error) {})
+}
+
+// minRSABits is the smallest RSA key that Kafka accepts (RFC 7518, section 3.3).
+const minRSABits = 2048
+
+// parseKey parses a JWK. Like Kafka it accepts padded base64 and does not check the optional certificate and thumbprints.
+func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
+	maps.DeleteFunc(fields, func(name string, _ any) bool { return strings.HasPrefix(name, "x5") })
+	for _, name := range []string{"n", "e", "x", "y"} {
+		if text, ok := fields[name].(string); ok {
+			fields[name] = strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(text)
+		}
+	}
+	text, err := json.Marshal(fields)
+	if err == nil {
+		err = key.UnmarshalJSON(text)
+	}
+	switch public, isRSA := key.Key.(*rsa.PublicKey); {
+	case err != nil:
+	case !key.IsPublic():
+		err = errors.New("it is not a public key")
+	case isRSA && public.N.BitLen() < minRSABits:
+		err = fmt.Errorf("an RSA key must have at least %d bits", minRSABits)
+	}
+	return key, err
+}
+
+func parseKeys(content []byte, skipped func(id string, why error)) ([]jose.JSONWebKey, error) {
+	var set struct{ Keys []any }
 	if err := json.Unmarshal(content, &set); err != nil {
 		return nil, fmt.Errorf("not a JWKS: %w", err)
 	}
 	var keys []jose.JSONWebKey
-	for _, text := range set.Keys {
-		var key jose.JSONWebKey
-		if err := key.UnmarshalJSON(text); err == nil && key.IsPublic() && key.Use != "enc" {
+	for _, entry := range set.Keys {
+		fields, _ := entry.(map[string]any)
+		if fields["use"] == "enc" {
+			continue // providers publish these routinely
+		}
+		if key, err := parseKey(fields); err != nil {
+			id, _ := fields["kid"].(string)
+			skipped(id, err)
+		} else {
 			keys = append(keys, key)
 		}
 	}

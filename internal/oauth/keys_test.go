@@ -1,8 +1,10 @@
 package oauth
 
 import (
+	"bytes"
 	"context"
 	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -79,4 +81,15 @@ func TestKeysAreRenewed(t *testing.T) {
 			t.Error("the keys are gone because the provider does not answer")
 		}
 	})
+}
+
+func TestUnusableKeysAreSkipped(t *testing.T) {
+	modulus := func(bits int) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{0xff}, bits/8)) }
+	set := `{"keys":[7,{"kid":"other","kty":"XYZ"},{"kid":"short","kty":"RSA","e":"AQAB","n":"` + modulus(1024) +
+		`"},{"kid":"padded","kty":"RSA","e":"AQAB","x5t":"odd","n":"` + modulus(2048) + `"}]}`
+	var skipped []string
+	keys, err := parseKeys([]byte(set), func(id string, _ error) { skipped = append(skipped, id) })
+	if err != nil || len(keys) != 1 || keys[0].KeyID != "padded" || len(skipped) != 3 {
+		t.Errorf("got %d keys, %v, and skipped %q, want only the key padded", len(keys), err, skipped)
+	}
 }

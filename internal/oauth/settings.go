@@ -97,8 +97,13 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 	switch address := s.Get(key); {
 	case address != "" && unsecured:
 		return nil, nil, errors.New("unsecured tokens cannot be checked with keys: remove " + key + " or sasl.server.callback.handler.class")
+	case address == "" && !unsecured && s.validatorKey() != "":
+		return nil, nil, fmt.Errorf("%s asks for signed tokens, but they cannot be checked without the identity provider's keys: "+
+			"set %s, with the listener's name in lower case if it has a prefix", s.validatorKey(), key)
 	case address == "" && !unsecured && !WantsUnsecured(s.Options):
-		return nil, nil, errors.New("tokens cannot be checked without the identity provider's keys: set " + key)
+		return nil, nil, errors.New("tokens cannot be checked without the identity provider's keys: set " + key +
+			`. To accept unsigned tokens, for development only, add unsecuredLoginStringClaim_sub="…" to the OAuthBearerLoginModule, ` +
+			"or set sasl.server.callback.handler.class=" + unsecuredHandler)
 	case address == "":
 		u, err := NewUnsecured(s.Options, s.Now)
 		if err != nil {
@@ -125,6 +130,21 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 	}
 	keys := OpenKeys(cfg)
 	return (&Checker{Rules: rules, Keys: keys.Find, Now: s.Now}).Check, keys.Close, nil
+}
+
+// validatorKey returns a key that is set and only applies to signed tokens, or "".
+func (s Settings) validatorKey() string {
+	for _, key := range []string{
+		"sasl.server.callback.handler.class", "sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.expected.audience",
+	} {
+		if s.Get(key) != "" {
+			return key
+		}
+	}
+	if key := "sasl.oauthbearer.jwt.validator.class"; s.Get(key) == packageName+"BrokerJwtValidator" {
+		return key
+	}
+	return ""
 }
 
 // keys reads what is needed to get the provider's keys from an address.

@@ -201,7 +201,10 @@ func TestSettingsRefuse(t *testing.T) {
 		want    string
 	}{
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": ""}, nil, "set sasl.oauthbearer.jwks.endpoint.url"},
-		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": ""}, map[string]string{"unsecuredLoginStringClaim_sub": "a"}, ""},
+		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": ""}, map[string]string{"unsecuredLoginStringClaim_sub": "a"}, "signed tokens"},
+		{map[string]string{
+			"sasl.oauthbearer.jwks.endpoint.url": "", "sasl.oauthbearer.expected.issuer": "", "sasl.oauthbearer.expected.audience": "",
+		}, map[string]string{"unsecuredLoginStringClaim_sub": "a"}, ""},
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": "", handler: unsecuredHandler}, nil, ""},
 		{map[string]string{handler: unsecuredHandler}, nil, "unsecured tokens cannot be checked with keys"},
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": "ldap://x/"}, nil, "invalid protocol (ldap)"},

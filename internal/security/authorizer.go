@@ -38,7 +38,7 @@ func (s *Listeners) openAuthorizer(among []string) error {
 // ownPrincipal is who this node is to the others on a listener.
 func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 	if l := s.logins[listener]; l != nil {
-		if own := l.own.Load(); own != nil {
+		if own := l.own; own != nil {
 			return auth.User(own.User)
 		}
 		return auth.Anonymous
@@ -53,7 +53,7 @@ func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 			shown.PeerCertificates = []*x509.Certificate{c}
 		}
 	}
-	who, err := s.rules.Certified(shown)
+	who, err := l.rules.Certified(shown)
 	if err != nil {
 		return auth.Anonymous
 	}

@@ -12,9 +12,5 @@ func (s *Listeners) LogIn(listener string, nc net.Conn) (time.Duration, error) {
 
 // TokenSetting returns the value of a key as package oauth gets it for a listener.
 func (s *Listeners) TokenSetting(listener, key string) string {
-	prefix := "listener.name." + listener + "."
-	return s.tokenSettings(prefix, func(key string) string {
-		value, _ := s.effective().Lookup(prefix + key)
-		return value
-	}).Get(key)
+	return s.tokenSettings(listener).Get(key)
 }

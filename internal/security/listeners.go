@@ -5,13 +5,16 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -26,7 +29,6 @@ type Listeners struct {
 	cfg       *config.Static
 	effective func() *config.Effective
 	log       *slog.Logger
-	rules     auth.NameRules
 	// tls has an entry for each listener with TLS. The map itself does not change.
 	tls map[string]*listenerTLS
 	// logins has an entry for each listener with SASL.
@@ -35,6 +37,7 @@ type Listeners struct {
 	authorizer *auth.Authorizer
 
 	mu   sync.Mutex // held while settings are reloaded
+	idle []string   // the dynamic configs without effect that were logged last
 	stop chan struct{}
 	done sync.WaitGroup
 }
@@ -42,6 +45,7 @@ type Listeners struct {
 // listenerTLS holds the current TLS settings of a listener.
 type listenerTLS struct {
 	betweenNodes bool // used for connections between nodes
+	rules        auth.NameRules
 	current      atomic.Pointer[auth.TLS]
 	server       atomic.Pointer[tls.Config]
 	loadedDigest []byte // digest of the settings and stores that were loaded last
@@ -73,9 +77,12 @@ func Open(effective func() *config.Effective, log *slog.Logger) (*Listeners, err
 }
 
 func (s *Listeners) open() error {
-	var err error
-	if s.rules, err = auth.ParseNameRules(s.cfg.String("ssl.principal.mapping.rules")); err != nil {
-		return fmt.Errorf("Invalid value for configuration ssl.principal.mapping.rules: %w", err)
+	warnings, err := s.cfg.UnappliedSecurity()
+	if err != nil {
+		return err
+	}
+	for _, warning := range warnings {
+		s.log.Warn(warning)
 	}
 	among := s.nodeListeners()
 	names := slices.Clone(among)
@@ -93,6 +100,10 @@ func (s *Listeners) open() error {
 		}
 	}
 	for name, l := range s.tls {
+		rulesKey := s.cfg.ListenerKey(name, "", "ssl.principal.mapping.rules")
+		if l.rules, err = auth.ParseNameRules(s.cfg.String(rulesKey)); err != nil {
+			return fmt.Errorf("Invalid value for configuration %s: %w", rulesKey, err)
+		}
 		if err := s.load(name, l); err != nil {
 			if key := webListeners[name]; key != "" {
 				return fmt.Errorf("Invalid value %s for configuration %s: %w", s.cfg.String(key), key, err)
@@ -124,7 +135,10 @@ func (s *Listeners) nodeListeners() []string {
 
 // settings returns the ssl.* configs of a listener.
 func (s *Listeners) settings(listener string) auth.Settings {
-	effective := s.effective()
+	return s.settingsIn(s.effective(), listener)
+}
+
+func (s *Listeners) settingsIn(effective *config.Effective, listener string) auth.Settings {
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	return func(key string) (string, bool) {
 		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) &&
@@ -142,7 +156,7 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 	get := s.settings(name)
 	seen := sha256.New()
 	read := func(path string) ([]byte, error) {
-		b, err := os.ReadFile(path)
+		b, err := readStore(path)
 		fmt.Fprintf(seen, "%s\x00%d\x00%s", path, len(b), b)
 		return b, err
 	}
@@ -162,19 +176,12 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 		return nil
 	}
 	l.loadedDigest = now
-	next, err := auth.LoadTLS(get, os.ReadFile)
+	next, err := s.prepare(name, l, get)
 	if err != nil {
 		return err
 	}
-	if l.betweenNodes {
-		if err := next.TrustsItself(); err != nil {
-			return err
-		}
-	}
-	if before := l.current.Load(); before != nil {
-		if err := next.Replaces(before, s.cfg.Bool("ssl.allow.dn.changes"), s.cfg.Bool("ssl.allow.san.changes")); err != nil {
-			return err
-		}
+	for _, warning := range next.Warnings() {
+		s.log.Warn(warning, "listener", name)
 	}
 	if webListeners[name] != "" || s.listens(name) {
 		conf, err := next.Server()
@@ -184,6 +191,57 @@ func (s *Listeners) load(name string, l *listenerTLS) error {
 		l.server.Store(conf)
 	}
 	l.current.Store(next)
+	return nil
+}
+
+// prepare loads TLS settings and checks that they can replace the current ones of a listener.
+func (s *Listeners) prepare(name string, l *listenerTLS, get auth.Settings) (*auth.TLS, error) {
+	next, err := auth.LoadTLS(get, readStore)
+	if err == nil && l.betweenNodes {
+		err = next.TrustsItself()
+	}
+	if before := l.current.Load(); err == nil && before != nil {
+		allowed := func(key string) bool { return s.cfg.Bool(s.cfg.ListenerKey(name, "", key)) }
+		err = next.Replaces(before, allowed("ssl.allow.dn.changes"), allowed("ssl.allow.san.changes"))
+	}
+	if err == nil && (webListeners[name] != "" || s.listens(name)) {
+		_, err = next.Server()
+	}
+	return next, err
+}
+
+// maxStoreBytes limits a key store or trust store. A store with all public authorities has about 250 KiB.
+const maxStoreBytes = 4 << 20
+
+// readStore reads a key store or trust store. A dynamic config can name any path, so it opens only regular files and reads
+// no more than their size: a device or a pipe may never end, and the files in /proc, whose size is 0, may block.
+func readStore(path string) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() || info.Size() == 0 || info.Size() > maxStoreBytes {
+		return nil, fmt.Errorf("%s is not a regular file of 1 byte to %d MiB", path, maxStoreBytes>>20)
+	}
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	return io.ReadAll(io.LimitReader(f, info.Size()))
+}
+
+// CheckStores returns an error if a listener could not use its key store and trust store with perBroker as the
+// dynamic configs of this node. It changes nothing.
+func (s *Listeners) CheckStores(perBroker map[string]string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	proposed := &config.Effective{Static: s.cfg, PerBroker: perBroker}
+	for name, l := range s.tls {
+		if _, err := s.prepare(name, l, s.settingsIn(proposed, name)); err != nil {
+			return fmt.Errorf("Validation of dynamic config update failed for listener %s: %w", name, err)
+		}
+	}
 	return nil
 }
 
@@ -206,11 +264,11 @@ func (s *Listeners) Reload() {
 			s.log.Info("Listener " + name + " has new certificates or settings of TLS")
 		}
 	}
-	for name, l := range s.logins {
-		if err := s.loadLogins(name, l); err != nil {
-			s.log.Warn("The new logins of listener "+name+" cannot be used: the old ones stay", "err", err)
-		}
+	idle := slices.DeleteFunc(slices.Sorted(maps.Keys(s.effective().PerBroker)), func(key string) bool { return !config.IsSecurityKey(key) })
+	if len(idle) > 0 && !slices.Equal(idle, s.idle) {
+		s.log.Warn(fmt.Sprintf("The dynamic configs %v are not applied: set them in the configuration file and restart the node", idle))
 	}
+	s.idle = idle
 }
 
 func (s *Listeners) run() {
@@ -237,9 +295,10 @@ func (s *Listeners) Close() {
 
 // Server returns the requirements for connections to a listener.
 func (s *Listeners) Server(listener string) server.Security {
-	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: s.cfg.Int("sasl.server.max.receive.size")}
+	limit := s.cfg.Int(s.cfg.ListenerKey(listener, "", "sasl.server.max.receive.size"))
+	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
 	if l := s.tls[listener]; l != nil {
-		wants.TLS, wants.Certified = l.server.Load, s.rules.Certified
+		wants.TLS, wants.Certified = l.server.Load, l.rules.Certified
 	}
 	return wants
 }

@@ -4,60 +4,66 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
-	"github.com/brolga-io/brolga/internal/oauth"
 	"github.com/brolga-io/brolga/internal/peer"
 )
 
 // listenerLogins defines how clients log in on a SASL listener, and how this node logs in on
 // the same listener of others.
 type listenerLogins struct {
-	current        atomic.Pointer[auth.Logins]
-	own            atomic.Pointer[peer.Login]
-	loadedSettings string // the settings that were loaded last
-	closeKeys      func() // ends the background work of current.Tokens
+	current   *auth.Logins
+	own       *peer.Login
+	closeKeys func() // ends the background work of current.Tokens
 }
 
-// openLogins loads the SASL settings of the listeners.
+const migrationKey = "sasl.node.migration.listeners"
+
+// openLogins loads the SASL settings of the listeners. They come from the static configuration only.
 func (s *Listeners) openLogins(names []string) error {
+	file := sync.OnceValues(func() (*auth.JAASFile, error) { return auth.LoadJAASFile(s.cfg.JavaOptions(), os.ReadFile) })
 	for _, name := range names {
 		if p := s.cfg.ListenerProtocol(name); p != config.SASLPlaintext && p != config.SASLSSL {
 			continue
 		}
 		l := &listenerLogins{closeKeys: func() {}}
 		s.logins[name] = l
-		if err := s.loadLogins(name, l); err != nil {
+		if err := s.loadLogins(name, l, file); err != nil {
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
-		if s.tls[name] == nil && slices.Contains(l.current.Load().Mechanisms, auth.Plain) {
+		if s.tls[name] == nil && slices.Contains(l.current.Mechanisms, auth.Plain) {
 			s.log.Warn("Listener " + name + " takes passwords in the clear: use SASL_SSL, or a SCRAM mechanism")
+		}
+	}
+	for _, name := range s.cfg.List(migrationKey) {
+		if s.logins[strings.ToUpper(name)] == nil {
+			s.log.Warn(migrationKey + " names " + name + ", which is not a SASL listener of this node")
+		} else {
+			s.log.Warn("Listener " + name + " accepts the nodes' own credential: remove " + migrationKey + " after the migration")
 		}
 	}
 	return nil
 }
 
-// loadLogins loads the SASL settings of a listener if they have changed.
-func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
-	effective := s.effective()
+// loadLogins loads the SASL settings of a listener.
+func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*auth.JAASFile, error)) error {
 	prefix := "listener.name." + strings.ToLower(name) + "."
-	var seen strings.Builder
-	get := func(key string) string {
-		value, _ := effective.Lookup(prefix + key)
-		fmt.Fprintf(&seen, "%s\x00%s\x00", key, value)
-		return value
+	enabled := s.cfg.List(s.cfg.ListenerKey(name, "", "sasl.enabled.mechanisms"))
+	own, nodes := "", s.nodeMechanism(name)
+	if slices.Contains(s.nodeListeners(), name) {
+		own = nodes
 	}
-	enabled := config.SplitList(get("sasl.enabled.mechanisms"))
-	own := s.ownMechanism(name, get)
 	if own != "" && !slices.Contains(enabled, own) && !s.listens(name) {
 		enabled = []string{own} // we only connect to this listener on other nodes
 	}
-	entries, lives := map[string]string{}, map[string]int64{}
+	next := &auth.Logins{Mechanisms: enabled, LifeMs: map[string]int64{}, Own: map[string]auth.ScramCredential{}}
+	tokens := s.tokenSettings(name)
 	for _, m := range enabled {
 		if m == "GSSAPI" {
 			return fmt.Errorf("Kerberos (GSSAPI) is not available: set sasl.enabled.mechanisms to some of %s", strings.Join(auth.Mechanisms, ", "))
@@ -66,33 +72,19 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
 			return fmt.Errorf("the SASL mechanism %s is not available: set sasl.enabled.mechanisms to some of %s",
 				m, strings.Join(auth.Mechanisms, ", "))
 		}
-		at := strings.ToLower(m) + "."
-		if effective.IsSet(prefix + at + "sasl.jaas.config") {
-			entries[m] = get(at + "sasl.jaas.config")
-		}
-		lives[m] = s.cfg.Long(prefix + at + "connections.max.reauth.ms")
-	}
-	var tokens oauth.Settings
-	if slices.Contains(enabled, auth.OAuthBearer) {
-		tokens = s.tokenSettings(prefix, get)
-	}
-	if seen.String() == l.loadedSettings {
-		return nil
-	}
-	l.loadedSettings = seen.String()
-	next := &auth.Logins{Mechanisms: enabled, LifeMs: lives, Own: map[string]auth.ScramCredential{}}
-	for m, text := range entries {
-		entry, err := auth.ParseJAAS(text)
-		if err == nil {
-			err = entry.Check(m)
-		}
-		if err == nil && m == auth.OAuthBearer {
+		next.LifeMs[m] = s.cfg.Long(s.cfg.ListenerKey(name, m, "connections.max.reauth.ms"))
+		key := prefix + strings.ToLower(m) + ".sasl.jaas.config"
+		entry, source, err := s.jaasEntry(key, name, m, file)
+		switch {
+		case err != nil:
+			return err
+		case entry.Module == "":
+		case m == auth.OAuthBearer:
 			tokens.Options = entry.Options
-		} else if err == nil {
-			err = addEntry(next, l, m, entry, m == own)
-		}
-		if err != nil {
-			return fmt.Errorf("Invalid value for configuration %s%s.sasl.jaas.config: %w", prefix, strings.ToLower(m), err)
+		default:
+			if err := addEntry(next, l, m, entry, m == own, m == nodes); err != nil {
+				return fmt.Errorf("Invalid value for %s: %w", source, err)
+			}
 		}
 	}
 	if slices.Contains(enabled, auth.OAuthBearer) {
@@ -102,29 +94,60 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins) error {
 	}
 	switch {
 	case slices.Contains(enabled, auth.Plain) && next.Plain == nil:
-		return fmt.Errorf("PLAIN needs its users: set %splain.sasl.jaas.config", prefix)
-	case own != "" && l.own.Load() == nil:
+		return fmt.Errorf("PLAIN needs its users: set %splain.sasl.jaas.config, or name a JAAS file with a section KafkaServer in KAFKA_OPTS",
+			prefix)
+	case own != "" && l.own == nil:
 		return fmt.Errorf("nodes reach each other by it and have to log in: set %s%s.sasl.jaas.config with username and password",
 			prefix, strings.ToLower(own))
 	}
-	l.current.Store(next)
+	l.current = next
 	return nil
 }
 
-// ownMechanism returns the mechanism with which this node logs in on other nodes, or "" if it
-// does not connect to this listener.
-func (s *Listeners) ownMechanism(name string, get func(string) string) string {
-	if c := s.cfg.ControllerListenerNames(); len(c) > 0 && c[0] == name {
-		return get("sasl.mechanism.controller.protocol")
+// jaasEntry returns the value of key or, if that is not set, the entry in the JAAS file. Its Module is "" if neither exists.
+// source names its origin for errors.
+func (s *Listeners) jaasEntry(
+	key, listener, mechanism string, file func() (*auth.JAASFile, error),
+) (entry auth.JAAS, source string, err error) {
+	if !s.cfg.IsSet(key) {
+		f, err := file()
+		if err != nil {
+			return entry, "", err
+		}
+		entry, err = f.Server(listener, mechanism)
+		return entry, "the entry of " + mechanism + " in " + f.Path, err
 	}
-	if s.cfg.HasRole(config.RoleBroker) && name == s.cfg.InterBrokerListener() {
-		return get("sasl.mechanism.inter.broker.protocol")
+	if entry, err = auth.ParseJAAS(s.cfg.String(key)); err == nil {
+		err = entry.Check(mechanism)
+	}
+	if err != nil {
+		return entry, "", fmt.Errorf("Invalid value for configuration %s: %w", key, err)
+	}
+	return entry, "configuration " + key, nil
+}
+
+// nodeMechanism returns the mechanism with which nodes authenticate on a listener, or "" if it is for clients only.
+func (s *Listeners) nodeMechanism(name string) string {
+	switch {
+	case slices.Contains(s.cfg.ControllerListenerNames(), name):
+		return s.cfg.String(s.cfg.ListenerKey(name, "", "sasl.mechanism.controller.protocol"))
+	case s.cfg.HasRole(config.RoleBroker) && name == s.cfg.InterBrokerListener(),
+		slices.ContainsFunc(s.cfg.List(migrationKey), func(other string) bool { return strings.EqualFold(other, name) }):
+		return s.cfg.String(s.cfg.ListenerKey(name, "", "sasl.mechanism.inter.broker.protocol"))
 	}
 	return ""
 }
 
-// addEntry adds the users and this node's own credentials from a JAAS entry.
-func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own bool) error {
+// addEntry adds the users and the node's credential from a JAAS entry. own is true if this node authenticates with the
+// entry, and forNodes if other nodes do. Otherwise, as in Kafka, its username and password are not an account.
+func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth.JAAS, own, forNodes bool) error {
+	for option, value := range entry.Options {
+		accepted := mechanism == auth.Plain && strings.HasPrefix(option, "user_") || mechanism != auth.Plain && forNodes && option == "password"
+		if accepted && config.HasPlaceholder(value) {
+			return fmt.Errorf("the option %s contains a placeholder that nothing has replaced, so its text would be the password: "+
+				"set config.providers, or write the password", option)
+		}
+	}
 	if mechanism == auth.Plain {
 		next.Plain = auth.PlainUsersOf(entry)
 	}
@@ -137,13 +160,12 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 		return nil
 	}
 	if own {
-		l.own.Store(&peer.Login{Mechanism: mechanism, User: user, Password: password})
+		l.own = &peer.Login{Mechanism: mechanism, User: user, Password: password}
 	}
-	if mechanism == auth.Plain {
+	if mechanism == auth.Plain || !forNodes {
 		return nil
 	}
 	// The controllers of a new quorum must be able to connect before the metadata has any users.
-	// When a cluster moves to another listener, some nodes use it before this one does.
 	credential, err := auth.NewScramCredential(mechanism, password)
 	next.OwnUser, next.Own[mechanism] = user, credential
 	return err
@@ -152,7 +174,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 // Logins returns the current SASL mechanisms and credentials of a listener, or nil if it has no SASL.
 func (s *Listeners) Logins(listener string) *auth.Logins {
 	if l := s.logins[listener]; l != nil {
-		return l.current.Load()
+		return l.current
 	}
 	return nil
 }
@@ -163,5 +185,5 @@ func (s *Listeners) logIn(listener string, nc net.Conn) (life time.Duration, err
 	if l == nil {
 		return 0, nil
 	}
-	return l.own.Load().Do(nc, fmt.Sprintf("node-%d", s.cfg.NodeID()))
+	return l.own.Do(nc, fmt.Sprintf("node-%d", s.cfg.NodeID()))
 }

@@ -102,7 +102,7 @@ func TestFromPlainToSecured(t *testing.T) {
 		n.Set(transport...)
 		n.Set("listeners=PLAINTEXT://"+n.Address+",CONTROLLER://"+n.Controller+",SECURED://"+clients[n.ID-1]+",CONTROL://"+ports[n.ID-1],
 			"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SECURED:SASL_SSL,CONTROL:SASL_SSL",
-			"controller.listener.names=CONTROLLER,CONTROL")
+			"controller.listener.names=CONTROLLER,CONTROL", "sasl.node.migration.listeners=SECURED")
 	})
 	securedLoad := startLoad(t, f, "secured", login...)
 	// Step 2: the nodes reach each other by the secured listeners.
@@ -125,7 +125,7 @@ func TestFromPlainToSecured(t *testing.T) {
 	// Step 3: the plain listeners go, and rights begin with what no ACL is about.
 	roll(t, f, admin, func(n *fleet.Node) {
 		n.Set(rights...)
-		n.Set("allow.everyone.if.no.acl.found=true")
+		n.Set("allow.everyone.if.no.acl.found=true", "sasl.node.migration.listeners=")
 		n.Set("listeners=SECURED://"+clients[n.ID-1]+",CONTROL://"+ports[n.ID-1], "controller.listener.names=CONTROL")
 	})
 	other := f.Admin(t, as("other")...)

@@ -1,0 +1,215 @@
+package config
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// IsSecurityKey reports whether a key without a listener prefix configures TLS, authentication or authorization.
+func IsSecurityKey(name string) bool {
+	return strings.HasPrefix(name, "ssl.") || strings.HasPrefix(name, "sasl.") || IsAuthorizerKey(name) ||
+		name == reauthKey || name == authorizerKey || name == "principal.builder.class"
+}
+
+const (
+	reauthKey     = "connections.max.reauth.ms"
+	clientAuthKey = "ssl.client.auth"
+)
+
+// restrictiveKeys are the keys that limit who is accepted, or as whom. Ignoring one weakens security, whereas
+// ignoring a key store or a password only keeps clients out.
+var restrictiveKeys = []string{
+	authorizerKey, reauthKey, clientAuthKey, "ssl.cipher.suites", "ssl.enabled.protocols", "ssl.principal.mapping.rules",
+	"ssl.truststore.certificates", "ssl.truststore.location", "sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience",
+	"sasl.oauthbearer.expected.issuer", "sasl.oauthbearer.jwks.endpoint.url", "sasl.oauthbearer.jwt.validator.class",
+	"sasl.oauthbearer.sub.claim.name", "sasl.server.callback.handler.class",
+}
+
+var placeholder = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\$\{[A-Za-z_][^}\s]*\}`) })
+
+// HasPlaceholder reports whether a value contains ${name} or ${provider:…}.
+func HasPlaceholder(value string) bool {
+	return strings.Contains(value, "${") && placeholder().MatchString(value)
+}
+
+// ListenerKey returns the name under which a key is in force for a SASL mechanism on a listener: with the prefix of both
+// if that is set, else with the listener's if that is set, else without a prefix. mechanism may be "".
+func (s *Static) ListenerKey(listener, mechanism, key string) string {
+	prefix := "listener.name." + strings.ToLower(listener) + "."
+	if name := prefix + strings.ToLower(mechanism) + "." + key; mechanism != "" && s.IsSet(name) {
+		return name
+	}
+	if s.IsSet(prefix + key) {
+		return prefix + key
+	}
+	return key
+}
+
+// UnappliedSecurity finds the security settings that have no effect: misspelled keys, prefixes that match no listener or
+// mechanism, and unresolved placeholders. It returns an *InvalidError for the first one whose absence makes a listener of
+// this node accept more than was configured, and a warning for each of the others. Neither contains a value.
+func (s *Static) UnappliedSecurity() (warnings []string, err error) {
+	for _, name := range slices.Concat(sortedKeys(s.set), s.unknown) {
+		value, known := s.set[name]
+		listener, mechanism, key := SplitListenerPrefix(name)
+		if !known {
+			value = s.unknownValues[name]
+			listener, mechanism, key = s.intendedKey(name)
+		}
+		if !IsSecurityKey(key) {
+			continue
+		}
+		if HasPlaceholder(value) && !strings.HasSuffix(key, ".rules") {
+			warnings = append(warnings, "The value of "+name+" contains a placeholder that nothing has replaced; it is used literally")
+		}
+		why := s.whyUnapplied(name, known, listener, mechanism, key)
+		if why == "" {
+			continue
+		}
+		if weakened := s.weakenedWithout(listener, mechanism, key, value); weakened != "" {
+			return nil, invalid("The security setting ", name, " is not applied, because ", why, ". Without it ", weakened,
+				" is less protected than configured: correct or remove it.")
+		}
+		warnings = append(warnings, "The security setting "+name+" is not applied, because "+why)
+	}
+	for _, l := range s.listeners {
+		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" &&
+			s.ListenerKey(l.Name, "", clientAuthKey) == clientAuthKey {
+			warnings = append(warnings, "As in Kafka, "+clientAuthKey+" is not applied to the SASL_SSL listener "+l.Name+
+				": set listener.name."+strings.ToLower(l.Name)+"."+clientAuthKey+" to ask for client certificates there")
+		}
+	}
+	return warnings, nil
+}
+
+// intendedKey splits an unknown name, and corrects its case and up to two typing errors if that gives a restrictive key.
+func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
+	lower := strings.ToLower(name)
+	listener, mechanism, key = SplitListenerPrefix(lower)
+	for _, candidate := range restrictiveKeys {
+		// A prefix may have any number of parts: in a container, SASL_SSL in the name of a variable becomes sasl.ssl.
+		for at := 0; at < len(lower); at++ {
+			if at > 0 && (lower[at-1] != '.' || !strings.HasPrefix(lower, "listener")) || editDistance(lower[at:], candidate) > 2 {
+				continue
+			}
+			for _, l := range s.listeners {
+				if own := strings.ToLower(l.Name); strings.Contains(lower[:at], "."+strings.ReplaceAll(own, "_", ".")+".") && len(own) > len(listener) {
+					listener = own
+				}
+			}
+			return listener, mechanism, candidate
+		}
+	}
+	if listener != "" && !IsSecurityKey(key) {
+		if at := max(strings.LastIndex(key, ".ssl."), strings.LastIndex(key, ".sasl.")); at >= 0 {
+			key = key[at+1:]
+		}
+	}
+	return listener, mechanism, key
+}
+
+// editDistance returns the Levenshtein distance of two strings.
+func editDistance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			if a[i] != b[j] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}
+
+// namedListener returns the listener that a prefix names in any case: one of this node or of the protocol map.
+func (s *Static) namedListener(prefix string) (Protocol, bool) {
+	protocols, _ := s.protocolMap() // checked by Load
+	protocol, found := protocols[strings.ToUpper(prefix)]
+	return protocol, found
+}
+
+// uses reports whether a key has a meaning on a listener with this protocol.
+func (p Protocol) uses(key string) bool {
+	if strings.HasPrefix(key, "ssl.") {
+		return p == SSL || p == SASLSSL
+	}
+	return p == SASLPlaintext || p == SASLSSL || key == "principal.builder.class"
+}
+
+// whyUnapplied returns why a security key has no effect, or "" if it has one.
+func (s *Static) whyUnapplied(name string, known bool, listener, mechanism, key string) string {
+	protocol, found := s.namedListener(listener)
+	switch {
+	case IsAuthorizerKey(name) && s.set[authorizerKey] == "":
+		return authorizerKey + " is not set"
+	case IsAuthorizerKey(name):
+		return ""
+	case !known && slices.Contains(restrictiveKeys, key):
+		return "there is no such key (is it meant to be " + key + ", or that with the prefix listener.name.<listener>.?)"
+	case !known:
+		return "there is no such key"
+	case key == "sasl.jaas.config" && mechanism == "":
+		return "it needs the prefix listener.name.<listener>.<mechanism>."
+	case listener == "":
+		return ""
+	case key == authorizerKey || key == "sasl.node.migration.listeners":
+		return "it cannot be set for a single listener"
+	case name != strings.ToLower(name):
+		return "the names of the listener and the mechanism must be in lower case"
+	case listener == "console" || listener == "metrics":
+		return ""
+	case !found:
+		return "there is no listener " + strings.ToUpper(listener)
+	case !protocol.uses(key):
+		return "the protocol of listener " + strings.ToUpper(listener) + " is " + protocol.String()
+	case mechanism != "" && !contains([]string{"plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi"}, mechanism),
+		mechanism != "" && mechanism != "oauthbearer" && strings.HasPrefix(key, "sasl.oauthbearer."):
+		return "it does not apply to a SASL mechanism " + mechanism
+	}
+	return ""
+}
+
+// weakenedWithout returns what is less protected if a setting is ignored, or "". If the prefix names no listener, the
+// setting may be meant for any listener that has no value of its own.
+func (s *Static) weakenedWithout(listener, mechanism, key, value string) string {
+	switch {
+	case !slices.Contains(restrictiveKeys, key), value == "", key == clientAuthKey && value == "none", key == reauthKey && value == "0":
+		return ""
+	case key == authorizerKey && s.set[authorizerKey] == "":
+		return "the cluster"
+	case key == authorizerKey:
+		return ""
+	}
+	_, found := s.namedListener(listener)
+	oauth := strings.HasPrefix(key, "sasl.oauthbearer.") || key == "sasl.server.callback.handler.class"
+	if oauth {
+		mechanism = "oauthbearer"
+	}
+	for _, l := range s.listeners {
+		protocol, inForce := s.ListenerProtocol(l.Name), s.ListenerKey(l.Name, mechanism, key)
+		current := s.String(inForce)
+		if key == clientAuthKey && protocol == SASLSSL && inForce == key {
+			current = "none"
+		}
+		switch {
+		case found && !strings.EqualFold(l.Name, listener), !found && inForce != key:
+		case found && key == clientAuthKey && value == "required" && !protocol.uses(key) && !protocol.uses(reauthKey):
+			return "listener " + l.Name // it authenticates nobody
+		case !protocol.uses(key), key == clientAuthKey && current == "required":
+		case oauth && !slices.Contains(s.List(s.ListenerKey(l.Name, "", "sasl.enabled.mechanisms")), "OAUTHBEARER"):
+		case key == "sasl.server.callback.handler.class" &&
+			s.String(s.ListenerKey(l.Name, mechanism, "sasl.oauthbearer.jwks.endpoint.url")) != "":
+		case !slices.Equal(SplitList(current), SplitList(value)):
+			return "listener " + l.Name
+		}
+	}
+	return ""
+}
