@@ -9,9 +9,10 @@ import (
 // outputBuffer buffers what a tool prints. Several goroutines may write to it, as client
 // libraries use their own for callbacks.
 type outputBuffer struct {
-	turn chan struct{} // holds an item while somebody writes; with a mutex, synctest's clock would not advance
-	buf  *bufio.Writer
-	soon bool // a flush is coming
+	turn   chan struct{} // holds an item while somebody writes; with a mutex, synctest's clock would not advance
+	buf    *bufio.Writer
+	soon   bool // a flush is coming
+	direct bool // every write is flushed
 }
 
 // flushAfter is how long a line stays in the buffer while a tool prints no more, because it waits
@@ -29,6 +30,9 @@ func (o *outputBuffer) Write(p []byte) (int, error) {
 	o.lock()
 	defer o.unlock()
 	n, err := o.buf.Write(p)
+	if o.direct && err == nil {
+		return n, o.buf.Flush()
+	}
 	if !o.soon && o.buf.Buffered() > 0 {
 		o.soon = true
 		time.AfterFunc(flushAfter, func() {

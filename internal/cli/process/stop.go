@@ -63,6 +63,11 @@ func (e *Env) UntilCut() context.Context {
 
 // RunsServer leaves the handling of signals to the server that the tool runs from now on.
 func (e *Env) RunsServer() {
+	if out, ok := e.Stdout.(*outputBuffer); ok { // a crash must not lose the last lines of the log
+		out.lock()
+		out.direct = true
+		out.unlock()
+	}
 	if e.stopping != nil {
 		e.stopping.mode.Store(stopsAsServer)
 	}
