@@ -1,8 +1,7 @@
 package api
 
 import (
-	"regexp"
-
+	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/txn"
 	"github.com/brolga-io/brolga/internal/wire"
 )
@@ -40,12 +39,12 @@ func (a *API) listTransactions(_ *Call, req *wire.ListTransactionsRequest) *wire
 	resp := &wire.ListTransactionsResponse{}
 	f := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}
 	if req.TransactionalIdPattern != nil && *req.TransactionalIdPattern != "" {
-		pattern, err := regexp.Compile("^(?:" + *req.TransactionalIdPattern + ")$")
+		re, err := pattern.Compile("^(?:" + *req.TransactionalIdPattern + ")$")
 		if err != nil {
 			resp.ErrorCode = wire.InvalidRegularExpression
 			return resp
 		}
-		f.Matches = pattern.MatchString
+		f.Matches = re.MatchString
 	}
 	resp.UnknownStateFilters = f.UnknownStates()
 	if len(resp.UnknownStateFilters) > 0 && len(resp.UnknownStateFilters) == len(f.States) {

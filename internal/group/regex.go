@@ -1,9 +1,9 @@
 package group
 
 import (
-	"regexp"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/pattern"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -14,7 +14,7 @@ const regexPauseMs = 10_000
 // resolveRegex returns the topics whose whole names match and which the client may see. The syntax
 // is that of RE2, as in Kafka.
 func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bool) (*wire.ConsumerGroupRegularExpressionValue, error) {
-	re, err := regexp.Compile(regex)
+	re, err := pattern.Compile(regex)
 	if err != nil {
 		return nil, err
 	}
