@@ -114,7 +114,7 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64) error {
 	for i := range req.Topics {
 		count += len(req.Topics[i].Partitions)
 	}
-	if req.SessionEpoch == initialSessionEpoch && sessions.max > 0 {
+	if req.SessionEpoch == initialSessionEpoch && sessions.max > 0 && cacheable(req) {
 		if f.session = sessions.create(f.byID, count, nowMs); f.session != nil {
 			for i := range req.Topics {
 				t := &req.Topics[i]

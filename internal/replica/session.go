@@ -29,6 +29,7 @@ type Session struct {
 	// Guarded by Sessions.mu.
 	busy       bool // a fetch is being answered
 	removed    bool
+	counted    int // its share of Sessions.partitions
 	createdMs  int64
 	lastUsedMs int64
 }

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +13,16 @@ import (
 // larger one, after its creation (Kafka's min.incremental.fetch.session.eviction.ms).
 const sessionEvictionMs = 120_000
 
+// maxCachedPartitions limits the partitions in the sessions of all consumers together, which take about 100 MiB then.
+// Further consumers fetch without a session.
+const maxCachedPartitions = 250_000
+
+// cacheable reports whether a session may keep the topics of a request. No topic has a longer name than maxTopicName.
+func cacheable(req *wire.FetchRequest) bool {
+	const maxTopicName = 249
+	return !slices.ContainsFunc(req.Topics, func(t wire.FetchRequestFetchTopic) bool { return len(t.Topic) > maxTopicName })
+}
+
 // Sessions is the cache of fetch sessions (KIP-227).
 type Sessions struct {
 	max    int          // max.incremental.fetch.session.cache.slots
@@ -20,6 +31,7 @@ type Sessions struct {
 	mu          sync.Mutex
 	byID        map[int32]*Session
 	ofFollowers int
+	partitions  int // in the sessions of consumers, as of their last fetch
 }
 
 func newSessions(max int, random func() int32) *Sessions {
@@ -48,6 +60,10 @@ func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.Fet
 	case s.byID != byID:
 		c.mu.Unlock()
 		return nil, wire.FetchSessionTopicIdError
+	case !cacheable(req):
+		c.removeLocked(s)
+		c.mu.Unlock()
+		return nil, wire.FetchSessionIdNotFound
 	}
 	s.busy, s.lastUsedMs = true, nowMs
 	c.mu.Unlock()
@@ -69,8 +85,10 @@ func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.Fet
 func (c *Sessions) create(byID bool, size int, nowMs int64) *Session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.consumersLocked() >= c.max && !c.evictLocked(size, nowMs) {
-		return nil
+	for c.consumersLocked() >= c.max || c.partitions+size > maxCachedPartitions {
+		if size > maxCachedPartitions || !c.evictLocked(size, nowMs) {
+			return nil
+		}
 	}
 	s := &Session{
 		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
@@ -170,6 +188,7 @@ func (c *Sessions) close(id int32) {
 func (c *Sessions) removeLocked(s *Session) {
 	s.removed = true
 	delete(c.byID, s.id)
+	c.partitions, s.counted = c.partitions-s.counted, 0
 	if s.feed != nil {
 		c.ofFollowers--
 	}
@@ -197,7 +216,9 @@ func (c *Sessions) finish(s *Session, nowMs int64) {
 	switch {
 	case s.removed || c.byID[s.id] != s:
 		s.end()
-	case s.list.count == 0:
+	case s.list.count == 0, s.feed == nil && c.partitions-s.counted+s.list.count > maxCachedPartitions:
 		c.removeLocked(s)
+	case s.feed == nil:
+		c.partitions, s.counted = c.partitions-s.counted+s.list.count, s.list.count
 	}
 }
