@@ -58,6 +58,7 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	log := logging.New(stdout, logging.Options{JSON: cfg.String("log.format") == "json", Levels: s.Levels})
 	defer logging.Flush(log)
 	slog.SetDefault(log)
+	limitMemory()
 	if s.Signals == nil {
 		s.Signals = make(chan os.Signal, 2)
 	}
