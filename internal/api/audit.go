@@ -5,10 +5,17 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"strings"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/logging"
 	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// One request logs at most maxLoggedDenials denials, and at most maxLoggedName bytes of each resource name.
+const (
+	maxLoggedDenials = 20
+	maxLoggedName    = 512
 )
 
 // logDecision logs a decision of the authorizer at Kafka's levels: INFO if refused, DEBUG if
@@ -28,11 +35,15 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Ve
 		return
 	}
 	api, _ := wire.LookupAPI(key)
+	name := q.Name
+	if len(name) > maxLoggedName {
+		name = strings.ToValidUTF8(name[:maxLoggedName], "") + "..."
+	}
 	host, rule := hostText(q.Host), ruleText(v)
 	fields := []slog.Attr{
 		slog.String("principal", q.Principal.String()), slog.String("verdict", word), slog.String("operation", q.Operation.String()),
 		slog.String("host", host), slog.String("listener", listener), slog.String("resourceType", q.Resource.String()),
-		slog.String("resourceName", q.Name),
+		slog.String("resourceName", name),
 		slog.String("request", api.Name), slog.String("rule", rule),
 	}
 	if event {
@@ -41,7 +52,7 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Ve
 	log.LogAttrs(context.Background(), level,
 		fmt.Sprintf("Principal = %s is %s operation = %s from host = %s on resource = %s:LITERAL:%s for request = "+
 			"%s with resourceRefCount = 1 based on rule %s",
-			q.Principal, word, q.Operation, host, q.Resource, q.Name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
+			q.Principal, word, q.Operation, host, q.Resource, name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
 // logLogin logs a successful login at DEBUG, because clients connect often. The audit file has them

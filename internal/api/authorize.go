@@ -98,7 +98,10 @@ func (a *API) decide(c *Call, op auth.Operation, kind auth.ResourceType, name st
 	}
 	q := c.request(op, kind, name)
 	v := a.Authorizer.Decide(c.Image.ACLIndex(), &q)
-	if v.Allowed || logDenied {
+	if !v.Allowed && logDenied {
+		c.logged++
+	}
+	if v.Allowed || logDenied && c.logged <= maxLoggedDenials {
 		a.logDecision(c.Conn.Listener(), c.Header.APIKey, &q, v)
 	}
 	return v.Allowed

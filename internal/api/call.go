@@ -33,6 +33,9 @@ type Call struct {
 	errors errorTally
 
 	reader wire.Reader
+	// reserved is the request's share of API.expansion, logged the number of denials that it has had.
+	reserved int64
+	logged   int
 
 	// rows are kept for the next Metadata response: every client asks for its topics again and
 	// again, and a partition takes more memory here than in the response.

@@ -54,8 +54,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	out.Owner = f
 	f.image, f.nowMs = c.Image, c.NowMs
 	f.reader.Reset(r.Rest())
-	f.req.Decode(&f.reader, c.Version)
-	if err := f.reader.Err(); err != nil {
+	if err := a.decode(c, &f.reader, &f.req); err != nil {
 		return err
 	}
 	f.resp.SetDefaults()

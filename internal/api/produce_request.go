@@ -72,7 +72,10 @@ func (q *produceRequest) readTopic(c *cursor) {
 	} else {
 		t.name = c.string()
 	}
-	t.count = c.array(5)
+	if t.count = c.array(5); len(q.topics)+len(q.parts)+t.count >= maxElements {
+		c.next(-1)
+		return
+	}
 	for range t.count {
 		p := producePart{index: c.int32(), records: c.nullableBytes()}
 		c.tags()

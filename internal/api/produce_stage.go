@@ -73,6 +73,7 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 type writeVerdict struct {
 	name           string
 	known, allowed bool
+	denials        int // in this run
 }
 
 // may authorizes a write, once for consecutive partitions of the same topic.
@@ -88,8 +89,14 @@ func (r *produceRun) may(kind auth.ResourceType, name string) bool {
 		Principal: r.conn.Principal(), Host: r.conn.RemoteAddr().Addr().Unmap().WithZone(""), Operation: auth.Write, Resource: kind, Name: name,
 	}
 	v := r.api.Authorizer.Decide(r.image.ACLIndex(), &q)
-	r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
-	*last = writeVerdict{name, true, v.Allowed}
+	denials := last.denials
+	if !v.Allowed {
+		denials++
+	}
+	if v.Allowed || denials <= maxLoggedDenials {
+		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
+	}
+	*last = writeVerdict{name, true, v.Allowed, denials}
 	return v.Allowed
 }
 

@@ -85,12 +85,13 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 		c = &Call{}
 	}
 	c.Conn, c.NowMs, c.forwarded, c.unreachable, c.ownName = conn, conn.NowMs(), nil, nil, false
-	c.Header.ClientID = state(conn).clientID
+	c.Header.ClientID, c.logged = state(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c
 }
 
 func (a *API) endCall(c *Call) {
+	a.release(c)
 	c.forgetRows()
 	a.calls.Put(c)
 }

@@ -21,8 +21,7 @@ import (
 // aborted ones in its acquired records, nor control batches.
 func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	var req wire.ShareFetchRequest
-	req.Decode(r, c.Version)
-	if err := r.Err(); err != nil {
+	if err := a.decode(c, r, &req); err != nil {
 		return err
 	}
 	var resp wire.ShareFetchResponse

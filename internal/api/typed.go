@@ -17,11 +17,14 @@ type handler func(a *API, c *Call, r *wire.Reader, out *server.Response) error
 func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ) PR) handler {
 	errorFields := sync.OnceValue(func() errorFields { return errorFieldsOf(reflect.TypeFor[R]()) })
 	downgrades := downgradesOf(PQ(new(Q)).APIKey())
+	readOnly := describes(PQ(new(Q)).APIKey())
 	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		req := PQ(new(Q))
-		req.Decode(r, c.Version)
-		if err := r.Err(); err != nil {
+		if err := a.decode(c, r, req); err != nil {
 			return err
+		}
+		if readOnly {
+			dropRepeats(reflect.ValueOf(req).Elem())
 		}
 		resp := method(a, c, req)
 		if resp == nil {

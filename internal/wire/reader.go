@@ -18,6 +18,8 @@ type Reader struct {
 	off          int
 	err          error
 	aliasStrings bool
+	// elements counts the elements of all arrays so far; maxElements limits it unless it is 0.
+	elements, maxElements int
 }
 
 // NewReader returns a Reader of b. The []byte values it returns alias b.
@@ -35,6 +37,12 @@ func (r *Reader) Reset(b []byte) {
 func (r *Reader) AliasStrings() {
 	r.aliasStrings = true
 }
+
+// LimitElements makes it an error if all arrays of the input together have more than n elements. Reset removes the limit.
+func (r *Reader) LimitElements(n int) { r.maxElements = n }
+
+// Elements returns the number of array elements that the input has announced so far.
+func (r *Reader) Elements() int { return r.elements }
 
 // Err returns the first error, or nil.
 func (r *Reader) Err() error {

@@ -133,6 +133,10 @@ func (r *Reader) arrayLength(flexible, nullable bool, minElementBytes int) int {
 		r.fail("array of %d elements with %d bytes left", n, r.Remaining())
 		return 0
 	}
+	if r.elements += n; r.maxElements > 0 && r.elements > r.maxElements {
+		r.fail("more than %d array elements in one request", r.maxElements)
+		return 0
+	}
 	return n
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,6 +20,8 @@ import (
 type Broker struct {
 	Address string // host:port of the client listener
 	Dir     string // directory for data and other files
+	// Wrapper is a command that runs the broker's, which is appended to it, from the next start on.
+	Wrapper []string
 
 	target    target
 	overrides map[string]string
@@ -86,7 +89,11 @@ func startTarget(t testing.TB, kind target, overrides []string) *Broker {
 // run starts the process and waits until it responds.
 func (b *Broker) run(t testing.TB) {
 	t.Helper()
-	b.process = start(t, b.target.command(t, b.Dir, b.overrides))
+	cmd := b.target.command(t, b.Dir, b.overrides)
+	if b.Wrapper != nil {
+		cmd.Path, cmd.Args = command(t, b.Wrapper[0]), slices.Concat(b.Wrapper, cmd.Args)
+	}
+	b.process = start(t, cmd)
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("the broker's log:\n%s", tail(b.Log(), 16<<10))

@@ -1,0 +1,162 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"reflect"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/wire"
+)
+
+// A request of a few bytes per array element is decoded into structs and gets a row in the response for each. So the number
+// of elements in a request is limited, and large requests reserve what they may expand to before they are decoded. Small
+// requests never wait.
+const (
+	// maxElements limits the elements of all arrays in a client's request together. Requests between nodes, and Metadata,
+	// have Kafka's limit for one array.
+	maxElements = 250_000
+	// maxDescribedConfigs is the limit for DescribeConfigs, in which each element expands to all keys of its resource.
+	maxDescribedConfigs = 20_000
+	// maxDecodedBytes limits a request that is decoded into structs, which copies its strings. Produce is not decoded.
+	maxDecodedBytes = 32 << 20
+
+	// elementCost and byteCost estimate the memory of a request, its handler and its response.
+	elementCost = 512
+	byteCost    = 4
+	// expansionBudget is the memory for all large requests of clients. One that may need more runs alone.
+	expansionBudget = 192 << 20
+	// smallRequestBytes is the size up to which a request needs no reservation.
+	smallRequestBytes = 4 << 10
+	// budgetTimeout is how long a request waits for its reservation before its connection is closed.
+	budgetTimeout = 30 * time.Second
+)
+
+var errOverBudget = errors.New("too many large requests are being processed")
+
+// elementLimit returns the number of array elements that a request may have.
+func (a *API) elementLimit(c *Call) int {
+	switch key := c.Header.APIKey; {
+	case key == wire.APIKeyDescribeConfigs:
+		return maxDescribedConfigs
+	case key == wire.APIKeyMetadata || a.fromNode(c):
+		return wire.MaxArrayLength
+	}
+	return maxElements
+}
+
+// fromNode reports whether a request is sent between nodes, so that clients must not be able to delay it.
+func (a *API) fromNode(c *Call) bool {
+	node := state(c.Conn).softwareName == wire.NodeSoftwareName || a.listenerKind(c.Conn.Listener()) == wire.ControllerListener
+	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
+}
+
+// decode decodes a request within the budget. The reservation lasts until release.
+func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
+	size := r.Remaining()
+	if size <= smallRequestBytes {
+		req.Decode(r, c.Version)
+		return r.Err()
+	}
+	limit := a.elementLimit(c)
+	r.LimitElements(limit)
+	if a.fromNode(c) {
+		req.Decode(r, c.Version)
+		return r.Err()
+	}
+	if size > maxDecodedBytes {
+		return fmt.Errorf("a request of %d bytes; the limit for API key %d is %d", size, c.Header.APIKey, maxDecodedBytes)
+	}
+	cost := func(elements int) int64 {
+		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost, expansionBudget)
+	}
+	most := cost(min(size, limit))
+	if !a.expansion.TryAcquire(most) {
+		ctx, cancel := context.WithTimeout(context.Background(), budgetTimeout)
+		defer cancel()
+		if a.expansion.Acquire(ctx, most) != nil {
+			return errOverBudget
+		}
+	}
+	req.Decode(r, c.Version)
+	c.reserved = min(cost(r.Elements()), most)
+	if key := c.Header.APIKey; key == wire.APIKeyJoinGroup || key == wire.APIKeySyncGroup {
+		c.reserved = 0 // members wait for each other, so they must not keep each other out
+	}
+	a.expansion.Release(most - c.reserved)
+	return r.Err()
+}
+
+// release ends the reservation of a request.
+func (a *API) release(c *Call) {
+	if c.reserved > 0 {
+		a.expansion.Release(c.reserved)
+		c.reserved = 0
+	}
+}
+
+// maxRepeats is the length up to which the arrays of a request are left as they are.
+const maxRepeats = 8
+
+// dropRepeats removes equal elements from the long arrays of a read-only request. Otherwise a request could name a large
+// group or topic many times and get a description for each.
+func dropRepeats(v reflect.Value) {
+	for i := range v.NumField() {
+		list := v.Field(i)
+		if list.Kind() != reflect.Slice || list.Len() <= maxRepeats {
+			continue
+		}
+		var h maphash.Hash
+		seen, kept := make(map[uint64]struct{}, list.Len()), 0
+		for j := range list.Len() {
+			h.Reset()
+			hashValue(&h, list.Index(j))
+			if _, ok := seen[h.Sum64()]; !ok { // the seed is random, so nobody can provoke a collision
+				seen[h.Sum64()] = struct{}{}
+				list.Index(kept).Set(list.Index(j))
+				kept++
+			}
+		}
+		list.SetLen(kept)
+	}
+}
+
+func hashValue(h *maphash.Hash, v reflect.Value) {
+	switch v.Kind() {
+	case reflect.Pointer:
+		if maphash.WriteComparable(h, v.IsNil()); !v.IsNil() {
+			hashValue(h, v.Elem())
+		}
+	case reflect.Struct:
+		for i := range v.NumField() {
+			hashValue(h, v.Field(i))
+		}
+	case reflect.Slice, reflect.Array:
+		maphash.WriteComparable(h, v.Len())
+		for i := range v.Len() {
+			hashValue(h, v.Index(i))
+		}
+	case reflect.String:
+		maphash.WriteComparable(h, v.String())
+	case reflect.Bool:
+		maphash.WriteComparable(h, v.Bool())
+	case reflect.Uint8, reflect.Uint16, reflect.Uint32:
+		maphash.WriteComparable(h, v.Uint())
+	default:
+		maphash.WriteComparable(h, v.Int())
+	}
+}
+
+// describes reports whether an API returns a description of any size for each element of its request.
+func describes(apiKey int16) bool {
+	switch apiKey {
+	case wire.APIKeyMetadata, wire.APIKeyOffsetFetch, wire.APIKeyDescribeGroups, wire.APIKeyDescribeConfigs, wire.APIKeyDescribeLogDirs,
+		wire.APIKeyDescribeProducers, wire.APIKeyDescribeTransactions, wire.APIKeyConsumerGroupDescribe, wire.APIKeyShareGroupDescribe,
+		wire.APIKeyDescribeTopicPartitions, wire.APIKeyDescribeShareGroupOffsets:
+		return true
+	}
+	return false
+}
