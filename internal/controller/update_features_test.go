@@ -81,16 +81,36 @@ func TestUpdateFeatures(t *testing.T) {
 // TestUpgradeToARelease sends the same request as kafka-features --release-version, which
 // Kafka recommends after an upgrade.
 func TestUpgradeToARelease(t *testing.T) {
-	f := newFixture(t)
+	quorum := &fakeQuorum{}
+	f := newFixtureWith(t, func(o *Options) { o.Quorum = quorum })
 	f.start(1)
 	var all []featureUpdate
 	for _, spec := range metadata.Features() {
 		all = append(all, featureUpdate{Feature: spec.Name, MaxVersionLevel: spec.Max, UpgradeType: upgradeOnly})
 	}
-	if resp := f.update(false, all...); resp.ErrorCode != wire.None || len(resp.Results) != len(all) {
-		t.Fatalf("%s with %d results", resp.ErrorCode.Name(), len(resp.Results))
+	if resp := f.update(false, all...); resp.ErrorCode != wire.InvalidUpdateVersion || quorum.dynamic {
+		t.Fatalf("with a broker of an earlier release: %s, dynamic %t", resp.ErrorCode.Name(), quorum.dynamic)
+	}
+	upgraded := registration(1, 1)
+	upgraded.Features = append(upgraded.Features,
+		wire.BrokerRegistrationRequestFeature{Name: metadata.QuorumModeServed, MaxSupportedVersion: 1})
+	f.register(upgraded)
+	for _, validateOnly := range []bool{true, false} {
+		resp := f.update(validateOnly, all...)
+		if resp.ErrorCode != wire.None || len(resp.Results) != len(all) || quorum.dynamic == validateOnly {
+			t.Fatalf("validate only %t: %s with %d results, dynamic %t", validateOnly, resp.ErrorCode.Name(), len(resp.Results), quorum.dynamic)
+		}
 	}
 	f.check()
+}
+
+type fakeQuorum struct{ dynamic bool }
+
+func (q *fakeQuorum) Dynamic() bool { return q.dynamic }
+
+func (q *fakeQuorum) MakeDynamic() error {
+	q.dynamic = true
+	return nil
 }
 
 // Below the level at which records changed, lower levels use the same records.

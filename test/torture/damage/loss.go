@@ -15,7 +15,7 @@ func losses() []kind {
 		{"segments-lost", Loss, Replicated, loseSegments},
 		{"logs-lost", Loss, Replicated, loseLogs},
 		{"rollback", Loss, Replicated, rollback},
-		{"wiped", Loss, Refuses, wipe},
+		{"wiped", Loss, Replicated, wipe},
 	}
 }
 
