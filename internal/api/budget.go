@@ -67,7 +67,9 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		req.Decode(r, c.Version)
 		return r.Err()
 	}
-	if size > maxDecodedBytes {
+	// The members of a group wait for each other, and the coordinator rejects their oversized metadata, which is not copied.
+	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
+	if size > maxDecodedBytes && !member {
 		return fmt.Errorf("a request of %d bytes; the limit for API key %d is %d", size, c.Header.APIKey, maxDecodedBytes)
 	}
 	cost := func(elements int) int64 {
@@ -83,8 +85,8 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	}
 	req.Decode(r, c.Version)
 	c.reserved = min(cost(r.Elements()), most)
-	if key := c.Header.APIKey; key == wire.APIKeyJoinGroup || key == wire.APIKeySyncGroup {
-		c.reserved = 0 // members wait for each other, so they must not keep each other out
+	if member {
+		c.reserved = 0
 	}
 	a.expansion.Release(most - c.reserved)
 	return r.Err()
