@@ -1,7 +1,7 @@
 package config
 
 import (
-	"regexp"
+	"regexp/syntax"
 	"strings"
 )
 
@@ -37,7 +37,7 @@ func ValidateClientMetrics(configs map[string]string) (badRequest bool, err erro
 		case "match":
 			for _, pattern := range SplitList(value) {
 				selector, expr, _ := strings.Cut(pattern, "=")
-				if _, err := regexp.Compile(expr); err != nil || !contains(clientSelectors, selector) || expr == "" {
+				if _, err := syntax.Parse(expr, syntax.Perl); err != nil || !contains(clientSelectors, selector) || expr == "" {
 					return false, invalid("Illegal client matching pattern: ", pattern)
 				}
 			}
