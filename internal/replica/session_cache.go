@@ -31,7 +31,7 @@ type Sessions struct {
 	mu          sync.Mutex
 	byID        map[int32]*Session
 	ofFollowers int
-	partitions  int // in the sessions of consumers, as of their last fetch
+	partitions  int // in the sessions of consumers, at the largest size of each
 }
 
 func newSessions(max int, random func() int32) *Sessions {
@@ -92,7 +92,7 @@ func (c *Sessions) create(byID bool, size int, nowMs int64) *Session {
 	}
 	s := &Session{
 		id: c.newIDLocked(), byID: byID, epoch: nextSessionEpoch(initialSessionEpoch),
-		parts: make(map[partKey]*FetchPart, size), replica: noReplica,
+		parts: make(map[partKey]*FetchPart), replica: noReplica,
 		busy: true, createdMs: nowMs, lastUsedMs: nowMs,
 	}
 	c.byID[s.id] = s
@@ -213,12 +213,13 @@ func (c *Sessions) finish(s *Session, nowMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.busy, s.lastUsedMs = false, nowMs
+	peak := max(s.counted, s.list.count) // a map does not shrink
 	switch {
 	case s.removed || c.byID[s.id] != s:
 		s.end()
-	case s.list.count == 0, s.feed == nil && c.partitions-s.counted+s.list.count > maxCachedPartitions:
+	case s.list.count == 0, s.feed == nil && c.partitions-s.counted+peak > maxCachedPartitions:
 		c.removeLocked(s)
 	case s.feed == nil:
-		c.partitions, s.counted = c.partitions-s.counted+s.list.count, s.list.count
+		c.partitions, s.counted = c.partitions-s.counted+peak, peak
 	}
 }
