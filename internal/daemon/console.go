@@ -98,6 +98,8 @@ func (n *instance) serveConsole() error {
 		o.IsOwnEndpoint = n.isOwnEndpoint
 	}
 	own, ok := n.ownCluster(access)
+	// Without its own cluster, the console has nothing to check a password with.
+	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
 		own.Connect = connect
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
