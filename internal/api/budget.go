@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
@@ -31,6 +32,9 @@ const (
 	expansionBudget = 192 << 20
 	// smallRequestBytes is the size up to which a request needs no reservation.
 	smallRequestBytes = 4 << 10
+	// largeReservation is the reservation above which a fetch waits at most largeFetchWaitMs for records.
+	largeReservation = 8 << 20
+	largeFetchWaitMs = 500
 	// budgetTimeout is how long a request waits for its reservation before its connection is closed.
 	budgetTimeout = 30 * time.Second
 )
@@ -97,6 +101,58 @@ func (a *API) release(c *Call) {
 	if c.reserved > 0 {
 		a.expansion.Release(c.reserved)
 		c.reserved = 0
+	}
+}
+
+// limitWait returns how long a fetch may wait for records, so that it does not keep other large requests out for long.
+func (c *Call) limitWait(waitMs int32) int32 {
+	if c.reserved > largeReservation {
+		return min(waitMs, largeFetchWaitMs)
+	}
+	return waitMs
+}
+
+// namedPartitions are the partitions that a request has named so far.
+type namedPartitions map[namedPartition]bool
+
+type namedPartition struct {
+	group, topic string
+	topicID      wire.UUID
+	number       int32
+}
+
+// first returns those partitions of a topic that the request names for the first time.
+func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32 {
+	return slices.DeleteFunc(numbers, func(number int32) bool {
+		topic.number = number
+		repeated := seen[topic]
+		seen[topic] = true
+		return repeated
+	})
+}
+
+// dropRepeatedPartitions is dropRepeats for the requests in which each partition, or each group without a list of topics,
+// gets a description of any size.
+func dropRepeatedPartitions(req wire.Request) {
+	seen := namedPartitions{}
+	switch req := req.(type) {
+	case *wire.DescribeProducersRequest:
+		for i := range req.Topics {
+			t := &req.Topics[i]
+			t.PartitionIndexes = seen.first(namedPartition{topic: t.Name}, t.PartitionIndexes)
+		}
+	case *wire.OffsetFetchRequest:
+		for i := range req.Topics {
+			t := &req.Topics[i]
+			t.PartitionIndexes = seen.first(namedPartition{topic: t.Name}, t.PartitionIndexes)
+		}
+		req.Groups = slices.DeleteFunc(req.Groups, func(g wire.OffsetFetchRequestGroup) bool {
+			for i := range g.Topics {
+				t := &g.Topics[i]
+				t.PartitionIndexes = seen.first(namedPartition{group: g.GroupId, topic: t.Name, topicID: t.TopicId}, t.PartitionIndexes)
+			}
+			return g.Topics == nil && len(seen.first(namedPartition{group: g.GroupId}, []int32{-1})) == 0
+		})
 	}
 }
 

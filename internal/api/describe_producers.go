@@ -22,9 +22,13 @@ func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wi
 	return resp
 }
 
+// maxQuotedName is more than the length of any valid topic name.
+const maxQuotedName = 256
+
 func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProducersResponsePartitionResponse {
 	row := wire.DescribeProducersResponsePartitionResponse{PartitionIndex: number}
-	if fault := metadata.TopicNameFault(topic); fault != "" {
+	// The message quotes the name, once for each partition.
+	if fault := metadata.TopicNameFault(topic[:min(len(topic), maxQuotedName)]); fault != "" {
 		row.ErrorCode, row.ErrorMessage = wire.InvalidTopicException, &fault
 		return row
 	}

@@ -39,6 +39,8 @@ type fetchCall struct {
 	resp   wire.FetchResponse
 	fetch  *replica.Fetch
 	hints  []int32
+	// reserved is the request's share of API.expansion, which lasts until the response has been sent.
+	reserved int64
 	// follower: a broker asks, not a client
 	follower bool
 }
@@ -57,6 +59,8 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	if err := a.decode(c, &f.reader, &f.req); err != nil {
 		return err
 	}
+	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
+	f.reserved, c.reserved = c.reserved, 0
 	f.resp.SetDefaults()
 	err := f.check(c)
 	if err == nil {
@@ -284,6 +288,12 @@ func (f *fetchCall) Release() {
 		f.fetch = nil
 	}
 	f.image = nil
+	if reserved := f.reserved; reserved > 0 {
+		f.reserved = 0
+		if a.expansion.Release(reserved); reserved > largeReservation {
+			return // too large for the pool
+		}
+	}
 	if cap(f.req.Topics) > keepFetchTopics || cap(f.resp.Responses) > keepFetchTopics {
 		return
 	}

@@ -25,6 +25,9 @@ func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ)
 		}
 		if readOnly {
 			dropRepeats(reflect.ValueOf(req).Elem())
+			if r.Elements() > maxRepeats*maxRepeats {
+				dropRepeatedPartitions(req)
+			}
 		}
 		resp := method(a, c, req)
 		if resp == nil {
