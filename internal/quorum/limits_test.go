@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/cryptotest"
 	"testing/synctest"
@@ -148,10 +149,10 @@ func TestSlowDisksEverywhere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		c := newCluster(t, 3, 7)
-		slow := false
+		var slow atomic.Bool
 		c.tune = func(o *Options) {
 			o.FS = vfs.NewErrorFS(c.disks[InitialRaftID(o.NodeID)], func(op vfs.Op, _ string) error {
-				if slow && op == vfs.OpSync {
+				if slow.Load() && op == vfs.OpSync {
 					time.Sleep(2500 * time.Millisecond)
 				}
 				return nil
@@ -161,7 +162,7 @@ func TestSlowDisksEverywhere(t *testing.T) {
 			c.start(id)
 		}
 		c.leader()
-		slow = true
+		slow.Store(true)
 		changes, last := 0, int32(0)
 		for i := range 100 {
 			leader, epoch := c.leader()
@@ -178,7 +179,7 @@ func TestSlowDisksEverywhere(t *testing.T) {
 		if changes > 1 {
 			t.Errorf("%d changes of the leader while no disk was any faster", changes)
 		}
-		slow = false
+		slow.Store(false)
 		c.converge()
 	})
 }

@@ -1,6 +1,7 @@
 package quorum
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
@@ -39,9 +40,10 @@ type NetworkOptions struct {
 // Network is a Transport that connects to the controller listeners. Raft's messages use a
 // private API, snapshots FetchSnapshot (KIP-630).
 type Network struct {
-	o       NetworkOptions
-	stop    chan struct{}
-	running sync.WaitGroup
+	o        NetworkOptions
+	stop     chan struct{}
+	running  sync.WaitGroup
+	querying sync.Map // raft ids with a query in progress
 
 	mu                    sync.Mutex
 	closed, queriesClosed bool
@@ -124,12 +126,19 @@ func (w *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxB
 	return RequestSnapshot(conn, w.o.ClusterID, w.o.NodeID, id, position, maxBytes)
 }
 
+var errQueryPending = errors.New("the previous query has no response yet")
+
 // Query implements Peers. It uses a connection of its own, which a snapshot transfer cannot delay.
 func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
 	conn, err := w.conn(w.queries, raftID, false) // an unformatted voter serves nothing else
 	if err != nil {
 		return PeerState{}, err
 	}
+	// A survey does not wait for slow members. Their queries must neither pile up nor share the connection's buffer.
+	if _, busy := w.querying.LoadOrStore(raftID, true); busy {
+		return PeerState{}, errQueryPending
+	}
+	defer w.querying.Delete(raftID)
 	return QueryPeer(conn, w.o.NodeID, w.o.DirectoryID, query)
 }
 
