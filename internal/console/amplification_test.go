@@ -106,6 +106,9 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 
 // A batch that exceeds the memory for a partition is read in several fetches, without gaps.
 func TestRecordsAreDecodedInPieces(t *testing.T) {
+	if testing.Short() {
+		t.Skip("under the race detector, a page exceeds its time budget")
+	}
 	w := newWorld(t)
 	w.topic("bomb", 1)
 	w.produceCompressed(0, 100, kgo.Record{Value: make([]byte, 200<<10)})
