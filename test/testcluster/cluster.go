@@ -39,10 +39,13 @@ type Cluster struct {
 	rng       *rand.Rand
 	log       *journal
 	overrides []string
-	observers int  // number of members at the end of the list that are not in the quorum
-	compacts  bool // metadata logs may begin at a snapshot
-	dynamic   bool // the quorum is formatted with initial controllers
-	running   sync.WaitGroup
+	observers int // number of members at the end of the list that are not in the quorum
+	// noGroup leaves the group consumer out of workloads. While no broker is up, its client may wait for the network with a
+	// mutex held, which stops the bubble's clock.
+	noGroup  bool
+	compacts bool // metadata logs may begin at a snapshot
+	dynamic  bool // the quorum is formatted with initial controllers
+	running  sync.WaitGroup
 
 	mu       sync.Mutex
 	findings []string

@@ -62,7 +62,9 @@ func (w *Workload) Judge() *history.History {
 	w.h.Healed = c.now()
 	w.pause(3 * time.Second) // everybody can reach each other again
 	w.Stop()
-	w.askCommitted(c.Admin())
+	if !c.noGroup {
+		w.askCommitted(c.Admin())
+	}
 	w.readAll()
 	w.recordImages("live")
 	for _, m := range c.Members {

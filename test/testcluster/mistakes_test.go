@@ -107,7 +107,7 @@ func TestOperatorMistakes(t *testing.T) {
 		m, kind, snapshots := mistakes[seed%uint64(len(mistakes))], int(seed%3), seed/uint64(len(mistakes))%2 == 1
 		t.Run(fmt.Sprintf("seed %d %s %s", seed, m.name, []string{"static", "dynamic", "upgraded"}[kind]), func(t *testing.T) {
 			t.Parallel()
-			c := &Cluster{Seed: seed, dynamic: kind == dynamic, compacts: true}
+			c := &Cluster{Seed: seed, dynamic: kind == dynamic, compacts: true, noGroup: true}
 			if snapshots {
 				c.overrides = []string{"metadata.log.max.snapshot.interval.ms=500"}
 			}

@@ -43,7 +43,9 @@ func (c *Cluster) Workload(topic string, partitions int32, minISR, slowdown int)
 	}
 	w.produce("plain", 20*time.Millisecond, kgo.DisableIdempotentWrite(), kgo.MaxProduceRequestsInflightPerBroker(1))
 	w.running.Go(w.runConsumer)
-	w.running.Go(w.runGroup)
+	if !c.noGroup {
+		w.running.Go(w.runGroup)
+	}
 	w.running.Go(w.runEnds)
 	for _, m := range c.Members {
 		w.running.Go(func() { w.runWatermarks(m) })
