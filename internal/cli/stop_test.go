@@ -68,6 +68,7 @@ var stopCommands = map[string][]string{
 	"console":   {"--bootstrap ADDRESS --listener http://127.0.0.1:0"},
 	"lab":       {"status --dir DIR"},
 	"secure":    {"--check --bootstrap-server ADDRESS"},
+	"quorum":    {"recover DIR/server.properties --dry-run"},
 	"container": {"cub kafka-ready -b ADDRESS 1 600"},
 }
 
