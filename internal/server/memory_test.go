@@ -142,7 +142,10 @@ func TestCrowdMakesRoom(t *testing.T) {
 		idle := l.dial()
 		mustWrite(t, idle, frame(keyEcho, 1))
 		readAnswer(t, idle)
-		silent := []net.Conn{l.dial(), l.dial()}
+		silent := []net.Conn{l.dial(), nil}
+		time.Sleep(10 * time.Millisecond) // of two connections of the same age, either may be closed first
+		silent[1] = l.dial()
+		synctest.Wait()
 		mustBeClosed(t, l.dial()) // all are active or new
 		time.Sleep(2 * time.Second)
 		works := func(c net.Conn) {
