@@ -106,10 +106,8 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 
 // A batch that exceeds the memory for a partition is read in several fetches, without gaps.
 func TestRecordsAreDecodedInPieces(t *testing.T) {
-	if testing.Short() {
-		t.Skip("under the race detector, a page exceeds its time budget")
-	}
-	w := newWorld(t)
+	now := time.Now() // the clock stands still, so that a slow machine does not use up the page's time budget
+	w := newWorld(t, func(o *Options) { o.Now = func() time.Time { return now } })
 	w.topic("bomb", 1)
 	w.produceCompressed(0, 100, kgo.Record{Value: make([]byte, 200<<10)})
 	for position, first := range map[string]int{"oldest": 0, "newest": 99} {

@@ -172,9 +172,6 @@ func TestLargeFramesOverTCP(t *testing.T) {
 // TestIdleConnectionIsLean measures the memory of an idle connection that was used before, and whose
 // goroutine the sweep has replaced.
 func TestIdleConnectionIsLean(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the race detector changes the size of stacks")
-	}
 	s, addr := startTCP(t, Config{}, newTestHandler())
 	const n = 1000
 	before := heapInUse()
