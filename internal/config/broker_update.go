@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,6 +102,24 @@ func checkListenerSecurity(configs map[string]string) error {
 	}
 	return invalid("Cannot update these configs dynamically: [", strings.Join(fixed, ", "),
 		"]. Change them in the broker's configuration file and restart the broker.")
+}
+
+// CheckStoredSecurity returns an error if a stored dynamic config sets a security key of one of the node's listeners to
+// another value than the file does. Earlier releases applied such configs, and this one does not, so starting could turn
+// off client authentication or bring back an old password. A per-broker value overrides the cluster's.
+func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) error {
+	stored := map[string]string{}
+	maps.Copy(stored, cluster)
+	maps.Copy(stored, perBroker)
+	for _, name := range sortedKeys(stored) {
+		listener, _, _ := SplitListenerPrefix(name)
+		own := slices.ContainsFunc(static.listeners, func(l Listener) bool { return strings.EqualFold(l.Name, listener) })
+		if own && checkListenerSecurity(map[string]string{name: ""}) != nil && static.set[name] != stored[name] {
+			return invalid("The dynamic config ", name, " is stored in the cluster, but can only be set in the configuration file. ",
+				"Set the same value in this node's file, or delete the dynamic config with kafka-configs on the previous release.")
+		}
+	}
+	return nil
 }
 
 // checkDynamicValue makes the checks that a file is spared.

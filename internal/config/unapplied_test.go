@@ -66,3 +66,26 @@ func TestStoredListenerSecurityConfigsAreIgnored(t *testing.T) {
 		t.Errorf("got %v in force and %v ignored, want only %s ignored", e.PerBroker, ignored, key)
 	}
 }
+
+func TestStoredListenerSecurityConfigsMustMatchTheFile(t *testing.T) {
+	const key = "listener.name.plaintext.ssl.client.auth"
+	for name, c := range map[string]struct {
+		file            []string
+		cluster, broker map[string]string
+		ok              bool
+	}{
+		"not in the file":      {broker: map[string]string{key: "required"}},
+		"for the cluster":      {file: []string{key + "=none"}, cluster: map[string]string{key: "required"}},
+		"the same in the file": {file: []string{key + "=required"}, broker: map[string]string{key: "required"}, ok: true},
+		"another listener":     {cluster: map[string]string{"listener.name.other.ssl.client.auth": "required"}, ok: true},
+		"a key store":          {broker: map[string]string{"listener.name.plaintext.ssl.keystore.location": "/a"}, ok: true},
+	} {
+		s, err := config.Load(config.Standalone(), c.file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := config.CheckStoredSecurity(s, c.cluster, c.broker); (err == nil) != c.ok {
+			t.Errorf("%s: got %v, want success %t", name, err, c.ok)
+		}
+	}
+}

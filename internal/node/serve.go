@@ -19,7 +19,10 @@ const forwardGrace = 300 * time.Millisecond
 
 // serve accepts clients and logs it in the words that scripts wait for.
 func (n *Node) serve() error {
-	id := n.cfg.NodeID()
+	id, stored := n.cfg.NodeID(), n.brokerConfigsIn(n.publisher.Image())
+	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
+		return err
+	}
 	for _, l := range n.listeners {
 		n.server.ServeSecured(l.Name, l.socket, n.security.Server(l.Name))
 	}

@@ -114,7 +114,9 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 			entity = fmt.Sprintf("--entity-name %d", n.cfg.NodeID())
 		}
 		stays := "It counts as not set."
-		if inForce, set := n.effective.Load().Lookup(i.Name); set {
+		if inForce, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
+			stays = "The previous value applies." // it may be secret
+		} else if set {
 			stays = "It stays at " + inForce + "."
 		}
 		n.log.Error(fmt.Sprintf("The dynamic config %s=%s is stored and not followed: %s %s To remove it: "+
