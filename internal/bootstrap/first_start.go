@@ -91,7 +91,7 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 			"all of them. To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>",
 			strings.Join(missing, ", "))
 	}
-	u.rejoining.Store(false) // nobody has data any more
+	u.rejoining.Store(false) // no voter has data any more
 	if idsOf(o.Config.Voters())[0] != self {
 		return "", "" // that voter is about to report the id
 	}

@@ -178,7 +178,7 @@ func (o Options) votersChanged(stored []int32) error {
 	}
 	return fmt.Errorf("The metadata log in %s belongs to a static quorum with the voters %v, but %s. Editing the configuration does not "+
 		"change a quorum. Restore the previous setting; then, to add or remove voters, run kafka-features upgrade --feature "+
-		"kraft.version=1 and kafka-metadata-quorum add-controller or remove-controller. If a majority of the voters is gone for good, "+
+		"kraft.version=1 and kafka-metadata-quorum add-controller or remove-controller. If a majority of the voters is permanently lost, "+
 		"run brolga quorum recover%s", o.Config.MetadataLogDir(), stored, configured, mistake)
 }
 

@@ -48,7 +48,7 @@ func (l *Log) closeSegment(s *segment) {
 	}
 }
 
-// retireSegment closes all descriptors of s for good. The caller holds indexMu.
+// retireSegment permanently closes all descriptors of s. The caller holds indexMu.
 func (l *Log) retireSegment(s *segment) {
 	s.log.retire(l)
 	if ix := s.ix.Load(); ix != nil {

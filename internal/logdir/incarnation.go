@@ -100,7 +100,7 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 }
 
 // checkReplaced finds out whether the clean-shutdown or incarnation file of dd describes other files than those beside
-// it, because somebody has deleted files or restored a copy. It runs after all partitions were found.
+// it, because files were deleted or a copy was restored. It runs after all partitions were found.
 func (d *Dirs) checkReplaced(dd *dataDir) error {
 	info, err := d.fs.Stat(filepath.Join(dd.path, metaName))
 	if err != nil {

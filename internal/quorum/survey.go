@@ -80,7 +80,7 @@ type tally struct {
 	reason   error // of the last divergence
 }
 
-// startSurveyLocked starts the surveys. The only voter needs nobody's agreement, but it may get other members later.
+// startSurveyLocked starts the surveys. The only voter does not wait for responses, but it may get other members later.
 func (q *Quorum) startSurveyLocked() {
 	if q.opts.Peers == nil {
 		return

@@ -107,7 +107,7 @@ func (s *survivor) unknownPartitions() (names []string) {
 
 func (s *survivor) reportNextSteps(w io.Writer, backup string) {
 	fmt.Fprintf(w, "\nRecovered: node %d is now the only voter. The old metadata log is in %s\n\nNext\n", s.cfg.NodeID(), backup)
-	fmt.Fprintln(w, "  - Start this node. Running brokers follow it by themselves.")
+	fmt.Fprintln(w, "  - Start this node. Running brokers follow it automatically.")
 	if vacant := s.vacancies(); len(vacant) > 0 {
 		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They vote once they have caught up.\n",
 			joinIDs(quorum.NodeIDs(vacant)))

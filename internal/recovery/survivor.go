@@ -180,7 +180,7 @@ func copyFile(fsys vfs.FS, from, to string) (err error) {
 	return errors.Join(err, out.Close())
 }
 
-// vacancies returns the lost voters that rejoin by themselves: those that a static quorum still lists in its configuration.
+// vacancies returns the lost voters that rejoin automatically: those that a static quorum still lists in its configuration.
 func (s *survivor) vacancies() []quorum.Member {
 	if s.dynamic && len(s.cfg.Voters()) == 0 {
 		return nil

@@ -23,7 +23,7 @@ import (
 
 // This file has what an operator does to a cluster: commands, and changes to disks.
 
-// exited returns the error with which the member's process has ended by itself, and forgets the process. It returns nil
+// exited returns the error with which the member's process has exited, and forgets the process. It returns nil
 // while the process runs.
 func (m *Member) exited() error {
 	if m.proc == nil {
@@ -40,7 +40,7 @@ func (m *Member) exited() error {
 	return err
 }
 
-// mustExit waits until the member's process ends by itself with an error that contains all the texts.
+// mustExit waits until the member's process exits with an error that contains all the texts.
 func (m *Member) mustExit(texts ...string) {
 	m.c.T.Helper()
 	var err error

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// runStoppable starts n members, which may exit by themselves, and calls f.
+// runStoppable starts n members, which are allowed to exit, and calls f.
 func runStoppable(t *testing.T, c *Cluster, n int, f func(c *Cluster)) {
 	if testing.Short() {
 		t.Skip("make test runs this scenario")

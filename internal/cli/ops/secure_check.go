@@ -319,7 +319,7 @@ func (n *nodeAccess) controllers(listener string, secured bool) []entrance {
 		e := entrance{name: "controller", address: address, hostPort: address, encrypted: n.protocol(listener) == "SSL", foreign: true}
 		if e.who = "everybody who reaches it"; secured || !loopback(address) {
 			e.open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
-				"so whoever reaches it can change topics, ACLs and users; use controllers with a secured listener"
+				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
 		}
 		all = append(all, e)
 	}
@@ -348,7 +348,7 @@ func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) entrance {
 		e.who, e.open = "everybody", "whoever reaches it sees and changes the cluster; set console.users.file, or "+key+
 			" to an address on localhost"
 	default:
-		e.who, e.open = "everybody", "whoever reaches /metrics reads the names of topics and groups; set "+key+
+		e.who, e.open = "everybody", "/metrics exposes the names of topics and groups; set "+key+
 			" to an address on localhost, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
 	if !local && !e.encrypted && e.open == "" {

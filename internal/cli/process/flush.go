@@ -9,7 +9,7 @@ import (
 // outputBuffer buffers what a tool prints. Several goroutines may write to it, as client
 // libraries use their own for callbacks.
 type outputBuffer struct {
-	turn   chan struct{} // holds an item while somebody writes; with a mutex, synctest's clock would not advance
+	turn   chan struct{} // holds an item during a write; with a mutex, synctest's clock would not advance
 	buf    *bufio.Writer
 	soon   bool // a flush is coming
 	direct bool // every write is flushed
