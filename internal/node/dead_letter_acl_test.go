@@ -14,7 +14,9 @@ func TestDeadLetterTopicRequiresWrite(t *testing.T) {
 		ResourceType: 2, ResourceName: "dlq.other", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*",
 		Operation: 4, PermissionType: 2,
 	}
-	ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3, &wire.CreateAclsResponse{})
+	allowed := denied
+	allowed.Operation, allowed.PermissionType = 2, 3 // allow ALL, so that only WRITE is missing
+	ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied, allowed}}, 3, &wire.CreateAclsResponse{})
 	const key, group = "errors.deadletterqueue.topic.name", 32
 	for topic, want := range map[string]wire.ErrorCode{
 		"dlq.own": wire.None, "dlq.other": wire.TopicAuthorizationFailed, " dlq.other ": wire.TopicAuthorizationFailed,

@@ -194,29 +194,16 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
 		old, survivor, brokers := c.Members[:2], c.Members[2], c.Members[3:]
 		admin := c.Admin()
-		assign := func(topic string, replicas ...int32) {
-			c.Eventually(formLimit, "the topic "+topic, func() error {
-				req := kmsg.NewPtrCreateTopicsRequest()
-				req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
-					ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}
-				resp, err := c.request(req)
-				if err == nil {
-					err = kerr.ErrorForCode(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
-				}
-				return err
-			})
-			c.putNumbers(topic, 0, 5)
-		}
-		assign("t", 4, 5, 6)
-		assign("moved", 4)
+		c.assignNumbers("t", 4, 5, 6)
+		c.assignNumbers("moved", 4)
 		time.Sleep(time.Second)
 		survivor.Kill()
 		time.Sleep(5 * time.Second)
-		assign("unknown", 5)
+		c.assignNumbers("unknown", 5)
 		_, err := admin.AlterPartitionAssignments(context.Background(), map[string]map[int32][]int32{"moved": {0: {5}}})
 		c.must(err)
 		time.Sleep(5 * time.Second)
-		brokers[0].Stop() // the survivor takes it for the leader
+		brokers[0].Stop() // the leader in the survivor's metadata
 		c.putNumbers("t", 5, 10)
 		for _, m := range old {
 			m.Kill()
@@ -243,6 +230,45 @@ func TestRecoverFromAnOutdatedController(t *testing.T) {
 		c.Heal("t")
 		c.mustHaveNumbers("t", 10)
 	})
+}
+
+// The recovered metadata names a leader that has since fallen behind. That broker never crashed, so only a comparison of
+// the logs keeps it from being elected.
+func TestRecoveryDoesNotElectAnOutdatedLeader(t *testing.T) {
+	runStoppable(t, &Cluster{observers: 3}, 6, func(c *Cluster) {
+		old, survivor, leader := c.Members[:2], c.Members[2], c.Members[3]
+		c.assignNumbers("t", 4, 5, 6)
+		time.Sleep(time.Second)
+		survivor.Kill()
+		leader.Pause()
+		time.Sleep(30 * time.Second)
+		c.putNumbers("t", 5, 10)
+		for _, m := range old {
+			m.Kill()
+		}
+
+		survivor.mustRecoverQuorum()
+		leader.Resume()
+		startAll(survivor)
+		c.AwaitBrokers(4)
+		c.mustHaveNumbers("t", 10)
+	})
+}
+
+// assignNumbers creates a topic with one partition on the given replicas and writes the numbers 0 to 4.
+func (c *Cluster) assignNumbers(topic string, replicas ...int32) {
+	c.T.Helper()
+	c.Eventually(formLimit, "the topic "+topic, func() error {
+		req := kmsg.NewPtrCreateTopicsRequest()
+		req.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
+			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}
+		resp, err := c.request(req)
+		if err == nil {
+			err = kerr.ErrorForCode(resp.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
+		}
+		return err
+	})
+	c.putNumbers(topic, 0, 5)
 }
 
 // The only controller loses its metadata. The brokers stop instead of following it, and one's copy repairs the cluster.
