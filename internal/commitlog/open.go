@@ -102,6 +102,9 @@ func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
 	} else {
 		err = l.recoverLocked()
 	}
+	if err == nil {
+		err = l.repairTxnIndexesLocked(entries)
+	}
 	if err == nil && l.opts.signalled {
 		l.noteTruncation(l.next) // resets the cleaner's checkpoint
 		err = l.removeSignalLocked()

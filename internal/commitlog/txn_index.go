@@ -103,7 +103,7 @@ type txnEntries struct {
 const maxKeptTxns = 4096
 
 // readTxnIndex returns the aborted transactions whose marker is in s; the caller must not change
-// them. As in Kafka, a missing file means that there are none; only recovery compares it with the
+// them. As in Kafka, a missing file means that there are none; only loading compares it with the
 // batches.
 func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 	before := s.aborts.Load()
@@ -177,6 +177,37 @@ func (l *Log) rebuildTxnIndex(s *segment) ([]AbortedTxn, error) {
 		b = append(b, out[i].encode()...)
 	}
 	return out, l.storage("write transaction index in", vfs.WriteFileAtomic(l.env.FS, path, b))
+}
+
+// repairTxnIndexesLocked rebuilds the transaction indexes whose damage later writes would hide: one that ends within an
+// entry, and one that is missing together with its segment's offset index (as Kafka's LogLoader does). entries are the
+// files that the directory had before the log was loaded.
+func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
+	indexed, aborted := map[int64]bool{}, map[int64]bool{}
+	for _, e := range entries {
+		switch base, suffix, _ := parseOffsetName(e.Name()); suffix {
+		case indexSuffix:
+			indexed[base] = true
+		case txnSuffix:
+			aborted[base] = true
+		}
+	}
+	for _, s := range l.segmentList() {
+		if s.size.Load() == 0 || indexed[s.base] && !aborted[s.base] {
+			continue
+		}
+		info, err := l.env.FS.Stat(l.path(s.base, txnSuffix))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return l.storage("read transaction index in", err)
+		}
+		if err == nil && info.Size()%txnEntrySize == 0 {
+			continue
+		}
+		if _, err := l.rebuildTxnIndex(s); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // truncateTxnIndex removes the entries of s whose marker is at or above end.

@@ -1,6 +1,8 @@
 package commitlog
 
 import (
+	"errors"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -46,5 +48,58 @@ func TestNoTransactionsCostNoFiles(t *testing.T) {
 	}
 	if n := ask(); n != 1 {
 		t.Errorf("found %d aborted transactions of 1", n)
+	}
+}
+
+// TestTransactionIndexesAreRebuiltOnLoad damages the files of a closed log. Another transaction aborts before the first read.
+func TestTransactionIndexesAreRebuiltOnLoad(t *testing.T) {
+	damages := map[string]func(fsys vfs.FS, path string) error{
+		"truncated": func(fsys vfs.FS, path string) error {
+			if !strings.HasSuffix(path, txnSuffix) {
+				return nil
+			}
+			b, err := vfs.ReadFile(fsys, path, maxTxnIndex)
+			return errors.Join(err, vfs.WriteFile(fsys, path, b[:txnEntrySize/2]))
+		},
+		"all indexes deleted": func(fsys vfs.FS, path string) error {
+			if !strings.HasSuffix(path, "index") {
+				return nil
+			}
+			return fsys.Remove(path)
+		},
+	}
+	for name, damage := range damages {
+		for start, option := range map[string]func(int64) func(*Options){"clean": cleanAt, "unclean": recoveryPoint} {
+			t.Run(name+"/"+start, func(t *testing.T) {
+				w := newWorld(t)
+				w.cfg.SegmentBytes = 800
+				abort := func(l *Log, producer int64) {
+					w.append(l, 0, txnBatch(producer, 0, 0, 1, true))
+					marker := batch.BuildMarker(producer, 0, batch.EndTxnMarker{CoordinatorEpoch: 1}, w.nowMs)
+					if _, err := l.Append(0, marker, AppendCheck{Origin: Coordinator}); err != nil {
+						t.Fatal(err)
+					}
+				}
+				const before = 12
+				l := w.open(recoveryPoint(0))
+				for producer := range int64(before) {
+					abort(l, producer)
+				}
+				end := l.EndOffset()
+				err := l.Close(true)
+				entries, listErr := w.mem.ReadDir(testDir)
+				for _, e := range entries {
+					err = errors.Join(err, damage(w.mem, filepath.Join(testDir, e.Name())))
+				}
+				if err := errors.Join(err, listErr); err != nil {
+					t.Fatal(err)
+				}
+				l = w.open(option(end))
+				abort(l, before)
+				if got, err := l.AbortedTxns(0, l.EndOffset()); err != nil || len(got) != before+1 {
+					t.Errorf("found %d aborted transactions of %d: %v", len(got), before+1, err)
+				}
+			})
+		}
 	}
 }
