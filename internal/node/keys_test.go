@@ -33,7 +33,7 @@ func TestEveryKey(t *testing.T) {
 		case tested && noEffect:
 			t.Errorf("%s has a test of its effect, but internal/config/idle.go says that it has none", d.Name)
 		case !tested && !noEffect:
-			t.Errorf("%s has no test: see \"A configuration key\" in CONTRIBUTING.md", d.Name)
+			t.Errorf("%s has no test: see \"Adding a configuration key\" in CONTRIBUTING.md", d.Name)
 		}
 	}
 	for key, checks := range checks {

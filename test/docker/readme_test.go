@@ -42,13 +42,13 @@ func TestReadme(t *testing.T) {
 			t.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)
 		}
 	}
-	for _, c := range harness.Readme(t, "Five minutes") { // in the shell of docker exec -ti kafka1 bash
+	for _, c := range harness.Readme(t, "Produce and consume") { // in the shell of docker exec -ti kafka1 bash
 		if c.CtrlC { // sent by other tests
 			c.Words = append(c.Words, "--max-messages", "2")
 		}
 		shows(c, runInContainer(t, "kafka1", c.Typed, c.Words...))
 	}
-	for _, c := range harness.Readme(t, "Lose a broker") {
+	for _, c := range harness.Readme(t, "Survive a broker failure") {
 		compose, ok := strings.CutPrefix(strings.Join(c.Words, " "), "docker compose ")
 		if !ok {
 			shows(c, run(t, "", c.Words...))

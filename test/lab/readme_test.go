@@ -12,7 +12,7 @@ import (
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	d := &desk{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
-	for _, c := range harness.Readme(t, "Five minutes") {
+	for _, c := range harness.Readme(t, "Produce and consume") {
 		for i, w := range c.Words {
 			c.Words[i] = strings.ReplaceAll(w, "localhost:9092", d.broker.Address)
 		}

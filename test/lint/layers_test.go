@@ -9,59 +9,59 @@ import (
 	"testing"
 )
 
-// room is a row of the table in ARCHITECTURE.md.
-type room struct {
-	floor int
-	may   map[string]bool
+// packageRule is a row of the package table in ARCHITECTURE.md.
+type packageRule struct {
+	layer   int
+	allowed map[string]bool
 }
 
-// table parses the rows of the first table: | floor | `room` | job | may import |
-func table(t *testing.T) map[string]room {
+// packageRules parses the package table: | layer | `package` | responsibility | allowed imports |
+func packageRules(t *testing.T) map[string]packageRule {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	row := regexp.MustCompile("(?m)^\\| ([0-9]) \\| `([a-z]+)` \\| .+ \\| ([a-z ]*)\\|$")
-	rooms := map[string]room{}
+	rules := map[string]packageRule{}
 	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
-		floor, _ := strconv.Atoi(m[1])
-		r := room{floor, map[string]bool{}}
+		layer, _ := strconv.Atoi(m[1])
+		r := packageRule{layer, map[string]bool{}}
 		for name := range strings.FieldsSeq(m[3]) {
-			r.may[name] = true
+			r.allowed[name] = true
 		}
-		rooms[m[2]] = r
+		rules[m[2]] = r
 	}
-	if len(rooms) < 10 {
-		t.Fatalf("only %d rooms in ARCHITECTURE.md", len(rooms))
+	if len(rules) < 10 {
+		t.Fatalf("found only %d packages in ARCHITECTURE.md", len(rules))
 	}
-	return rooms
+	return rules
 }
 
-func TestTablePointsDown(t *testing.T) {
-	rooms := table(t)
-	for name, r := range rooms {
-		for other := range r.may {
-			lower, ok := rooms[other]
+func TestAllowedImportsAreInLowerLayers(t *testing.T) {
+	rules := packageRules(t)
+	for name, r := range rules {
+		for other := range r.allowed {
+			lower, ok := rules[other]
 			if !ok {
-				t.Errorf("%s may import %s, which is no room", name, other)
-			} else if lower.floor >= r.floor {
-				t.Errorf("%s on floor %d may not import %s on floor %d", name, r.floor, other, lower.floor)
+				t.Errorf("%s may import %s, which is not in the table", name, other)
+			} else if lower.layer >= r.layer {
+				t.Errorf("%s in layer %d may not import %s in layer %d", name, r.layer, other, lower.layer)
 			}
 		}
 	}
 }
 
-func TestImportsPointDown(t *testing.T) {
-	rooms := table(t)
+func TestImportsMatchArchitecture(t *testing.T) {
+	rules := packageRules(t)
 	for _, s := range sources(t) {
-		name := s.room()
+		name := s.internalPackage()
 		if name == "" || s.test() {
 			continue
 		}
-		r, ok := rooms[name]
+		r, ok := rules[name]
 		if !ok {
-			t.Errorf("room %s is not in ARCHITECTURE.md", name)
+			t.Errorf("package %s is not in ARCHITECTURE.md", name)
 			continue
 		}
 		for _, imp := range s.syntax.Imports {
@@ -71,7 +71,7 @@ func TestImportsPointDown(t *testing.T) {
 				continue
 			}
 			other, _, _ := strings.Cut(rest, "/")
-			if other != name && !r.may[other] {
+			if other != name && !r.allowed[other] {
 				t.Errorf("%s: %s may not import %s", s.at(imp), name, other)
 			}
 		}
@@ -118,7 +118,7 @@ func TestDependenciesAreListed(t *testing.T) {
 			if !strings.Contains(first, ".") || strings.HasPrefix(path, module) || listed(allowed, path) {
 				continue
 			}
-			t.Errorf("%s: %s is not among the dependencies of ARCHITECTURE.md", s.at(imp), path)
+			t.Errorf("%s: %s is not listed as a dependency in ARCHITECTURE.md", s.at(imp), path)
 		}
 	}
 }

@@ -42,8 +42,8 @@ func (s source) imports(path string) bool {
 	return false
 }
 
-// room returns the name of the package in internal/, or "".
-func (s source) room() string {
+// internalPackage returns the top-level package under internal/ that contains the file, or "".
+func (s source) internalPackage() string {
 	parts := strings.Split(s.path, "/")
 	if len(parts) < 3 || parts[0] != "internal" {
 		return ""
