@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Malformed headers and bodies (docs/evidence/bad-input.md). After each one, the next valid request on a new
+// Malformed headers and bodies (test/lint/testdata/bad-input.md). After each one, the next valid request on a new
 // connection must work.
 
 // rawFrame joins the parts and puts their length in front.

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// Bad input at the level of framing and transport (docs/evidence/bad-input.md).
+// Bad input at the level of framing and transport (test/lint/testdata/bad-input.md).
 
 // mustWork checks that requests on a new connection are answered.
 func mustWork(t *testing.T, l *pipeListener, what string) {

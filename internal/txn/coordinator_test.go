@@ -295,7 +295,7 @@ func TestInvalidTransactionalIDsAndTimeoutsAreRejected(t *testing.T) {
 	})
 }
 
-// Ending a transaction that does not exist (row 107 of docs/evidence/bad-input.md).
+// Ending a transaction that does not exist (row 107 of test/lint/testdata/bad-input.md).
 func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.init("x")

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The rows of docs/evidence/bad-input.md that concern the codec, for all messages to which
+// The rows of test/lint/testdata/bad-input.md that concern the codec, for all messages to which
 // they apply. Rows 24 and 25 are in tags_test.go and varint_test.go.
 
 // defaultsUpToTags encodes a message with default values and leaves out the tagged fields.

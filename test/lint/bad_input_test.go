@@ -2,7 +2,6 @@ package lint_test
 
 import (
 	"go/ast"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -11,30 +10,26 @@ import (
 	"testing"
 )
 
-// lastBadInput is the last row of docs/evidence/bad-input.md.
+// lastBadInput is the last row of testdata/bad-input.md.
 const lastBadInput = 140
 
-// laterBadInput are the rows about features that brolga does not have yet.
-var laterBadInput = []int{80}
+// untestedBadInput lists the rows that depend on features that brolga does not have yet.
+var untestedBadInput = []int{80}
 
-// TestBadInputRowsAreTested: every row of docs/evidence/bad-input.md exists once. The tests
-// listed there exist.
+// Every row of testdata/bad-input.md must appear exactly once and name existing tests.
 func TestBadInputRowsAreTested(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join(root, "docs", "evidence", "bad-input.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := readTracked(t, "test/lint/testdata/bad-input.md")
 	tests := allTests(t)
 	row := regexp.MustCompile(`(?m)^\| ([0-9]+) \| .+ \| .+ \| (.+) \|$`)
 	seen := map[int]bool{}
-	for _, m := range row.FindAllStringSubmatch(string(text), -1) {
+	for _, m := range row.FindAllStringSubmatch(text, -1) {
 		number, _ := strconv.Atoi(m[1])
 		if seen[number] {
-			t.Errorf("row %d is there twice", number)
+			t.Errorf("row %d is duplicated", number)
 		}
 		seen[number] = true
-		if m[2] == "later" {
-			if !slices.Contains(laterBadInput, number) {
+		if m[2] == "none" {
+			if !slices.Contains(untestedBadInput, number) {
 				t.Errorf("row %d has no test", number)
 			}
 			continue
@@ -42,7 +37,7 @@ func TestBadInputRowsAreTested(t *testing.T) {
 		for name := range strings.SplitSeq(m[2], ", ") {
 			name = strings.Trim(name, "`")
 			if !tests[name] {
-				t.Errorf("row %d: there is no test %s", number, name)
+				t.Errorf("row %d: test %s does not exist", number, name)
 			}
 		}
 	}
@@ -61,10 +56,10 @@ func allTests(t *testing.T) map[string]bool {
 		if !strings.HasSuffix(s.path, "_test.go") {
 			continue
 		}
-		room := filepath.Base(filepath.Dir(s.path))
+		pkg := filepath.Base(filepath.Dir(s.path))
 		for _, d := range s.syntax.Decls {
 			if f, ok := d.(*ast.FuncDecl); ok && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") {
-				tests[room+"."+f.Name.Name] = true
+				tests[pkg+"."+f.Name.Name] = true
 			}
 		}
 	}
