@@ -9,9 +9,10 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestAppendStoresBatchVerbatim verifies that an append changes only the base offset and leader epoch of a batch, for every codec.
-func TestAppendStoresBatchVerbatim(t *testing.T) {
-	w := newTestEnv(t)
+// TestStoredAsItCame: only the base offset and leader epoch of a produced batch change,
+// whatever its codec.
+func TestStoredAsItCame(t *testing.T) {
+	w := newWorld(t)
 	l := w.open()
 	w.append(l, 0, records(1, 1, w.nowMs))
 	for codec := batch.None; codec <= batch.Zstd; codec++ {
@@ -38,7 +39,7 @@ func TestAppendStoresBatchVerbatim(t *testing.T) {
 }
 
 func TestLogAppendTime(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	w.cfg.LogAppendTime = true
 	l := w.open()
 	info := w.append(l, 0, produced(1, 0, 0, 2, 5))
@@ -57,10 +58,9 @@ func TestLogAppendTime(t *testing.T) {
 	w.checked(l)
 }
 
-// TestRejectedAppends covers each reason for rejecting a batch and verifies that a rejected batch leaves the log
-// unchanged.
-func TestRejectedAppends(t *testing.T) {
-	w := newTestEnv(t)
+// TestRefusedAppends: each reason for rejecting a batch. A rejected batch changes nothing.
+func TestRefusedAppends(t *testing.T) {
+	w := newWorld(t)
 	w.cfg.MaxMessageBytes, w.cfg.SegmentBytes = 500, 400
 	l := w.open()
 	w.append(l, 3, records(1, 1, w.nowMs))
@@ -89,9 +89,10 @@ func TestRejectedAppends(t *testing.T) {
 	}
 }
 
-// TestCommitWritesAllStagedBatches verifies that a single commit makes batches staged by several callers readable, in offset order.
-func TestCommitWritesAllStagedBatches(t *testing.T) {
-	w := newTestEnv(t)
+// TestGatheredCommit: batches staged by several callers become readable with a single commit,
+// in the order of their offsets.
+func TestGatheredCommit(t *testing.T) {
+	w := newWorld(t)
 	w.cfg.SegmentBytes = 1000
 	l := w.open()
 	for i := range 20 {
@@ -112,12 +113,12 @@ func TestCommitWritesAllStagedBatches(t *testing.T) {
 	w.checked(l)
 }
 
-// TestRolls verifies that segments roll on size, age, index size and offset range.
+// TestRolls: new segments because of size, age, index size and offset range.
 func TestRolls(t *testing.T) {
 	const hour = 3600_000
 	count := func(l *Log) int { return len(l.segmentList()) }
 	t.Run("age", func(t *testing.T) {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		w.cfg.SegmentMs = hour
 		l := w.open()
 		w.append(l, 0, records(1, 1, w.nowMs))
@@ -131,7 +132,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("due", func(t *testing.T) {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		w.cfg.SegmentMs = hour
 		l := w.open()
 		if err := l.RollIfDue(w.nowMs + 10*hour); err != nil || count(l) != 0 {
@@ -146,7 +147,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("index", func(t *testing.T) {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		w.cfg.IndexIntervalBytes, w.cfg.SegmentIndexBytes = 0, 80
 		l := w.open()
 		for range 30 {
@@ -158,7 +159,7 @@ func TestRolls(t *testing.T) {
 		w.checked(l)
 	})
 	t.Run("offsets", func(t *testing.T) {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		l := w.open()
 		far := func(base int64) []byte {
 			o := batch.NoProducer()
@@ -181,7 +182,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("jitter", func(t *testing.T) {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		w.cfg.SegmentMs, w.cfg.SegmentJitterMs = hour, hour/2
 		l := w.open()
 		seen := map[int64]bool{}
@@ -198,9 +199,9 @@ func TestRolls(t *testing.T) {
 	})
 }
 
-// TestFlushMessages verifies that an append that reaches flush.messages returns only after its records are synced.
+// TestFlushMessages: with flush.messages, an append returns after its records are synced.
 func TestFlushMessages(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	w.cfg.FlushMessages = 3
 	l := w.open()
 	for i, want := range []int64{0, 4, 4, 8} {
@@ -215,10 +216,10 @@ func TestFlushMessages(t *testing.T) {
 	}
 }
 
-// TestFollower verifies that fetched batches are validated and stored unchanged, and that none is stored if any is
-// invalid.
+// TestFollower: batches are checked and stored unchanged. If one batch of a response is
+// invalid, none is stored.
 func TestFollower(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	w.cfg.SegmentBytes = 500
 	leader := w.open()
 	for i := range 12 {
@@ -226,7 +227,7 @@ func TestFollower(t *testing.T) {
 	}
 	fetched := readAll(t, leader, 0, 1<<20)
 
-	fw := newTestEnv(t)
+	fw := newWorld(t)
 	fw.cfg.SegmentBytes = 300
 	follower := fw.open()
 	flipped := bytes.Clone(fetched)
@@ -263,14 +264,14 @@ func TestFollower(t *testing.T) {
 	}
 }
 
-// TestFollowerOfATrimmedLeader verifies replication from a leader whose log starts inside a batch.
+// TestFollowerOfATrimmedLeader: the leader's log may start inside a batch.
 func TestFollowerOfATrimmedLeader(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	leader := w.open()
 	w.append(leader, 0, records(5, 1, w.nowMs))
 	w.append(leader, 0, records(5, 1, w.nowMs))
 	fetched := readAll(t, leader, 3, 1<<20)
-	fw := newTestEnv(t)
+	fw := newWorld(t)
 	f := fw.open()
 	if err := f.TruncateFullyAndStartAt(3); err != nil {
 		t.Fatal(err)

@@ -9,8 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// FDCache limits the number of file descriptors that a set of logs keeps open. Evicted files are reopened on demand.
-// Eviction uses CLOCK, an approximation of LRU that needs no lock on access.
+// FDCache limits the number of file descriptors that its logs keep open. It closes those that
+// were not used recently (CLOCK, an approximation of LRU that needs no lock when a descriptor
+// is used); they are reopened on demand.
 type FDCache struct {
 	max int
 
@@ -19,8 +20,8 @@ type FDCache struct {
 	hand int
 }
 
-// NewFDCache returns a cache that holds up to max descriptors (at least 8). Files that are in use stay open even if
-// they are evicted.
+// NewFDCache returns a cache of at most max descriptors, at least 8. Files in use stay open
+// beyond that.
 func NewFDCache(max int) *FDCache {
 	if max < 8 {
 		max = 8
@@ -35,13 +36,13 @@ func (c *FDCache) Len() int {
 	return len(c.open)
 }
 
-// handle is a reference-counted open file. The cache holds one reference, and releasing the last reference closes the
-// file.
+// handle is an open file with a reference count. One reference belongs to the cache; the last
+// one closes the file.
 type handle struct {
 	f    vfs.File
 	refs atomic.Int32
-	used atomic.Bool // accessed since the clock hand last passed
-	slot int         // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
+	used atomic.Bool // since the clock's hand passed
+	slot int         // in FDCache.open, guarded by its mu; -1 when evicted
 }
 
 // acquire adds a reference, unless the file is already closed.
@@ -60,7 +61,8 @@ func (h *handle) acquire() bool {
 	}
 }
 
-// release drops a reference. Errors from Close are ignored, because durability is established by Sync.
+// release drops a reference. The error of close is ignored: everything acknowledged was synced
+// before.
 func (h *handle) release() {
 	if h.refs.Add(-1) == 0 {
 		h.f.Close()
@@ -86,7 +88,7 @@ func (c *FDCache) add(f vfs.File) *handle {
 	return h
 }
 
-// evictLocked evicts and returns a file that has not been used for a full revolution of the clock hand.
+// evictLocked picks a file that was not used for a full turn of the hand.
 func (c *FDCache) evictLocked() *handle {
 	for range 2*len(c.open) + 1 {
 		c.hand = (c.hand + 1) % len(c.open)
@@ -125,7 +127,8 @@ func (c *FDCache) remove(h *handle) {
 // cachedFile holds the descriptor of a file between uses.
 type cachedFile struct{ p atomic.Pointer[handle] }
 
-// acquire returns a reference to the file <offset><suffix> of l, opening it with O_RDWR|flag if necessary.
+// acquire returns the open file <offset><suffix> of l with a reference for the caller, and
+// opens it if needed; flag is added to O_RDWR.
 func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*handle, error) {
 	h := c.p.Load()
 	switch {
@@ -139,11 +142,11 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 		return nil, err
 	}
 	h = l.env.FDs.add(f)
-	// If two callers open the file concurrently, one descriptor is cached and the other is closed after use.
+	// If two callers open the file at once, one descriptor stays; the other is closed after use.
 	for {
 		old := c.p.Load()
 		if old == retiredHandle {
-			// The file just opened may already be the replacement.
+			// The opened file may already be the one that has replaced this one.
 			l.env.FDs.remove(h)
 			h.release()
 			return nil, fs.ErrNotExist
@@ -157,11 +160,11 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 	}
 }
 
-// retiredHandle is a sentinel for a cachedFile whose file was replaced by another with the same name. It prevents the
-// new file from being opened by mistake.
+// retiredHandle is in the cachedFile of a file that was replaced by another one of the same name, so
+// that the new file is never opened in its place.
 var retiredHandle = &handle{slot: -1}
 
-// retire closes the descriptor and prevents it from being reopened.
+// retire closes the descriptor for good.
 func (c *cachedFile) retire(l *Log) {
 	if h := c.p.Swap(retiredHandle); h != nil && h != retiredHandle {
 		l.env.FDs.remove(h)
@@ -170,7 +173,7 @@ func (c *cachedFile) retire(l *Log) {
 
 func (c *cachedFile) retired() bool { return c.p.Load() == retiredHandle }
 
-// close drops the cached descriptor. Existing references remain valid.
+// close drops the descriptor; current users can finish.
 func (c *cachedFile) close(l *Log) {
 	for {
 		h := c.p.Load()

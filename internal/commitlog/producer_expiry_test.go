@@ -4,17 +4,18 @@ import "testing"
 
 const yearMs = 365 * 24 * 3600 * 1000
 
-// expireIdle expires the producers that have been idle for ms, by simulating two periodic expiration checks.
+// expireIdle expires the producers that have been idle for ms, like two checks of the
+// housekeeper.
 func expireIdle(l *Log, ms int64) {
 	l.ExpireProducers(0)
 	l.ExpireProducers(ms)
 }
 
-// TestClockJumpDoesNotExpireProducers verifies that a retried batch is detected regardless of wall clock jumps on the broker
-// or the client.
-func TestClockJumpDoesNotExpireProducers(t *testing.T) {
+// TestClockJumpForgetsNoProducer: a retried batch is recognised whatever the wall clocks of
+// the broker and the client do.
+func TestClockJumpForgetsNoProducer(t *testing.T) {
 	for _, jump := range []int64{-10 * yearMs, 0, 10 * yearMs} {
-		w := newTestEnv(t)
+		w := newWorld(t)
 		l := w.open()
 		original := produced(1, 0, 0, 2, w.nowMs)
 		again := func(how string) {
@@ -32,7 +33,7 @@ func TestClockJumpDoesNotExpireProducers(t *testing.T) {
 		}
 		l = w.open(cleanAt(2))
 		again("stopped")
-		l.ExpireProducers(5 * yearMs) // the first check since startup
+		l.ExpireProducers(5 * yearMs) // the first check of this process
 		again("stopped, and looked at once")
 		l.ExpireProducers(5*yearMs + defaultProducerExpirationMs)
 		if n := len(l.producers.byID); n != 0 {
@@ -41,9 +42,9 @@ func TestClockJumpDoesNotExpireProducers(t *testing.T) {
 	}
 }
 
-// TestWritingProducersDoNotExpire verifies that each write resets a producer's idle time.
+// TestWritingProducersDoNotExpire: only the time without writes counts.
 func TestWritingProducersDoNotExpire(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	w.env.ProducerIDExpirationMs = 1000
 	l := w.open()
 	w.append(l, 0, produced(1, 0, 0, 1, w.nowMs))
@@ -57,10 +58,10 @@ func TestWritingProducersDoNotExpire(t *testing.T) {
 	}
 }
 
-// TestProducersAreEvictedInLogOrder verifies that a producer with a slow clock is not evicted before producers that wrote
-// earlier.
-func TestProducersAreEvictedInLogOrder(t *testing.T) {
-	w := newTestEnv(t)
+// TestEvictionGoesByTheLog: a producer whose clock is slow is not evicted before others that
+// have written earlier.
+func TestEvictionGoesByTheLog(t *testing.T) {
+	w := newWorld(t)
 	w.env.MaxProducerIDs = 10
 	l := w.open()
 	for id := range int64(10) {

@@ -2,8 +2,9 @@ package commitlog
 
 import "fmt"
 
-// BeginLeading starts a new leader epoch at the log end offset and returns that offset. Batches from older epochs are
-// rejected from then on: a concurrent append in an older epoch either precedes the returned offset or fails.
+// BeginLeading makes epoch the current leader epoch, which begins at the end of the log; that
+// offset is returned. Batches of older epochs are refused from now on: what the old leader is
+// appending here is in the log before, or not at all.
 func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -14,24 +15,24 @@ func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	return l.next, nil
 }
 
-// BeginFollowing starts following the leader of the given epoch. It returns the log end offset and the epoch of the
-// last batch, or -1 if the log is empty.
+// BeginFollowing makes epoch the epoch of the leader that the log copies. It returns the end
+// of the log and the epoch of its last batch, -1 if there is none.
 func (l *Log) BeginFollowing(epoch int32) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return Unknown, -1, err
 	}
-	// Drop any epoch in which this broker led without appending. It is irrelevant to log divergence, and other brokers
-	// may not have seen it.
+	// An epoch in which this broker led without appending anything says nothing about the log, and
+	// other brokers may not know it.
 	l.epochs.truncateEnd(l.next)
 	lastEpoch, _ = l.epochs.latest()
 	return l.next, lastEpoch, nil
 }
 
-// enterEpochLocked fences older epochs and commits the batches staged in them.
+// enterEpochLocked fences older epochs and commits what they have staged.
 func (l *Log) enterEpochLocked(epoch int32) error {
-	if err := l.checkWritableLocked(); err != nil {
+	if err := l.changeableLocked(); err != nil {
 		return err
 	}
 	if err := l.checkFenceLocked(epoch); err != nil {
@@ -44,22 +45,22 @@ func (l *Log) enterEpochLocked(epoch int32) error {
 	return l.loadEpochsLocked()
 }
 
-// checkFenceLocked rejects operations from a fenced leader epoch.
+// checkFenceLocked refuses requests of an older epoch's leader.
 func (l *Log) checkFenceLocked(epoch int32) error {
 	if fence := l.fence.Load(); epoch < fence {
-		return fmt.Errorf("leader epoch %d is older than the current epoch %d: %w", epoch, fence, ErrStaleEpoch)
+		return fmt.Errorf("leader epoch %d, newest %d: %w", epoch, fence, ErrStaleEpoch)
 	}
 	return nil
 }
 
-// Replicate is like AppendAsFollower, for batches fetched from the leader of the given epoch. It returns ErrStaleEpoch
-// if FenceEpoch, BeginLeading or BeginFollowing has set a newer epoch. If the batches have a gap below gapsFrom, it
-// appends nothing and returns ErrGap. In all these cases it also returns the log end offset and the epoch of the last
-// batch.
+// Replicate is AppendAsFollower for batches from the leader of an epoch. If there is a newer
+// epoch, set by FenceEpoch or a Begin method, it returns ErrStaleEpoch. It returns the end of
+// the log and the epoch of its last batch, also with an error. If compaction has removed an offset
+// below gapsFrom from the batches, nothing is appended and the error is ErrGap.
 func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err = l.checkWritableLocked(); err != nil {
+	if err = l.changeableLocked(); err != nil {
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {
@@ -69,13 +70,14 @@ func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastE
 	return l.next, lastEpoch, err
 }
 
-// TruncateForLeader is like TruncateTo, but is fenced by the leader epoch. It returns the same values as Replicate.
+// TruncateForLeader is TruncateTo on behalf of an epoch's leader. The results are those of
+// Replicate.
 func (l *Log) TruncateForLeader(epoch int32, offset int64) (end int64, lastEpoch int32, err error) {
 	return l.truncateForLeader(epoch, func() error { return l.truncateToLocked(offset) })
 }
 
-// RestartForLeader is like TruncateFullyAndStartAt, but is fenced by the leader epoch. It is used when the log does not
-// overlap the leader's.
+// RestartForLeader is TruncateFullyAndStartAt, for a log that has nothing in common with that
+// of an epoch's leader.
 func (l *Log) RestartForLeader(epoch int32, offset int64) (end int64, lastEpoch int32, err error) {
 	return l.truncateForLeader(epoch, func() error { return l.truncateFullyLocked(offset) })
 }
@@ -85,7 +87,7 @@ func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastE
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err = l.checkWritableLocked(); err != nil {
+	if err = l.changeableLocked(); err != nil {
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {

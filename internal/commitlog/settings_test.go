@@ -2,7 +2,8 @@ package commitlog
 
 import "testing"
 
-// TestSegmentSettingsAtRunTime verifies that a change to any segment limit takes effect at the next append.
+// TestSegmentSettingsAtRunTime: a change of any setting that limits segments takes effect with
+// the next append.
 func TestSegmentSettingsAtRunTime(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -20,7 +21,7 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 		{"max.compaction.lag.ms, not compacted", func(c *Config) { c.MaxCompactionLagMs = 500 }, 1, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := newTestEnv(t)
+			w := newWorld(t)
 			w.cfg.IndexIntervalBytes = 50
 			l := w.open()
 			for range 5 {
@@ -42,10 +43,9 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 	}
 }
 
-// TestIndexIntervalAtRunTime verifies that lowering index.interval.bytes adds more index entries for subsequent
-// batches.
+// TestIndexIntervalAtRunTime: after a change, the next batches have more index entries.
 func TestIndexIntervalAtRunTime(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	l := w.open()
 	entries := func(n int) int {
 		before := l.segmentList()[0].ix.Load().offsets.len()
@@ -69,10 +69,10 @@ func TestIndexIntervalAtRunTime(t *testing.T) {
 	}
 }
 
-// TestCompactAndDelete verifies that with both cleanup policies, old segments are deleted even if they hold the latest
-// record for a key, and the rest is compacted.
+// TestCompactAndDelete: with both policies, old segments are deleted even if their records are
+// the latest of their keys, and the rest is compacted.
 func TestCompactAndDelete(t *testing.T) {
-	w := newCompactEnv(t)
+	w := newCompactWorld(t)
 	w.cfg.Delete, w.cfg.RetentionMs = true, 10_000
 	w.cfg.SegmentBytes = 100 // segments are not merged
 	l := w.open()
@@ -94,7 +94,7 @@ func TestCompactAndDelete(t *testing.T) {
 	w.roll(l)
 	w.compact(l, done.Next)
 	wantContent(t, l, "3 a=3")
-	// Without the delete policy, time-based retention does not apply.
+	// Without "delete" nothing is deleted because of its age.
 	cfg := w.cfg
 	cfg.Delete = false
 	l.SetConfig(&cfg)
@@ -104,9 +104,9 @@ func TestCompactAndDelete(t *testing.T) {
 	}
 }
 
-// TestActiveSegmentIsNeverCompacted verifies that no configuration causes the active segment to be compacted.
+// TestActiveSegmentIsNeverCompacted, whatever the settings are.
 func TestActiveSegmentIsNeverCompacted(t *testing.T) {
-	w := newCompactEnv(t)
+	w := newCompactWorld(t)
 	w.cfg.MinCleanableDirtyRatio, w.cfg.MaxCompactionLagMs, w.cfg.SegmentBytes = 0, 1, 1<<20
 	l := w.open()
 	for range 10 {

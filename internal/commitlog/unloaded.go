@@ -2,24 +2,25 @@ package commitlog
 
 import "io/fs"
 
-// After a clean shutdown, a log stays unloaded until its first use. Periodic queries across all logs (size, retention)
-// must not load it, because a broker may have 100,000 logs.
+// A log is at rest from its Open after an orderly end until its first use. What
+// is asked of all logs now and then (sizes, retention) must not end that: a
+// broker may have a hundred thousand of them.
 
-// Unused reports whether the log is unloaded and has never contained a record, so it has no segments.
+// Unused reports whether the log is unloaded and never had a record, so that its directory is
+// empty.
 func (l *Log) Unused() bool { return l.unused.Load() && !l.loaded.Load() }
 
-// Overview holds the information that is available without loading a log.
+// Overview is what is known about a log without loading it.
 type Overview struct {
-	Bytes      int64 // total size of all segments, excluding indexes
+	Bytes      int64 // in all segments, without indexes
 	Segments   int
-	Start, End int64 // offsets; Unknown if they cannot be determined without loading
+	Start, End int64 // offsets; Unknown if the log would have to be loaded
 }
 
 // Size returns the number of bytes in all segments, without indexes. It does not load the log.
 func (l *Log) Size() int64 { return l.Overview().Bytes }
 
-// Overview returns the size and offsets of the log without loading it. The directory of an unloaded log is listed once,
-// and the result is cached.
+// Overview does not load the log. For an unloaded log the directory is listed once.
 func (l *Log) Overview() Overview {
 	if l.loaded.Load() {
 		o := Overview{Start: l.start.Load(), End: l.end.Load()}
@@ -36,14 +37,14 @@ func (l *Log) Overview() Overview {
 	if o := l.listing.Load(); o != nil {
 		return *o
 	}
-	o := l.overviewFromListing()
+	o := l.listed()
 	l.listing.Store(&o)
 	return o
 }
 
-// overviewFromListing computes an Overview from the directory listing. After a clean close, the recovery point is the log end
-// offset.
-func (l *Log) overviewFromListing() Overview {
+// listed looks at the names and sizes in the directory. After a clean close the recovery point
+// is the end.
+func (l *Log) listed() Overview {
 	recoveryPoint, start, _ := l.Checkpoints()
 	o := Overview{Start: Unknown, End: recoveryPoint}
 	entries, err := l.env.FS.ReadDir(l.Dir())
@@ -67,7 +68,7 @@ func (l *Log) overviewFromListing() Overview {
 	return o
 }
 
-// unusedDirectory reports whether a directory contains no files that need recovery.
+// unusedDirectory reports whether a directory has nothing that needs recovery.
 func unusedDirectory(entries []fs.DirEntry) bool {
 	for _, e := range entries {
 		if _, _, ok := parseOffsetName(e.Name()); ok || isLeftover(e.Name()) {

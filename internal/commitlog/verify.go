@@ -11,14 +11,15 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// verifyBytes is the size of each read during verification.
+// verifyBytes is the size of one read.
 const verifyBytes = 1 << 20
 
-// Verify reads the whole log and checks the CRC and order of every batch and the base offset of every segment. This
-// goes further than recovery, which trusts flushed data. The returned error joins one ErrCorrupt per corrupt segment.
-// It is nil if the log is truncated, closed or deleted concurrently. An intact log that is unloaded stays unloaded.
+// Verify reads the whole log and checks the CRC and order of every batch and the start of
+// every segment. Recovery does less, because it trusts flushed data. The error joins an ErrCorrupt for
+// each corrupt segment; it is nil for a log that is truncated, closed or deleted in the meantime. An
+// intact log that is not loaded stays so.
 //
-// After each read, Verify calls pause with the number of bytes verified, and stops if it returns false.
+// After each read it calls pause with the number of bytes; false ends Verify.
 func (l *Log) Verify(pause func(n int) bool) error {
 	if !l.loaded.Load() && l.verifyUnloaded(pause) {
 		return nil
@@ -41,12 +42,12 @@ func (l *Log) Verify(pause func(n int) bool) error {
 		}
 		err := v.segment(s, size, end)
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
-		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+		case errors.Is(err, fs.ErrNotExist): // deleted in the meantime
+		case errors.Is(err, errVerified), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
 			return nil
 		case errors.Is(err, ErrCorrupt):
 			corrupt = append(corrupt, err)
-			v.epoch = 0 // the epoch itself may be corrupt
+			v.epoch = 0 // it may be the corrupt field
 		case err != nil:
 			return errors.Join(append(corrupt, err)...)
 		}
@@ -54,8 +55,8 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	return errors.Join(corrupt...)
 }
 
-// verifyUnloaded verifies the files of a log without loading it, and reports whether Verify is done. It takes no lock,
-// so any error it finds must be confirmed on the loaded log.
+// verifyUnloaded checks the files of a log without loading it, and reports whether Verify can end. It
+// takes no lock, so what it rejects has to be checked again.
 func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 	entries, err := l.readDir()
 	if err != nil {
@@ -80,24 +81,25 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 		err := v.segment(s, s.size.Load(), end)
 		l.closeSegment(s)
 		if err != nil {
-			return errors.Is(err, errVerifyStopped)
+			return errors.Is(err, errVerified)
 		}
 	}
 	return true
 }
 
-// errVerifyStopped ends a verification early.
-var errVerifyStopped = errors.New("verification stopped")
+// errVerified ends a verification early.
+var errVerified = errors.New("verification has ended")
 
-// verification holds the state of a Verify call.
+// verification is the state of a Verify.
 type verification struct {
 	l     *Log
 	pause func(n int) bool
 	buf   []byte
-	epoch int32 // leader epoch of the last batch
+	epoch int32 // of the last batch
 }
 
-// segment verifies the first size bytes of s, whose batches must not extend beyond offset end.
+// segment checks the first size bytes of a segment, whose batches must not reach beyond the
+// offset end.
 func (v *verification) segment(s *segment, size, end int64) error {
 	h, err := v.l.openLog(s)
 	if err != nil {
@@ -108,27 +110,27 @@ func (v *verification) segment(s *segment, size, end int64) error {
 	for pos := int64(0); pos < size; {
 		b, err := v.readAt(h.f, pos, min(want, size-pos))
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return v.l.corrupt(s, pos, next, "file is shorter than expected")
+			return v.l.corrupt(s, pos, next, "the file is shorter than it was")
 		}
 		if err != nil {
 			return v.l.storage("read segment in", err)
 		}
 		n, to, reason := v.run(b, s.base, next)
 		want = verifyBytes
-		if n == 0 && reason == "" { // the batch is larger than the buffer
-			if want = peekBatchSize(b); pos+want > size || want <= int64(len(b)) {
-				reason = "invalid batch header"
+		if n == 0 && reason == "" { // a batch that is larger than the buffer
+			if want = need(b); pos+want > size || want <= int64(len(b)) {
+				reason = "no valid batch follows"
 			}
 		}
 		if reason == "" && to > end {
-			reason = fmt.Sprintf("batch ends at offset %d, beyond the segment's end offset %d", to, end)
+			reason = fmt.Sprintf("a batch reaches up to %d, and %d follows", to, end)
 		}
 		if reason != "" {
 			return v.l.corrupt(s, pos+int64(n), to, reason)
 		}
 		next, pos = to, pos+int64(n)
 		if !v.pause(n) {
-			return errVerifyStopped
+			return errVerified
 		}
 	}
 	return nil
@@ -141,8 +143,8 @@ func (v *verification) readAt(r io.ReaderAt, pos, n int64) ([]byte, error) {
 	return v.buf[:n], vfs.ReadFull(r, v.buf[:n], pos)
 }
 
-// peekBatchSize returns the size of the batch at the beginning of b, 0 if there is none.
-func peekBatchSize(b []byte) int64 {
+// need returns the size of the batch at the beginning of b, 0 if there is none.
+func need(b []byte) int64 {
 	h, err := batch.ParseHeader(b)
 	if err != nil {
 		return 0
@@ -150,21 +152,20 @@ func peekBatchSize(b []byte) int64 {
 	return int64(h.Size())
 }
 
-// run verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
-// why the next batch is invalid, if any.
+// run checks the whole batches in b. It returns their size, the offset after them, and what is
+// wrong with the next batch, or "".
 func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason string) {
 	for len(b)-n >= batch.HeaderSize {
 		h, raw, _, err := batch.Next(b[n:])
 		switch {
-		case err != nil && peekBatchSize(b[n:]) > int64(len(b)-n):
-			return n, next, "" // the batch extends past the buffer
+		case err != nil && need(b[n:]) > int64(len(b)-n):
+			return n, next, "" // the buffer ends inside it
 		case err != nil:
 			return n, next, err.Error()
 		case checkOrder(base, next, &h) != nil:
-			return n, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
-				"%d", h.BaseOffset, h.PartitionLeaderEpoch, next)
+			return n, next, fmt.Sprintf("batch offset %d of leader epoch %d, expected offset %d", h.BaseOffset, h.PartitionLeaderEpoch, next)
 		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < v.epoch:
-			return n, next, fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, v.epoch)
+			return n, next, fmt.Sprintf("leader epoch %d after %d", h.PartitionLeaderEpoch, v.epoch)
 		case !batch.CheckCRC(raw):
 			return n, next, "CRC mismatch"
 		}

@@ -1,24 +1,24 @@
 package config
 
-// topicsKeys configure topic defaults and leader election. Sorted by name.
+// topicsKeys: defaults of new topics and rules of leadership. Sorted by name.
 var topicsKeys = []Def{
 	{Name: "auto.create.topics.enable", Type: Boolean, Default: "true", Importance: High,
-		Doc: "Whether a topic is created automatically when a client first requests it."},
+		Doc: "Whether a topic is created when a client first asks for it."},
 	{Name: "auto.leader.rebalance.enable", Type: Boolean, Default: "true", Importance: High,
-		Doc: "Whether leadership is automatically moved back to the preferred replica."},
+		Doc: "Whether leadership returns to the preferred replica by itself."},
 	{Name: "default.replication.factor", Type: Int, Default: "1", Importance: Medium,
-		Doc: "Default replication factor of new topics."},
+		Doc: "Replicas of a topic created without a factor."},
 	{Name: "delete.topic.enable", Type: Boolean, Default: "true", Importance: High,
 		Doc: "Whether topics may be deleted."},
 	{Name: "leader.imbalance.check.interval.seconds", Type: Long, Default: "300", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High,
-		Doc: "Interval in seconds between checks for partitions that are not led by their preferred replica."},
+		Doc: "Seconds between two checks for leaders that are not the preferred replica."},
 	{Name: "min.insync.replicas", Type: Int, Default: "1", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: High, Update: ClusterWide,
-		Doc: "Minimum number of in-sync replicas required to accept a write with acks=all."},
+		Doc: "Replicas that must be in sync for a write with acks=all to be accepted."},
 	{Name: "num.partitions", Type: Int, Default: "1", Rule: Rule{Kind: AtLeast, Min: 1}, Importance: Medium,
-		Doc: "Default number of partitions of new topics."},
+		Doc: "Partitions of a topic created without a count."},
 	{Name: "unclean.leader.election.enable", Type: Boolean, Default: "false", Importance: High, Update: ClusterWide,
-		Doc: "Whether a replica outside the ISR may be elected leader as a last resort. This can lose data."},
+		Doc: "Whether a replica outside the ISR may lead when nothing else is left, losing data."},
 	{Name: "unclean.leader.election.interval.ms", Type: Long, Default: "300000", Rule: Rule{Kind: AtLeast, Min: 1},
 		Importance: Medium, Internal: true,
-		Doc: "Interval in milliseconds at which the controller checks for partitions that need an unclean leader election."},
+		Doc: "Milliseconds between the controller's searches for partitions that need an unclean election."},
 }

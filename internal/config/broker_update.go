@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// ValidateBroker validates the complete dynamic configuration of one broker or, if perBroker is false, the cluster-wide
-// defaults. Unknown names are accepted, as in Kafka. The error code is INVALID_REQUEST.
+// ValidateBroker checks dynamic broker configs: all of one broker, or with
+// perBroker false the cluster's defaults. Names that nobody knows are stored,
+// as Kafka does. Code: INVALID_REQUEST.
 //
-// Each value is validated in isolation; Effective.CheckRules checks constraints between keys.
+// It looks at each value by itself; Effective.CheckRules compares them.
 func ValidateBroker(configs map[string]string, perBroker bool) error {
 	if err := checkUpdatable(configs); err != nil {
 		return err
@@ -37,11 +38,11 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 	if len(onlyOne) > 0 {
 		return invalid("Cannot update these configs at default cluster level, broker id must be specified: [", strings.Join(onlyOne, ", "), "]")
 	}
-	return checkStartupOnly(configs)
+	return checkReadAtStart(configs)
 }
 
-// checkStartupOnly rejects keys that Kafka can update dynamically but brolga reads only at startup.
-func checkStartupOnly(configs map[string]string) error {
+// checkReadAtStart refuses what Kafka changes while it runs and brolga does not.
+func checkReadAtStart(configs map[string]string) error {
 	for _, name := range []string{"config.providers", "listeners", "listener.security.protocol.map", "num.recovery.threads.per.data.dir"} {
 		if _, ok := configs[name]; ok {
 			return invalid(name, " is read when the broker starts: change it in the broker's configuration file and restart the broker.")
@@ -50,7 +51,7 @@ func checkStartupOnly(configs map[string]string) error {
 	return nil
 }
 
-// checkUpdatable rejects read-only keys, and keys that lack a required listener prefix.
+// checkUpdatable refuses keys that only a restart changes.
 func checkUpdatable(configs map[string]string) error {
 	var fixed, needPrefix []string
 	for _, name := range sortedKeys(configs) {
@@ -74,8 +75,8 @@ func checkUpdatable(configs map[string]string) error {
 	return nil
 }
 
-// needsListener reports whether a key can be updated only with a listener prefix. This applies to TLS key stores and
-// trust stores.
+// needsListener reports whether a key can be changed only with the prefix of a
+// listener: keys and trust of TLS.
 func needsListener(name string) bool {
 	return name == "ssl.key.password" || strings.HasPrefix(name, "ssl.keystore.") || strings.HasPrefix(name, "ssl.truststore.")
 }
@@ -104,8 +105,8 @@ func checkListenerSecurity(configs map[string]string) error {
 }
 
 // CheckStoredSecurity returns an error if a stored dynamic config sets a security key of one of the node's listeners to
-// a value that differs from the file. Earlier releases applied such configs, and this one does not, so starting could
-// disable client authentication or restore an old password. A per-broker value overrides the cluster's.
+// another value than the file does. Earlier releases applied such configs, and this one does not, so starting could turn
+// off client authentication or bring back an old password. A per-broker value overrides the cluster's.
 func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) error {
 	stored := map[string]string{}
 	maps.Copy(stored, cluster)
@@ -121,7 +122,7 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 	return nil
 }
 
-// checkDynamicValue performs the checks that apply only to dynamic values.
+// checkDynamicValue makes the checks that a file is spared.
 func checkDynamicValue(d Def, value, given string) error {
 	if d.Type == List && d.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
 		return invalid("Configuration '", d.Name, "' values must not be duplicated.")
@@ -141,8 +142,8 @@ func checkDynamicValue(d Def, value, given string) error {
 	return checkClass(d, value)
 }
 
-// CheckRules validates the effective configuration against the constraints of a static configuration and against those
-// that Kafka applies only to updates. before is the configuration before the update.
+// CheckRules reports whether what is in force keeps the rules that hold for a file,
+// and those that Kafka has for changes only. before is what was in force until now.
 func (e Effective) CheckRules(before Effective) error {
 	if err := cmp.Or(checkListenerSecurity(e.Cluster), checkListenerSecurity(e.PerBroker)); err != nil {
 		return err
@@ -157,7 +158,7 @@ func (e Effective) CheckRules(before Effective) error {
 	return merged.checkPools(before.merged())
 }
 
-// merged returns a Static that combines the static and dynamic values.
+// merged is the configuration as a file would have to say it.
 func (e Effective) merged() *Static {
 	merged := *e.Static
 	merged.set = e.Static.Set()
@@ -174,8 +175,8 @@ func (e Effective) merged() *Static {
 	return &merged
 }
 
-// checkLocalRetention checks that local retention does not exceed total retention, and that the remote copy lag does
-// not exceed local retention.
+// checkLocalRetention wants no more kept on the disk than in all, and no more held
+// back from the remote storage than kept on the disk.
 func (s *Static) checkLocalRetention() error {
 	t := ResolveTopic(nil, s.Lookup)
 	for _, r := range []struct {
@@ -205,15 +206,15 @@ func (s *Static) checkLocalRetention() error {
 	return nil
 }
 
-// threadPoolKeys lists the thread pool sizes, which a single update may at most double or halve.
-var threadPoolKeys = []string{
+// pools are the numbers of threads that change by a factor of two at most at a time.
+var pools = []string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
 	"remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
 func (s *Static) checkPools(before *Static) error {
-	for _, name := range threadPoolKeys {
+	for _, name := range pools {
 		now, was := s.Long(name), before.Long(name)
 		change := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
 		switch {
@@ -226,19 +227,19 @@ func (s *Static) checkPools(before *Static) error {
 	return nil
 }
 
-// Ignored describes a dynamic config that is stored but not applied.
+// Ignored is a dynamic config that is stored and not in force.
 type Ignored struct {
-	Name, Value string // Value is empty for sensitive keys
-	PerBroker   bool   // stored for one broker, not cluster-wide
+	Name, Value string // the value is empty if it is secret
+	PerBroker   bool   // stored for one broker, not for all
 	Why         error
 }
 
-// InForce returns the effective configuration of a broker, omitting stored values that are invalid or violate a
-// constraint. Earlier releases accepted such values, and applying them could lose data. An omitted value falls back to
-// the next level of precedence.
+// InForce returns the configuration of a broker without the stored values that are
+// not valid or break a rule: earlier releases let them pass, and to follow them may
+// cost data. For what is left out, the next level counts.
 func InForce(static *Static, cluster, perBroker map[string]string) (Effective, []Ignored) {
 	whole := Effective{Static: static, Cluster: cluster, PerBroker: perBroker}
-	if whole.validateStored() == nil {
+	if whole.unchecked() == nil {
 		return whole, nil
 	}
 	type entry struct {
@@ -260,13 +261,13 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 		return cluster, good.Cluster
 	}
 	why := map[entry]error{}
-	// Repeat until nothing changes, because a value may be valid only together with a later one.
+	// A value may need another one that comes later.
 	for before := -1; before != len(rest); {
 		before = len(rest)
 		rest = slices.DeleteFunc(rest, func(e entry) bool {
 			from, to := place(e)
 			to[e.name] = from[e.name]
-			if why[e] = good.validateStored(); why[e] != nil {
+			if why[e] = good.unchecked(); why[e] != nil {
 				delete(to, e.name)
 			}
 			return why[e] == nil
@@ -276,7 +277,7 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 	for _, e := range rest {
 		from, _ := place(e)
 		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Why: why[e]}
-		if _, _, base := SplitListenerPrefix(e.name); isSensitive(base) {
+		if _, _, base := SplitListenerPrefix(e.name); secret(base) {
 			i.Value = ""
 		}
 		ignored = append(ignored, i)
@@ -284,16 +285,16 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 	return good, ignored
 }
 
-func isSensitive(name string) bool {
+func secret(name string) bool {
 	d, ok := Broker(name)
 	return !ok || d.Sensitive()
 }
 
-// validateStored returns an error for a stored value that validation should have rejected. It skips the limit on resizing
-// thread pools, which applies only at the time of an update.
-func (e Effective) validateStored() error {
+// unchecked finds what a check should have refused. Changes by more than a factor
+// of two are over by now.
+func (e Effective) unchecked() error {
 	for _, level := range e.dynamic() {
-		if err := checkStartupOnly(level.configs); err != nil {
+		if err := checkReadAtStart(level.configs); err != nil {
 			return err
 		}
 		if err := checkListenerSecurity(level.configs); err != nil {

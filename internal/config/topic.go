@@ -16,8 +16,9 @@ func (s *Static) Lookup(name string) (string, bool) {
 	return v, ok
 }
 
-// TopicSettings holds all settings of a topic. Times are in milliseconds, sizes in bytes. As in Kafka, -1 stands for no
-// limit; -2 in the Local… fields stands for the total retention.
+// TopicSettings holds all settings of a topic. Times are in milliseconds, sizes in bytes. As
+// in Kafka, -1 stands for no limit; -2 in the Local… fields stands for the value of the whole
+// retention.
 type TopicSettings struct {
 	Delete, Compact bool // cleanup.policy
 
@@ -88,8 +89,9 @@ func inMilliseconds(name, value string) string {
 	return strconv.FormatInt(n*factor, 10)
 }
 
-// ResolveTopic returns the settings of a topic with these overrides on a broker with that configuration. Invalid stored
-// values, which only a damaged or foreign log contains, are treated as unset.
+// ResolveTopic returns the settings of a topic with these overrides on a broker with that
+// configuration. Invalid stored values, which only a damaged or foreign log contains, count as
+// not set.
 func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 	r := resolver{overrides, broker}
 	policy := r.list("cleanup.policy")
@@ -135,7 +137,8 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 	}
 }
 
-// ElectionSettings resolves only the two topic settings that affect leader election. It is cheaper than ResolveTopic.
+// ElectionSettings returns two of a topic's settings, for callers that need them for many
+// topics.
 func ElectionSettings(overrides map[string]string, broker Lookup) (minInsyncReplicas int, unclean bool) {
 	r := resolver{overrides, broker}
 	return int(r.long("min.insync.replicas")), r.bool("unclean.leader.election.enable")

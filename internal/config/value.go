@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// Parse checks a value and returns it in canonical form, as DescribeConfigs shows it: trimmed, numbers without a plus
-// sign, booleans in lower case, lists without spaces and duplicates. The error is an *InvalidError.
+// Parse checks a value and returns it in canonical form, as DescribeConfigs shows it: trimmed,
+// numbers without a plus sign, booleans in lower case, lists without spaces and duplicates.
+// The error is an *InvalidError.
 //
-// Class names are not checked: the user of the key decides which Java classes it supports.
+// Class names are not checked: whoever uses the key decides which Java classes it supports.
 func (d Def) Parse(value string) (string, error) {
 	switch d.Type {
 	case Boolean:
@@ -21,7 +22,7 @@ func (d Def) Parse(value string) (string, error) {
 	case List:
 		items := SplitList(value)
 		if d.Rule.Kind != ThrottledReplicas {
-			items = withoutDuplicates(items)
+			items = withoutRepetitions(items)
 		}
 		return strings.Join(items, ","), d.Rule.checkList(d.Name, items)
 	case Password:
@@ -108,8 +109,8 @@ func SplitList(value string) []string {
 	return items
 }
 
-// withoutDuplicates removes duplicates, as Kafka 4.2 and later do.
-func withoutDuplicates(items []string) []string {
+// withoutRepetitions removes duplicates, as Kafka 4.2 and later do.
+func withoutRepetitions(items []string) []string {
 	kept := items[:0]
 	for _, s := range items {
 		if !contains(kept, s) {

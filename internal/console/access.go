@@ -56,6 +56,9 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 			a.relevant = append(a.relevant, acl)
 		}
 	}
+	if !answer.Complete && k.Login != nil && !a.host.IsValid() && k.authorizedOperations(c, a.resource, a.name).allows(a.operation) {
+		a.confirmed = auth.User(k.Login.User)
+	}
 	answer.Verdicts = a.verdicts()
 	return answer, nil
 }
@@ -67,6 +70,10 @@ type accessQuestion struct {
 	operation auth.Operation
 	only      auth.Principal // if set, the others are left out
 	host      netip.Addr     // if valid, all requests come from there
+
+	// confirmed is the current user if the brokers report that it is authorized. This identifies a super
+	// user when super.users is unknown.
+	confirmed auth.Principal
 
 	settings auth.Authorizer
 	index    *auth.Index
@@ -80,6 +87,9 @@ func (a *accessQuestion) verdicts() []view.AccessVerdict {
 	who := []auth.Principal{a.only}
 	if a.only.Name == "" {
 		who = slices.Clone(a.settings.Super)
+		if a.confirmed.Name != "" {
+			who = append(who, a.confirmed)
+		}
 		var others []auth.Principal
 		for _, acl := range a.relevant {
 			p, err := auth.ParsePrincipal(acl.Principal)
@@ -133,6 +143,15 @@ func (a *accessQuestion) of(p auth.Principal) []view.AccessVerdict {
 	return all
 }
 
+// hasHostRules reports whether an ACL allows the confirmed user from specific hosts, which may be why the
+// brokers authorize it.
+func (a *accessQuestion) hasHostRules() bool {
+	return slices.ContainsFunc(a.relevant, func(acl auth.ACL) bool {
+		return acl.Host != auth.Wildcard && acl.Permission == auth.Allow &&
+			(acl.Principal == a.confirmed.String() || acl.Principal == everybodyElse.String())
+	})
+}
+
 // parseRange parses an address or a range of an ACL.
 func parseRange(host string) (netip.Prefix, error) {
 	if addr, err := netip.ParseAddr(host); err == nil {
@@ -180,6 +199,9 @@ func (a *accessQuestion) decide(p auth.Principal, from netip.Addr, host string) 
 	switch {
 	case a.settings.IsSuper(p):
 		v.By, v.Sentence = view.BySuperUser, "super.users names it: it may do everything."
+	case !found.Allowed && !from.IsValid() && a.confirmed.Name != "" && p.Is(a.confirmed) && !a.hasHostRules():
+		v.Allowed, v.By = true, view.BySuperUser
+		v.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
 	case found.By != nil:
 		rule, _ := showACL(*found.By)
 		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "An ACL decides: "+aclSentence(*found.By)+"."

@@ -108,6 +108,7 @@ func (c *call) respondError(err error) {
 // explainError describes an error for the user. If it is unexpected, the cause is only logged.
 func (c *call) explainError(err error) (*failure.Error, view.Problem) {
 	f, ok := failure.Explain(err)
+	f = c.nameMissingACL(f)
 	p := f.Problem()
 	if !ok {
 		p.ID = newToken(6)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -33,6 +34,9 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	}
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
 		return view.Produced{}, failure.Invalid("partition", fmt.Sprintf("%s has the partitions 0 to %d.", to.Name, len(to.Partitions)-1))
+	}
+	if err := k.checkTopic(c, auth.Write, to.Name); err != nil {
+		return view.Produced{}, err
 	}
 	var records []*kgo.Record
 	var options sampler.ProducerOptions // like the first message, because the topic may only accept this compression
@@ -74,7 +78,7 @@ func resendCommand(k *cluster, from, to string, ref view.RecordRef) string {
 // copyMessages copies the messages found by a query to another topic, in order and at a
 // limited rate. It reports its progress.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
-	p, err := c.planQuery(in.MessageQuery)
+	p, err := c.planStrictQuery(in.MessageQuery)
 	if err != nil {
 		return err
 	}
@@ -121,7 +125,7 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*sampler.Topic, erro
 	case in.PerSecond < 0:
 		return nil, failure.Invalid("perSecond", "At least 0.")
 	}
-	return to, nil
+	return to, p.k.checkTopic(c, auth.Write, to.Name)
 }
 
 // copyJob is a copy in progress.

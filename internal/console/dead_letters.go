@@ -21,7 +21,7 @@ func (t *routeTable) deadLetters() {
 }
 
 func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, error) {
-	p, err := c.planQuery(view.MessageQuery{Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor})
+	p, err := c.planQuery(view.MessageQuery{Position: view.PositionNewest, Search: q.Search, Cursor: q.Cursor, Deserializers: q.Deserializers})
 	if err != nil {
 		return view.DeadLetterPage{}, err
 	}
@@ -44,7 +44,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 		if len(page.Letters) == limit {
 			return errStopScan
 		}
-		page.Letters = append(page.Letters, deadLetter(r, memory))
+		page.Letters = append(page.Letters, deadLetter(r, p.decoder, memory))
 		return c.memory.add(int64(min(recordBytes(r), 20<<10))) // a letter has a stack trace
 	})
 	if err != nil {
@@ -56,9 +56,10 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 	return page, nil
 }
 
-func deadLetter(r *kgo.Record, memory *redriveMemory) view.DeadLetter {
+func deadLetter(r *kgo.Record, d recordDecoder, memory *redriveMemory) view.DeadLetter {
 	v := view.DeadLetter{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
-		Key: payload(r.Key, previewBytes), Value: payload(r.Value, previewBytes), SentBack: memory.has(r.Partition, r.Offset)}
+		Key: payload(d.key.decode(r.Key), previewBytes), Value: payload(d.value.decode(r.Value), previewBytes),
+		SentBack: memory.has(r.Partition, r.Offset)}
 	if o := deadletter.Of(r.Headers); o != nil {
 		text := func(s string, most int) string { return strings.ToValidUTF8(wording.Clip(s, most), "\uFFFD") }
 		v.Origin = &view.Origin{By: view.OriginKind(o.By), Topic: text(o.Topic, 249), Partition: o.Partition,

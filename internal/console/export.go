@@ -4,23 +4,34 @@ import (
 	"encoding/base64"
 	"encoding/csv"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// exportedRecord is a line of an NDJSON export. It can be imported as a request to produce.
+// exportedRecord is a line of an NDJSON export. A part that names a deserializer contains the decoded
+// text. All other parts contain their raw bytes in Encoding.
 type exportedRecord struct {
-	Partition int32            `json:"partition"`
-	Offset    view.Int64       `json:"offset"`
-	Timestamp view.Int64       `json:"timestamp"`
-	Key       *string          `json:"key"`
-	Value     *string          `json:"value"`
-	Encoding  view.Encoding    `json:"encoding,omitempty"`
-	Headers   []view.NewHeader `json:"headers"`
+	Partition         int32            `json:"partition"`
+	Offset            view.Int64       `json:"offset"`
+	Timestamp         view.Int64       `json:"timestamp"`
+	Key               *string          `json:"key"`
+	Value             *string          `json:"value"`
+	KeyDeserializer   string           `json:"keyDeserializer,omitempty"`
+	ValueDeserializer string           `json:"valueDeserializer,omitempty"`
+	Encoding          view.Encoding    `json:"encoding,omitempty"`
+	Headers           []exportedHeader `json:"headers"`
+}
+
+type exportedHeader struct {
+	Name         string  `json:"name"`
+	Value        *string `json:"value"`
+	Deserializer string  `json:"deserializer,omitempty"`
 }
 
 // exportMessages writes all messages found by a query, without truncating them.
@@ -29,27 +40,39 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	if err != nil {
 		return err
 	}
-	name, kind := p.topic.Name+".ndjson", "application/x-ndjson; charset=utf-8"
+	p.strict = true // once the headers are sent, the file cannot be marked as partial
+	name := p.topic.Name
+	if len(p.unavailable) > 0 {
+		name += "-partial"
+		c.w.Header().Set("Brolga-Warning", p.unavailable.view().Warning)
+	}
+	extension, kind := ".ndjson", "application/x-ndjson; charset=utf-8"
 	if q.Format == "csv" {
-		name, kind = p.topic.Name+".csv", "text/csv; charset=utf-8"
+		extension, kind = ".csv", "text/csv; charset=utf-8"
 	}
 	c.w.Header().Set("Content-Type", kind)
-	c.w.Header().Set("Content-Disposition", attachment(name))
+	c.w.Header().Set("Content-Disposition", attachment(name+extension))
 	out := &exporter{control: http.NewResponseController(c.w), w: c.w, table: csv.NewWriter(c.w), csv: q.Format == "csv"}
 	if out.csv {
-		_ = out.table.Write([]string{"partition", "offset", "timestamp", "key", "value", "headers", "encoding"})
+		_ = out.table.Write([]string{
+			"partition", "offset", "timestamp", "key", "value", "headers", "encoding", "keyDeserializer", "valueDeserializer",
+		})
 	}
 	s := p.scan(longBudget)
 	err = s.run(c, func(r *kgo.Record) error {
 		if q.Limit > 0 && out.written == q.Limit {
 			return errStopScan
 		}
-		encoded := escapedFactor * int64(recordBytes(r)+16*len(r.Headers))
+		decoded := rawRecord(r)
+		if !q.Raw {
+			decoded = p.decoder.decode(r)
+		}
+		encoded := escapedFactor * int64(decoded.size()+16*len(r.Headers))
 		if err := c.memory.add(encoded); err != nil {
 			return err
 		}
 		defer c.memory.release(encoded)
-		return out.write(r)
+		return out.write(decoded)
 	})
 	out.table.Flush()
 	if err != nil {
@@ -71,14 +94,15 @@ type exporter struct {
 	line    exportedRecord
 }
 
-func (e *exporter) write(r *kgo.Record) error {
+func (e *exporter) write(d decodedRecord) error {
+	r := d.record
 	if e.written%256 == 0 {
 		if err := e.control.SetWriteDeadline(time.Now().Add(responseTimeout)); err != nil {
 			return err
 		}
 	}
 	e.written++
-	e.line = exportLine(r)
+	e.line = exportLine(d)
 	if !e.csv {
 		b, err := encode(e.line)
 		if err != nil {
@@ -96,7 +120,8 @@ func (e *exporter) write(r *kgo.Record) error {
 		headers = string(b)
 	}
 	return e.table.Write([]string{strconv.Itoa(int(r.Partition)), strconv.FormatInt(r.Offset, 10),
-		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding)})
+		r.Timestamp.UTC().Format("2006-01-02T15:04:05.000Z"), cell(e.line.Key), cell(e.line.Value), safeCell(headers), string(e.line.Encoding),
+		e.line.KeyDeserializer, e.line.ValueDeserializer})
 }
 
 func cell(s *string) string {
@@ -106,25 +131,31 @@ func cell(s *string) string {
 	return safeCell(*s)
 }
 
-// exportLine writes all parts as text if that is possible, otherwise all in base64.
-func exportLine(r *kgo.Record) exportedRecord {
+// exportLine writes the parts that were not decoded as text if all of them are UTF-8, otherwise in base64.
+func exportLine(d decodedRecord) exportedRecord {
+	r := d.record
 	l := exportedRecord{Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli())}
-	write := func(b []byte) string { return string(b) }
-	if !isText(r) {
+	isBinary := func(p decodedPart) bool { return !utf8.Valid(p.Text) }
+	if isBinary(d.key) || isBinary(d.value) || slices.ContainsFunc(d.headers, isBinary) {
 		l.Encoding = view.EncodingBase64
-		write = base64.StdEncoding.EncodeToString
 	}
-	part := func(b []byte) *string {
-		if b == nil {
-			return nil
+	export := func(p decodedPart) (text *string, deserializer string) {
+		switch {
+		case p.raw == nil:
+			return nil, ""
+		case p.converted():
+			return new(string(p.Text)), p.Format
+		case l.Encoding == view.EncodingBase64:
+			return new(base64.StdEncoding.EncodeToString(p.raw)), ""
 		}
-		s := write(b)
-		return &s
+		return new(string(p.raw)), ""
 	}
-	l.Key, l.Value = part(r.Key), part(r.Value)
-	l.Headers = []view.NewHeader{}
-	for _, h := range r.Headers {
-		l.Headers = append(l.Headers, view.NewHeader{Name: validUTF8(h.Key), Value: part(h.Value)})
+	l.Key, l.KeyDeserializer = export(d.key)
+	l.Value, l.ValueDeserializer = export(d.value)
+	l.Headers = make([]exportedHeader, len(r.Headers))
+	for i, h := range r.Headers {
+		l.Headers[i].Name = validUTF8(h.Key)
+		l.Headers[i].Value, l.Headers[i].Deserializer = export(d.headers[i])
 	}
 	return l
 }

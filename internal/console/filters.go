@@ -59,6 +59,9 @@ func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	filterRecord(r, &record)
-	return &record, nil
+	decoder, err := newRecordDecoder(in.Deserializers)
+	if err != nil {
+		return nil, err
+	}
+	return decoder.decode(r).forFilter(), nil
 }

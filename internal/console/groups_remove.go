@@ -64,8 +64,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 	for _, name := range names {
 		item := view.ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
-			_, p := c.explainError(problems[name])
-			item.Problem = p.Message
+			item.Problem = c.itemProblem(name, problems[name])
 		}
 		result.Results = append(result.Results, item)
 	}

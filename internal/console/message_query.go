@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -24,15 +25,22 @@ type queryPlan struct {
 	filter *filter.Program
 	fields []filter.Field
 	query  view.MessageQuery
+
+	decoder     recordDecoder
+	unavailable unavailable // selected partitions that are not read
+	strict      bool        // fail instead of skipping a partition
 }
 
-// planQuery determines where a query starts and ends in each partition.
+// planQuery determines where a query starts and ends in each available partition.
 func (c *call) planQuery(q view.MessageQuery) (*queryPlan, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
 		return nil, err
 	}
 	p := &queryPlan{k: k, topic: t, query: q}
+	if p.decoder, err = newRecordDecoder(q.Deserializers); err != nil {
+		return nil, err
+	}
 	if p.filter, err = compile(q.Filter, q.Search); err != nil {
 		return nil, err
 	}
@@ -47,14 +55,30 @@ func (c *call) planQuery(q view.MessageQuery) (*queryPlan, error) {
 	if q.Isolation == view.ReadCommitted {
 		isolation = 1
 	}
-	if p.bounds, err = k.TopicBounds(c, t.Name, partitions, isolation); err != nil {
+	if p.bounds, p.unavailable, err = k.availableBounds(c, t, partitions, isolation); err != nil {
 		return nil, err
 	}
 	if q.Cursor != "" {
 		p.cursor, err = decodeCursor(q.Cursor)
+		for number := range p.bounds {
+			if _, ok := p.cursor.At[number]; !ok {
+				p.unavailable[number] = errMissedFirstPage
+			}
+		}
 		return p, err
 	}
 	return p, c.setOffsets(p)
+}
+
+// planStrictQuery is planQuery for operations that write what they read, and therefore must not
+// skip a partition.
+func (c *call) planStrictQuery(q view.MessageQuery) (*queryPlan, error) {
+	p, err := c.planQuery(q)
+	if err != nil {
+		return nil, err
+	}
+	p.strict = true
+	return p, p.unavailable.err(p.topic.Name)
 }
 
 // maxFields is the maximum number of fields shown for a message.
@@ -80,18 +104,18 @@ func compileFields(names []string) ([]filter.Field, error) {
 // message returns a record for a list: its first bytes, the requested fields and, if the text
 // that was searched for is further behind, its surroundings.
 func (p *queryPlan) message(r *kgo.Record) view.Message {
-	m := message(r, previewBytes)
+	decoded := p.decoder.decode(r)
+	m := message(decoded, previewBytes)
 	if p.query.Search != "" {
 		lower := strings.ToLower(p.query.Search)
-		m.Key.Hit, m.Value.Hit = surroundings(r.Key, lower, m.Key), surroundings(r.Value, lower, m.Value)
+		m.Key.Hit, m.Value.Hit = surroundings(decoded.key.Text, lower, m.Key), surroundings(decoded.value.Text, lower, m.Value)
 	}
 	if len(p.fields) == 0 {
 		return m
 	}
-	var seen filter.Record
-	filterRecord(r, &seen)
+	seen := decoded.forFilter()
 	for _, f := range p.fields {
-		text, ok := f.Text(&seen)
+		text, ok := f.Text(seen)
 		if text = strings.ToValidUTF8(wording.Clip(text, previewBytes), "\uFFFD"); ok {
 			m.Fields = append(m.Fields, &text)
 		} else {
@@ -105,11 +129,12 @@ func (p *queryPlan) message(r *kgo.Record) view.Message {
 // occur.
 func surroundings(b []byte, lower string, shown view.Payload) string {
 	const before, behind = 40, 120
-	if !shown.Truncated || shown.Encoding != view.EncodingText {
+	visible := cmp.Or(shown.Text, shown.Data)
+	if shown.Format == view.KindBinary || len(visible) == len(b) {
 		return ""
 	}
 	i := filter.IndexFold(b, lower)
-	if i < 0 || i+len(lower) <= len(shown.Data) {
+	if i < 0 || i+len(lower) <= len(visible) {
 		return ""
 	}
 	return strings.ToValidUTF8(string(b[max(0, i-before):min(len(b), i+len(lower)+behind)]), "")
@@ -170,6 +195,11 @@ func (c *call) setOffsets(p *queryPlan) error {
 			p.cursor.At[number] = min(max(b.Start, int64(*q.Offset)), b.End)
 		case q.Position == view.PositionTime:
 			l := times[at]
+			if l.Err != nil && isUnavailable(l.Err) && len(p.bounds) > 1 {
+				p.unavailable[number] = l.Err
+				delete(p.bounds, number)
+				continue
+			}
 			if l.Err != nil {
 				return failure.OfPartition(p.topic.Name, number, l.Err)
 			}
@@ -196,9 +226,12 @@ func (c *call) offsetsForTime(p *queryPlan, timestamp int64) map[sampler.TopicPa
 // scan creates a scan for a plan.
 func (p *queryPlan) scan(budget scanBudget) *scan {
 	s := &scan{forward: p.cursor.Forward, filter: p.filter, budget: budget, now: p.k.Now,
+		decoder: p.decoder, unavailable: unavailable{}, strict: p.strict,
 		fetch: &sampler.Fetcher{
 			Cluster: p.k.Cluster, Topic: p.topic, Committed: p.query.Isolation == view.ReadCommitted, Control: p.query.Control, MaxBytes: 256 << 10,
 		}}
+	maps.Copy(s.unavailable, p.unavailable)
+	s.progress.Unavailable = s.unavailable.view()
 	if p.filter != nil || budget == longBudget {
 		s.fetch.MaxBytes = 1 << 20
 	}

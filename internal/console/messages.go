@@ -134,6 +134,10 @@ const (
 )
 
 func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
+	decoder, err := newRecordDecoder(q.Deserializers)
+	if err != nil {
+		return view.Message{}, err
+	}
 	r, err := c.findMessage()
 	if err != nil {
 		return view.Message{}, err
@@ -143,10 +147,11 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 		n = fullBytes
 	}
 	n = min(n, maxFullBytes)
-	if err := c.memory.add(escapedFactor * int64(min(recordBytes(r), 4*n))); err != nil {
+	decoded := decoder.decode(r)
+	if err := c.memory.add(escapedFactor * int64(min(decoded.size(), 4*n))); err != nil {
 		return view.Message{}, err
 	}
-	m := message(r, n)
+	m := message(decoded, n)
 	if k, _, t, err := c.findTopic(); err == nil {
 		m.Outcome = newOutcomes(&queryPlan{k: k, topic: t}).outcome(c, r)
 	}

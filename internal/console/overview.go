@@ -38,9 +38,10 @@ func (c *call) overview() (view.Overview, error) {
 	slices.SortStableFunc(v.TopTopics, func(a, b view.TopicRate) int { return cmp.Compare(b.In, a.In) })
 	v.TopTopics = v.TopTopics[:min(top, len(v.TopTopics))]
 	if d != nil {
-		v.Bytes = 0
 		for id := range d.Brokers {
-			v.Bytes += view.Int64(max(0, d.BrokerBytes(id)))
+			if n := d.BrokerBytes(id); n >= 0 {
+				v.Bytes = max(0, v.Bytes) + view.Int64(n)
+			}
 		}
 	}
 	if g != nil {

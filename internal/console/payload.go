@@ -8,32 +8,42 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/brolga-io/brolga/internal/console/filter"
+	"github.com/brolga-io/brolga/internal/console/serde"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// payload returns at most n bytes for display.
-func payload(b []byte, n int) view.Payload {
+// payload returns at most n bytes of the raw data and of the decoded text, for display.
+func payload(part decodedPart, n int) view.Payload {
+	b := part.raw
 	p := view.Payload{Null: b == nil, Size: len(b), Encoding: view.EncodingText, Format: view.KindEmpty}
 	if len(b) == 0 {
 		return p
 	}
-	shown := b
-	if len(b) > n {
-		p.Truncated = true
-		shown = trimPartialRune(b[:n])
+	p.Format, p.Deserializer = view.KindBinary, view.Deserializer(part.Format)
+	if part.err != nil {
+		p.Error = "Failed to decode as " + part.err.Error()
 	}
-	p.Format = guessFormat(b)
-	if p.Format == view.KindBinary {
-		p.Encoding, p.Data = view.EncodingBase64, base64.StdEncoding.EncodeToString(shown)
+	shown := truncate(b, n)
+	p.Truncated = len(shown) < len(b)
+	if part.Format == serde.String || serde.IsText(b) {
+		p.Format, p.Data = textKind(b), string(shown)
 	} else {
-		p.Data = string(shown)
+		p.Encoding, p.Data = view.EncodingBase64, base64.StdEncoding.EncodeToString(shown)
 	}
-	p.Number = bigEndian(b)
+	if part.converted() {
+		p.Format, p.Text = textKind(part.Text), string(truncate(part.Text, n))
+		p.TextTruncated = len(p.Text) < len(part.Text)
+	}
 	return p
+}
+
+func truncate(b []byte, n int) []byte {
+	if len(b) <= n {
+		return b
+	}
+	return trimPartialRune(b[:n])
 }
 
 // trimPartialRune removes an incomplete character at the end.
@@ -49,65 +59,33 @@ func trimPartialRune(b []byte) []byte {
 	return b
 }
 
-// guessFormat guesses the format from the first megabyte.
-func guessFormat(b []byte) view.PayloadKind {
+// textKind distinguishes JSON from other text. Above one megabyte it checks only the first byte.
+func textKind(b []byte) view.PayloadKind {
 	const enough = 1 << 20
-	long := len(b) > enough
-	if long {
-		b = trimPartialRune(b[:enough])
-	}
-	if !utf8.Valid(b) {
-		return view.KindBinary
-	}
-	controls := 0
-	for _, c := range b {
-		if c < 0x20 && c != '\n' && c != '\r' && c != '\t' && c != 0x1b {
-			controls++
-		}
-	}
-	switch {
-	case controls > 0:
-		return view.KindBinary
-	case long && (b[0] == '{' || b[0] == '['), filter.LooksLikeJSON(b):
+	if len(b) > enough && (b[0] == '{' || b[0] == '[') || len(b) <= enough && filter.LooksLikeJSON(b) {
 		return view.KindJSON
 	}
 	return view.KindText
 }
 
-// bigEndian decodes a number of 4 or 8 bytes as written by Java's serializers. Bytes that are
-// readable text do not count.
-func bigEndian(b []byte) string {
-	printable := true
-	for _, c := range b {
-		printable = printable && c >= 0x20 && c < 0x7f
-	}
-	switch {
-	case printable:
-	case len(b) == 4:
-		return strconv.FormatInt(int64(int32(binary.BigEndian.Uint32(b))), 10)
-	case len(b) == 8:
-		return strconv.FormatInt(int64(binary.BigEndian.Uint64(b)), 10)
-	}
-	return ""
-}
-
 // message returns a record with at most n bytes of its key, its value and each header.
 // Headers are left out when they exceed a total size.
-func message(r *kgo.Record, n int) view.Message {
+func message(d decodedRecord, n int) view.Message {
+	r := d.record
 	m := view.Message{
 		Partition: r.Partition, Offset: view.Int64(r.Offset), Timestamp: view.Int64(r.Timestamp.UnixMilli()),
-		LogAppendTime: r.Attrs.TimestampType() == 1, Key: payload(r.Key, n), Value: payload(r.Value, n),
+		LogAppendTime: r.Attrs.TimestampType() == 1, Key: payload(d.key, n), Value: payload(d.value, n),
 		Compression: codecName(r.Attrs.CompressionType()), LeaderEpoch: r.LeaderEpoch,
 		ProducerID: view.Int64(r.ProducerID), ProducerEpoch: int32(r.ProducerEpoch), Transactional: r.Attrs.IsTransactional(),
 	}
 	const headerOverhead, minHeaderBytes = 128, 8 << 10
 	left := max(n, minHeaderBytes)
-	for _, h := range r.Headers {
+	for i, h := range r.Headers {
 		if left <= 0 {
 			break
 		}
 		name := strings.Clone(wording.Clip(h.Key, max(n, previewBytes)))
-		m.Headers = append(m.Headers, view.Header{Name: validUTF8(name), Value: payload(h.Value, n)})
+		m.Headers = append(m.Headers, view.Header{Name: validUTF8(name), Value: payload(d.headers[i], n)})
 		left -= headerOverhead + min(len(h.Key), n) + min(len(h.Value), n)
 	}
 	if r.Attrs.IsControl() {
@@ -150,35 +128,12 @@ func markerName(key []byte) string {
 	return "other"
 }
 
-// record returns a record for the filter.
-func filterRecord(r *kgo.Record, into *filter.Record) {
-	into.Topic, into.Partition, into.Offset = r.Topic, r.Partition, r.Offset
-	into.Timestamp, into.Key, into.Value = r.Timestamp.UnixMilli(), r.Key, r.Value
-	into.Headers = into.Headers[:0]
-	for _, h := range r.Headers {
-		into.Headers = append(into.Headers, filter.Header{Name: h.Key, Value: h.Value})
-	}
-}
-
-// isText reports whether all parts of a record are UTF-8.
-func isText(r *kgo.Record) bool {
-	if !utf8.Valid(r.Key) || !utf8.Valid(r.Value) {
-		return false
-	}
-	for _, h := range r.Headers {
-		if !utf8.Valid(h.Value) {
-			return false
-		}
-	}
-	return true
-}
-
 // messageBytes estimates the memory of a message.
 func messageBytes(m *view.Message) int64 {
 	const overhead = 128
-	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Fields)*previewBytes
+	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*previewBytes
 	for _, h := range m.Headers {
-		n += overhead + len(h.Name) + len(h.Value.Data)
+		n += overhead + len(h.Name) + len(h.Value.Data) + len(h.Value.Text)
 	}
 	return int64(n)
 }

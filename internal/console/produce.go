@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -27,6 +28,9 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	}
 	records, err := c.newRecords(k, t, in)
 	if err != nil {
+		return view.Produced{}, err
+	}
+	if err := k.checkTopic(c, auth.Write, t.Name); err != nil {
 		return view.Produced{}, err
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}

@@ -28,7 +28,12 @@ func (c *call) queue() (view.Queue, error) {
 	partitions := slices.SortedFunc(maps.Keys(s.Commits), sampler.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
 	var v view.Queue
-	returned, err := k.Returned(c, s.Name, partitions)
+	var returned map[sampler.TopicPartition]sampler.Returned
+	key := sampler.DenialKey{Request: "ReadShareGroupState"}
+	if err = k.Denials.Recent(key, k.Now()); err == nil {
+		returned, err = k.Returned(c, s.Name, partitions)
+		k.Denials.Record(key, k.Now(), err)
+	}
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		v.Problem = "What came back or was given up is only told to users with CLUSTER_ACTION on the cluster."
 	} else if err != nil {

@@ -20,6 +20,10 @@ import (
 
 // listReassignments returns the reassignments in progress, of some topics or of all.
 func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]kadm.ListPartitionReassignmentsResponse, error) {
+	key := sampler.DenialKey{Request: "ListPartitionReassignments"}
+	if err := k.Denials.Recent(key, k.Now()); err != nil {
+		return nil, err
+	}
 	set := kadm.TopicsSet{}
 	m := k.Meta.Newest.Load()
 	for _, name := range topics {
@@ -31,6 +35,7 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 	}
 	answers, err := k.Admin.ListPartitionReassignments(ctx, set)
 	if err != nil {
+		k.Denials.Record(key, k.Now(), err)
 		return nil, err
 	}
 	return answers.Sorted(), nil

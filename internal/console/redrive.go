@@ -23,7 +23,9 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	if len(in.Records) > maxRecords {
 		return failure.Invalid("records", fmt.Sprintf("At most %d records.", maxRecords))
 	}
-	p, err := c.planQuery(view.MessageQuery{Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted})
+	p, err := c.planStrictQuery(view.MessageQuery{
+		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
+	})
 	if err != nil {
 		return err
 	}
@@ -223,6 +225,9 @@ func (j *redriveJob) flush() error {
 	failed := map[*kgo.Record]error{}
 	var first error
 	for _, a := range j.client.ProduceSync(ctx, records...) {
+		if failure.Denied(a.Err) {
+			a.Err = failure.NeedOnTopic("WRITE", a.Record.Topic)
+		}
 		failed[a.Record] = a.Err
 		if first == nil {
 			first = a.Err

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
@@ -305,7 +307,10 @@ func (r *reset) commit(v *view.ResetResult) error {
 	failed := 0
 	for i, row := range v.Partitions {
 		if err := problems[sampler.TopicPartition{Topic: row.Topic, Partition: row.Partition}]; err != nil {
-			f, _ := failure.Explain(err)
+			if errors.Is(err, kerr.TopicAuthorizationFailed) {
+				err = failure.NeedOnTopic("READ", row.Topic)
+			}
+			f, _ := r.c.explainError(err)
 			v.Partitions[i].Problem = f.Message
 			failed++
 		}

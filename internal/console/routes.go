@@ -157,6 +157,7 @@ func (t *routeTable) access() {
 	t.tag = "access"
 	const c = "/clusters/{cluster}"
 	t.get(c+"/access", "getAccess", "Who may do something, and the rule that decides.", withQuery((*call).access))
+	t.get(c+"/permissions", "getPermissions", "List the operations that the current user is denied.", withQuery((*call).permissions))
 	t.get(c+"/acls", "listAcls", "A page of ACLs.", withQuery((*call).listACLs))
 	t.post(c+"/acls", "addAcl", "Add an ACL.", change((*call).addACL))
 	t.post(c+"/acls/remove", "removeAcl", "Remove an ACL.", change((*call).removeACL))

@@ -25,9 +25,12 @@ type scan struct {
 	budget  scanBudget
 	now     func() time.Time
 
+	decoder     recordDecoder
+	unavailable unavailable
+	strict      bool // fail instead of skipping a partition that becomes unavailable
+
 	begun    time.Time
 	progress view.Progress
-	record   filter.Record
 	stopped  string
 	report   func(view.Progress) error // nil if progress is not needed
 	reported time.Time
@@ -62,7 +65,7 @@ func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 		}
 		r := s.nextReader()
 		if r == nil {
-			s.progress.Complete = s.stopped == ""
+			s.progress.Complete = s.stopped == "" && len(s.unavailable) == 0
 			break
 		}
 		if s.stopped != "" {
@@ -138,7 +141,7 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 				continue
 			}
 			r.add(f, s.matches)
-			if r.err != nil && !s.skipDeleted(r) {
+			if r.err != nil && !s.skipDeleted(r) && !s.skipUnavailable(r) {
 				return failure.OfPartition(s.fetch.Topic.Name, r.partition, r.err)
 			}
 		}
@@ -151,6 +154,17 @@ func (s *scan) skipDeleted(r *partitionReader) bool {
 		return false
 	}
 	r.err, r.next = nil, r.stop
+	return true
+}
+
+// skipUnavailable records that a partition has become unavailable. It returns false if the scan must
+// fail instead.
+func (s *scan) skipUnavailable(r *partitionReader) bool {
+	if s.strict || !isUnavailable(r.err) {
+		return false
+	}
+	s.unavailable[r.partition] = r.err
+	s.progress.Unavailable = s.unavailable.view()
 	return true
 }
 
@@ -179,8 +193,7 @@ func (s *scan) matches(r *kgo.Record) bool {
 		s.progress.Matched++
 		return true
 	}
-	filterRecord(r, &s.record)
-	hit, err := s.filter.Match(&s.record)
+	hit, err := s.filter.Match(s.decoder.decode(r).forFilter())
 	if err != nil {
 		if s.progress.Errors++; s.progress.Problem == "" {
 			s.progress.Problem = wording.Clip(err.Error(), 200)

@@ -2,13 +2,16 @@ package console
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -22,6 +25,7 @@ func (c *call) listUsers() (view.UserList, error) {
 		return view.UserList{}, err
 	}
 	list := view.UserList{Command: k.command("kafka-configs", "--describe", "--entity-type", "users").String()}
+	list.Mechanisms = k.enabledScramMechanisms(c)
 	for _, u := range all.Sorted() {
 		if u.Err != nil {
 			return view.UserList{}, u.Err
@@ -38,6 +42,60 @@ func (c *call) listUsers() (view.UserList, error) {
 	return list, nil
 }
 
+// enabledScramMechanisms returns the SCRAM mechanisms with which a new user can log in, strongest
+// first. If they cannot be determined, it returns both.
+func (k *cluster) enabledScramMechanisms(ctx context.Context) []view.ScramMechanism {
+	among := func(enabled []string) (found []view.ScramMechanism) {
+		for _, m := range sampler.LoginMechanisms {
+			if scramMechanism(view.ScramMechanism(m)) != 0 && slices.Contains(enabled, m) {
+				found = append(found, view.ScramMechanism(m))
+			}
+		}
+		return found
+	}
+	// Only the built-in console knows the mechanisms of its listener. Others try all of them at login.
+	if found := among(k.Mechanisms); len(found) > 0 && !slices.Equal(k.Mechanisms, sampler.LoginMechanisms) {
+		return found
+	}
+	if enabled := k.saslMechanisms(ctx); len(enabled) > 0 {
+		return among(enabled)
+	}
+	if k.Login != nil {
+		if found := among([]string{k.Login.Mechanism}); len(found) > 0 {
+			return found
+		}
+	}
+	return among(sampler.LoginMechanisms)
+}
+
+// saslMechanisms returns the SASL mechanisms that one broker has enabled on any listener. It returns
+// nil if the configuration cannot be read or sets none.
+func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
+	m, err := k.Metadata(ctx)
+	if err != nil {
+		return nil
+	}
+	i := slices.IndexFunc(m.Brokers, func(b sampler.Broker) bool { return b.Online })
+	if i < 0 {
+		return nil
+	}
+	id := text(m.Brokers[i].ID)
+	configs, err := k.DescribeConfigs(ctx, kmsg.ConfigResourceTypeBroker, []string{id}, nil)
+	if err != nil {
+		return nil
+	}
+	for _, c := range configs[id] {
+		switch {
+		case !strings.HasSuffix(c.Name, "sasl.enabled.mechanisms") || c.Source == kmsg.ConfigSourceDefaultConfig:
+		case c.Value == nil:
+			return nil // a listener's override is hidden
+		default:
+			enabled = append(enabled, splitServers(strings.ToUpper(*c.Value))...)
+		}
+	}
+	return enabled
+}
+
 // iterations is how often SCRAM hashes a password: what kafka-configs uses.
 const iterations = 4096
 
@@ -49,6 +107,10 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
 		return view.Done{}, err
+	}
+	enabled := k.enabledScramMechanisms(c)
+	if in.Mechanism == "" && len(enabled) > 0 {
+		in.Mechanism = enabled[0]
 	}
 	mechanism := scramMechanism(in.Mechanism)
 	switch {
@@ -63,6 +125,9 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 	}
 	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("%s has a new password for %s.", in.Name, in.Mechanism),
 		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, shownPassword)).String()}
+	if !slices.Contains(enabled, in.Mechanism) {
+		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
+	}
 	if c.dryRun {
 		return done, nil
 	}

@@ -25,6 +25,7 @@ func (t *routeTable) statistics() {
 
 // counting is a count in progress.
 type counting struct {
+	decoder    recordDecoder
 	begun      time.Time
 	v          view.Statistics
 	keys       *tally.Keys
@@ -48,12 +49,17 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	if err != nil {
 		return err
 	}
-	bounds, err := k.TopicBounds(c, t.Name, all, 0)
+	decoder, err := newRecordDecoder(q.Deserializers)
+	if err != nil {
+		return err
+	}
+	bounds, skipped, err := k.availableBounds(c, t, all, 0)
 	if err != nil {
 		return err
 	}
 	n := &counting{begun: c.s.now(), keys: tally.NewKeys(), times: tally.NewTimes(), partitions: map[int32]*view.PartitionCount{}}
 	n.v.Oldest, n.v.Newest = -1, -1
+	n.decoder, n.v.Unavailable = decoder, skipped.view()
 	var positions []sampler.FetchFrom
 	for _, p := range slices.Sorted(maps.Keys(bounds)) {
 		b := bounds[p]
@@ -163,7 +169,7 @@ func (n *counting) statistics(now time.Time) view.Statistics {
 	v.Distinct, v.Estimated = view.Int64(distinct), !exact
 	for _, k := range n.keys.Top(topKeys) {
 		v.TopKeys = append(v.TopKeys, view.KeyCount{
-			Key: payload([]byte(k.Key), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
+			Key: payload(n.decoder.key.decode([]byte(k.Key)), previewBytes), Count: view.Int64(k.Count), Over: view.Int64(k.Over),
 		})
 	}
 	v.StepMs = view.Millis(n.times.StepMs())

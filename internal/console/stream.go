@@ -287,7 +287,7 @@ func cost(ops []view.Op) int {
 
 // sendProblem reports once why there is no data.
 func (ch *pushStream) sendProblem(s *subscription, err error) error {
-	_, p := ch.c.explainError(err)
+	_, p := ch.c.forSubscription(s.Subscription).explainError(err)
 	if p.Message == s.problem {
 		return nil
 	}

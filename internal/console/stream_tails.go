@@ -105,7 +105,7 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 			err = c.memory.add(2 * int64(len(data))) // it is encoded once more
 		}
 		if err != nil {
-			_, p := c.explainError(err)
+			_, p := c.forSubscription(s).explainError(err)
 			all.Events = append(all.Events, view.StreamEvent{Error: &view.SubError{Sub: s.Name, Problem: p}})
 			continue
 		}

@@ -34,7 +34,7 @@ type tail struct {
 	out    tailOutput
 	next   map[int32]int64 // offset by partition
 	filter *filter.Program
-	record filter.Record
+	begun  time.Time
 	limit  *ratelimit.Limiter
 	query  *queryPlan
 
@@ -72,6 +72,7 @@ func (o ownTail) send(e view.TailEvent) error {
 func (c *call) follow(q view.TailQuery, out tailOutput) error {
 	p, err := c.planQuery(view.MessageQuery{
 		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
+		Deserializers: q.Deserializers,
 	})
 	if err != nil {
 		return err
@@ -86,7 +87,8 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 		return err
 	}
 	defer end()
-	t.next = map[int32]int64{}
+	t.next, t.begun = map[int32]int64{}, c.s.now()
+	t.status.Unavailable = p.unavailable.view()
 	for number, b := range p.bounds {
 		t.next[number] = b.End
 	}
@@ -191,6 +193,8 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	begun, seen := t.c.s.now(), t.status.Seen
 	failed := t.fetch(ctx)
 	switch {
+	case failure.Denied(failed):
+		return sampler.DeniedPause, t.sendError(failed)
 	case failed == nil && t.status.Seen > seen:
 		return min(t.c.s.now().Sub(begun), pushEvery), nil // leave CPU time for the broker
 	case failed == nil:
@@ -211,8 +215,14 @@ func (t *tail) fetch(ctx context.Context) error {
 		return err
 	}
 	t.k = k
+	t.addRecovered(ctx, topic)
+	skipped := maps.Clone(t.query.unavailable)
 	var positions []sampler.FetchFrom
 	for number, offset := range t.next {
+		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader < 0 {
+			skipped[number] = kerr.LeaderNotAvailable
+			continue
+		}
 		positions = append(positions, sampler.FetchFrom{Partition: number, Offset: offset})
 	}
 	f := &sampler.Fetcher{
@@ -222,8 +232,8 @@ func (t *tail) fetch(ctx context.Context) error {
 		switch {
 		case errors.Is(got.Err, kerr.OffsetOutOfRange):
 			t.seekToEnd(number)
-		case got.Err != nil && (kerr.IsRetriable(got.Err) || failure.Unreachable(got.Err) && !errors.As(got.Err, new(*failure.Error))):
-			// the leader is changing: the next poll tries again
+		case got.Err != nil && isUnavailable(got.Err):
+			skipped[number] = got.Err // the next poll retries
 		case got.Err != nil:
 			err = got.Err
 		default:
@@ -231,7 +241,36 @@ func (t *tail) fetch(ctx context.Context) error {
 			t.add(got.Records)
 		}
 	}
+	t.status.Unavailable = skipped.view()
 	return err
+}
+
+// addRecovered starts following the partitions that were unavailable when the tail began, at the first
+// record written since then.
+func (t *tail) addRecovered(ctx context.Context, topic *sampler.Topic) {
+	want := map[sampler.TopicPartition]int64{}
+	for number := range t.query.unavailable {
+		if int(number) < len(topic.Partitions) && topic.Partitions[number].Leader >= 0 {
+			want[sampler.TopicPartition{Topic: t.topic, Partition: number}] = sampler.AtEnd
+		}
+	}
+	// The end is read first, so that no record is missed between the two requests.
+	ends := t.k.ListOffsets(ctx, 0, want)
+	for p, end := range ends {
+		if want[p] = t.begun.UnixMilli(); end.Err != nil {
+			delete(want, p)
+		}
+	}
+	for p, first := range t.k.ListOffsets(ctx, 0, want) {
+		if first.Err != nil {
+			continue
+		}
+		if first.Offset < 0 {
+			first = ends[p]
+		}
+		t.next[p.Partition] = first.Offset
+		delete(t.query.unavailable, p.Partition)
+	}
 }
 
 // add filters new messages. If there is no room, they replace the oldest.
@@ -241,8 +280,7 @@ func (t *tail) add(records []*kgo.Record) {
 		t.problem = ""
 		t.status.Seen++
 		if t.filter != nil {
-			filterRecord(r, &t.record)
-			hit, err := t.filter.Match(&t.record)
+			hit, err := t.filter.Match(t.query.decoder.decode(r).forFilter())
 			if err != nil {
 				t.status.Errors++
 			}
@@ -264,7 +302,6 @@ func (t *tail) add(records []*kgo.Record) {
 			t.status.Dropped++
 		}
 	}
-	t.record = filter.Record{} // it would keep the last record in memory
 }
 
 // pendingFactor accounts for the JSON form of pending messages.

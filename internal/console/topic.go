@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -229,6 +230,9 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 func (c *call) topicProducers() (view.ProducerList, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
+		return view.ProducerList{}, err
+	}
+	if err := k.checkTopic(c, auth.Read, t.Name); err != nil {
 		return view.ProducerList{}, err
 	}
 	set := kadm.TopicsSet{}

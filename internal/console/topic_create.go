@@ -187,6 +187,9 @@ func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
 		return view.Done{}, err
 	}
 	configs, err := k.DescribeConfigs(c, kmsg.ConfigResourceTypeTopic, []string{t.Name}, nil)
+	if failure.Denied(err) {
+		err = failure.NeedOnTopic("DESCRIBE_CONFIGS", t.Name)
+	}
 	if err != nil {
 		return view.Done{}, err
 	}

@@ -152,8 +152,7 @@ func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error)
 	for _, p := range slices.Sorted(maps.Keys(targets)) {
 		row := view.DeletedRange{Partition: p, From: view.Int64(from[p]), To: view.Int64(targets[p])}
 		if r, ok := answers.Lookup(t.Name, p); ok && r.Err != nil {
-			f, _ := failure.Explain(r.Err)
-			row.Problem = f.Message
+			row.Problem = c.itemProblem(t.Name, r.Err)
 		} else if !c.dryRun && !ok {
 			row.Problem = kerr.LeaderNotAvailable.Description
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -35,6 +36,13 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 			internal++
 		}
 	}
+	if c.dryRun && len(there) > 0 {
+		for name, authorized := range k.topicOperations(c, there...) {
+			if authorized.denies(auth.Delete) {
+				problems[name] = failure.NeedOnTopic("DELETE", name)
+			}
+		}
+	}
 	if !c.dryRun && len(there) > 0 {
 		if err := c.removeTopics(k, there, problems); err != nil {
 			return view.BulkResult{}, err
@@ -50,8 +58,7 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 	for _, name := range names {
 		item := view.ItemResult{Name: name, OK: problems[name] == nil}
 		if !item.OK {
-			_, p := c.explainError(problems[name])
-			item.Problem = p.Message
+			item.Problem = c.itemProblem(name, problems[name])
 		}
 		result.Results = append(result.Results, item)
 	}

@@ -24,7 +24,8 @@ import (
 	"github.com/brolga-io/brolga/internal/version"
 )
 
-// consoleClusters is the file in the first data directory that stores the clusters added in the console.
+// consoleClusters is the file, beside the logs, with the clusters that were added in the
+// console.
 const consoleClusters = "console-clusters.json"
 
 const consoleKey = "console.listener"
@@ -33,8 +34,8 @@ const consoleKey = "console.listener"
 func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors.Cluster, err error) {
 	where := cfg.String(consoleKey)
 	if _, _, err := console.ParseListener(where); err != nil {
-		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
-			"%s", where, consoleKey, console.Off)
+		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: "+
+			"it must be http://host:port, http://host:port/path, either also with https, or %s", where, consoleKey, console.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
@@ -71,14 +72,15 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
 	o.Log = slog.New(slog.DiscardHandler)
-	s, err := console.New(o) // does not connect to any cluster until Serve
+	s, err := console.New(o) // connects to no cluster before Serve
 	if err == nil {
 		s.Close()
 	}
 	return err
 }
 
-// serveConsole opens console.listener. If the port is in use, it logs a warning and the node runs without the console.
+// serveConsole opens console.listener. If the port is taken, it logs a warning and the node
+// works without the console.
 func (n *instance) serveConsole() error {
 	where := n.cfg.String(consoleKey)
 	if where == console.Off {
@@ -96,7 +98,7 @@ func (n *instance) serveConsole() error {
 		o.IsOwnEndpoint = n.isOwnEndpoint
 	}
 	own, ok := n.ownCluster(access)
-	// Without its own cluster, the console cannot verify passwords.
+	// Without its own cluster, the console has nothing to check a password with.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
 		own.Connect = connect
@@ -105,24 +107,24 @@ func (n *instance) serveConsole() error {
 	n.logConsoleAccess(access, ok)
 	s, found, err := console.Listen(where, o)
 	if errors.Is(err, console.ErrListen) {
-		n.log.Warn("The console is disabled: failed to open the port ("+consoleKey+")", "err", err)
+		n.log.Warn("There is no console: its port cannot be opened ("+consoleKey+")", "err", err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	n.console = s
-	n.log.Info("The console is available at " + found)
+	n.log.Info("The console is on " + found)
 	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
-		s.LoginRequired() && !isLoopback(host) {
-		n.log.Warn("The console accepts passwords over unencrypted HTTP on a non-loopback address; use https in console.listener or put a " +
-			"TLS proxy in front of it")
+		s.LoginRequired() && !onlyLocal(host) {
+		n.log.Warn("The console takes passwords in the clear, and others can reach it: " +
+			"let console.listener begin with https, or put a proxy with TLS before it")
 	}
 	return nil
 }
 
-// isLoopback reports whether a host:port is only reachable from this machine.
-func isLoopback(hostPort string) bool {
+// onlyLocal reports whether a host:port is only reachable from this machine.
+func onlyLocal(hostPort string) bool {
 	host, _, err := net.SplitHostPort(hostPort)
 	ip := net.ParseIP(host)
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
@@ -132,23 +134,22 @@ func isLoopback(hostPort string) bool {
 func (n *instance) logConsoleAccess(access config.ConsoleAccess, showsBroker bool) {
 	switch {
 	case access.Mode == config.ConsoleLocked:
-		n.log.Warn("The console is locked because this node is secured and no listener accepts passwords without a client certificate; " +
+		n.log.Warn("The console is locked, because this node is secured and no listener accepts passwords without a client certificate: " +
 			"enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous")
 	case !showsBroker:
-		n.log.Warn("The console cannot connect to this broker: it needs a listener that does not require client certificates and, if the " +
-			"listener uses SASL, offers PLAIN or SCRAM")
+		n.log.Warn("The console cannot show this broker: " +
+			"it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
 	case access.Mode == config.ConsoleClusterLogin && n.cfg.String("console.users.file") != "":
-		n.log.Warn("console.users.file has no effect because console users log in with their SASL credentials")
+		n.log.Warn("console.users.file has no effect: people log in to the console with their users of the cluster")
 	case access.Mode == config.ConsoleAnonymous && access.Secured:
-		n.log.Warn("The console does not require a login (console.allow.anonymous); visitors act as User:ANONYMOUS on " +
-			"listener " + access.Listener)
+		n.log.Warn("The console needs no login (console.allow.anonymous): its visitors are User:ANONYMOUS on listener " + access.Listener)
 	}
 	if access.Mode != config.ConsoleAnonymous && n.cfg.Bool("console.allow.anonymous") {
-		n.log.Warn("console.allow.anonymous has no effect: it requires a listener without authentication and no console.users.file")
+		n.log.Warn("console.allow.anonymous has no effect: it needs a listener without authentication, and no console.users.file")
 	}
 }
 
-// ownCluster returns the options with which the console connects to this node's cluster.
+// ownCluster returns how the console reaches this node's cluster.
 func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptions, bool) {
 	name, mechanisms := access.Listener, access.Mechanisms
 	b := n.Image().Broker(n.cfg.NodeID())
@@ -176,7 +177,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 	return o, len(o.Bootstrap) > 0
 }
 
-// visit returns a factory for visitors, which connect to a listener with the user's own identity and address.
+// visit returns how users connect to a listener in their own name and from their own address.
 func (n *instance) visit(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
 	route := brokerRoute{
 		advertised: advertised,
@@ -185,8 +186,8 @@ func (n *instance) visit(advertised, listener string) func(auth.Principal, netip
 			return n.Security().ConsoleHandshake(ctx, listener, address, nc)
 		},
 	}
-	return func(principal auth.Principal, from netip.Addr) sampler.Visitor {
-		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), principal: principal, from: from}
+	return func(who auth.Principal, from netip.Addr) sampler.Visitor {
+		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), who: who, from: from}
 	}
 }
 
@@ -194,8 +195,8 @@ func (n *instance) visit(advertised, listener string) func(auth.Principal, netip
 // reachable from here.
 func (n *instance) dialOwn(advertised, listener string) func(context.Context, string, string) (net.Conn, error) {
 	own := n.Address(listener)
-	const timeout = 3 * time.Second
-	d := &net.Dialer{Timeout: timeout}
+	const patience = 3 * time.Second
+	d := &net.Dialer{Timeout: patience}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		to := address
 		if address == advertised {

@@ -17,22 +17,22 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// visitor connects a console user to this node's cluster without granting the privileges of the node's address. The
-// local broker sees the user's own address. Other brokers see the node's address, so they are used only while no
-// host-based ACL could give the user more access that way.
+// visitor connects a user of the console to this node's cluster without lending the node's address.
+// This broker sees the user's own address. Other brokers see the node's, so they are used only
+// while no ACL could make that an advantage.
 type visitor struct {
 	route      brokerRoute
 	image      func() *metadata.Image
-	authorizer *auth.Authorizer // nil if none is configured
-	principal  auth.Principal
+	authorizer *auth.Authorizer // nil without one
+	who        auth.Principal
 	from       netip.Addr
 
 	mu     sync.Mutex
-	index  *auth.Index // the index from which latest was computed
+	index  *auth.Index // from which latest was derived
 	latest visitorACLs
 }
 
-// brokerRoute describes how the console connects to the brokers of its node's cluster.
+// brokerRoute is how the console reaches the brokers of its node's cluster.
 type brokerRoute struct {
 	advertised string // this broker's host:port
 	attach     func(from netip.Addr) (net.Conn, error)
@@ -47,7 +47,7 @@ type visitorACLs struct {
 }
 
 func (v *visitor) acls() visitorACLs {
-	if v.authorizer == nil || v.authorizer.IsSuper(v.principal) {
+	if v.authorizer == nil || v.authorizer.IsSuper(v.who) {
 		return visitorACLs{}
 	}
 	image := v.image()
@@ -57,11 +57,11 @@ func (v *visitor) acls() visitorACLs {
 		return v.latest
 	}
 	v.index, v.latest = image.ACLIndex(), visitorACLs{}
-	digest, principal := sha256.New(), v.principal.String()
+	digest, who := sha256.New(), v.who.String()
 	for record := range image.ACLs() {
 		acl := record.Entry()
-		applies := acl.Principal == principal || acl.Principal == auth.UserType+":"+auth.Wildcard
-		// With allow.everyone.if.no.acl.found, an ACL for one user denies the resource to all others.
+		applies := acl.Principal == who || acl.Principal == auth.UserType+":"+auth.Wildcard
+		// With allow.everyone.if.no.acl.found, an ACL for one user takes the resource from all others.
 		if applies || v.authorizer.Everyone {
 			fmt.Fprintln(digest, acl.String())
 		}
@@ -110,8 +110,8 @@ func (v *visitor) checkHostACLs(op string) error {
 	if !v.acls().byHost {
 		return nil
 	}
-	return &net.OpError{Op: op, Net: "tcp", Err: failure.Forbidden("Your ACLs depend on the client host, and other brokers would see " +
-		"this node's address instead of yours. Use the console of the broker that hosts the data.")}
+	return &net.OpError{Op: op, Net: "tcp", Err: failure.Forbidden("Your ACLs depend on the client's host, " +
+		"and other brokers would see the address of this node instead of yours. Use the console of the broker that has the data.")}
 }
 
 // borrowedConn is a connection to another broker from the node's address.
@@ -120,7 +120,7 @@ type borrowedConn struct {
 	v *visitor
 }
 
-// Write fails as soon as a host-based ACL applies to the user.
+// Write fails once an ACL makes the address matter.
 func (c borrowedConn) Write(b []byte) (int, error) {
 	if err := c.v.checkHostACLs("write"); err != nil {
 		return 0, err
@@ -128,8 +128,8 @@ func (c borrowedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// isOwnEndpoint reports whether an address may be a listener of this node's cluster. User-added clusters must not point
-// to one, because such a listener may trust the node's address.
+// isOwnEndpoint reports whether an address may be a listener of this node's cluster. Clusters that
+// users add must not lead there, because such a listener may trust the node's address.
 func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	var endpoints []metadata.Endpoint
 	image := n.Image()
@@ -156,7 +156,7 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	})
 }
 
-// isLocal reports whether an address belongs to this machine. It returns true if that cannot be determined.
+// isLocal reports whether an address belongs to this machine, or if that is unknown.
 func isLocal(addr netip.Addr) bool {
 	if addr = addr.Unmap(); addr.IsLoopback() || addr.IsUnspecified() {
 		return true

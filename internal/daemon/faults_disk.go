@@ -15,10 +15,11 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// faultyDisk injects faults into file operations. A command has the form "OPERATIONS HOW PART", where HOW is "hang", a
-// delay to add to each operation, or the name of an error that every third operation returns.
-type faultyDisk struct {
-	mu    sync.Mutex // held while a command is executed
+// wrongDisk injects faults into file operations. An order is "OPERATIONS HOW PART", where HOW
+// is hang, a duration by which each operation takes longer, or the name of an error that every
+// third one returns.
+type wrongDisk struct {
+	mu    sync.Mutex // held while an order is carried out
 	fault atomic.Pointer[diskFault]
 }
 
@@ -33,7 +34,7 @@ type diskFault struct {
 	over      chan struct{}
 }
 
-// diskOperations maps the names in commands to operations.
+// diskOperations maps the names in orders to operations.
 var diskOperations = map[string][]vfs.Op{
 	"read": {vfs.OpRead}, "write": {vfs.OpWrite, vfs.OpTruncate}, "sync": {vfs.OpSync}, "open": {vfs.OpOpen},
 	"dir": {vfs.OpOpen, vfs.OpMkdir, vfs.OpRename, vfs.OpRemove, vfs.OpReadDir, vfs.OpStat, vfs.OpSyncDir},
@@ -44,10 +45,10 @@ var diskErrors = map[string]error{
 	"ENAMETOOLONG": syscall.ENAMETOOLONG, "ENOSPC": syscall.ENOSPC,
 }
 
-func parseDiskFault(command string) (*diskFault, error) {
-	words := strings.Fields(command)
+func parseDiskFault(order string) (*diskFault, error) {
+	words := strings.Fields(order)
 	if len(words) != 3 || !slices.Contains([]string{"all", "data", "metadata"}, words[2]) {
-		return nil, fmt.Errorf("invalid disk fault %q", command)
+		return nil, fmt.Errorf("no fault of a disk: %q", order)
 	}
 	f := &diskFault{part: words[2], over: make(chan struct{})}
 	for _, name := range strings.Split(words[0], ",") {
@@ -58,7 +59,7 @@ func parseDiskFault(command string) (*diskFault, error) {
 			}
 		}
 		if ops == nil {
-			return nil, fmt.Errorf("unknown file operation %q", name)
+			return nil, fmt.Errorf("no operation on files: %q", name)
 		}
 		f.ops = append(f.ops, ops...)
 	}
@@ -72,18 +73,18 @@ func parseDiskFault(command string) (*diskFault, error) {
 	return f, nil
 }
 
-func (d *faultyDisk) inject(command string) error {
-	f, err := parseDiskFault(command)
+func (d *wrongDisk) spoil(order string) error {
+	f, err := parseDiskFault(order)
 	if err != nil {
 		return err
 	}
-	d.clear()
+	d.mend()
 	d.fault.Store(f)
 	return nil
 }
 
-// clear clears the fault and returns the number of operations that it affected.
-func (d *faultyDisk) clear() int64 {
+// mend ends the fault and returns how many operations it affected.
+func (d *wrongDisk) mend() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f := d.fault.Swap(nil)
@@ -95,7 +96,7 @@ func (d *faultyDisk) clear() int64 {
 }
 
 // before is a vfs.Injector.
-func (d *faultyDisk) before(op vfs.Op, name string) error {
+func (d *wrongDisk) before(op vfs.Op, name string) error {
 	f := d.fault.Load()
 	if f == nil || !slices.Contains(f.ops, op) ||
 		f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/console"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/secure"
 	"github.com/brolga-io/brolga/internal/version"
 )
 
@@ -22,6 +23,9 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	}
 	delete(own.Properties, "sasl.mechanism") // people may use any
 	console.LetPeopleLogIn(&own)             // the properties are the administrator's
+	if l.o.secured != nil {
+		own.Authorizer, own.Mechanisms = secure.Authorizer(), secure.Mechanisms()
+	}
 	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, Clusters: []console.ClusterOptions{own}}
 	if l.o.secured != nil {
 		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate(1)); err != nil {

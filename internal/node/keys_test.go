@@ -18,8 +18,8 @@ import (
 // keyTable lists the keys whose tests are not subtests of TestEveryKey. test/mutation reads it too.
 const keyTable = "testdata/key_tests.txt"
 
-// TestEveryKey requires that each broker configuration key either has a test that fails when the key is ignored, or is
-// declared to have no effect. "make mutants-keys" verifies that these tests fail.
+// TestEveryKey requires that each broker configuration key either has a test that fails when the
+// key is ignored, or is declared to have no effect. make mutants-keys verifies that they do fail.
 func TestEveryKey(t *testing.T) {
 	t.Parallel()
 	checks := map[string][]check{}
@@ -31,7 +31,7 @@ func TestEveryKey(t *testing.T) {
 		_, noEffect := config.NoEffect(d.Name)
 		switch tested := checks[d.Name] != nil || listed[d.Name]; {
 		case tested && noEffect:
-			t.Errorf("%s has a test of its effect, but internal/config/no_effect.go says that it has none", d.Name)
+			t.Errorf("%s has a test of its effect, but internal/config/idle.go says that it has none", d.Name)
 		case !tested && !noEffect:
 			t.Errorf("%s has no test: see \"Adding a configuration key\" in CONTRIBUTING.md", d.Name)
 		}
@@ -96,7 +96,7 @@ func TestKeysWithoutEffectAreLogged(t *testing.T) {
 	defer n.stop()
 	var logged []string
 	for line := range strings.Lines(n.text.String()) {
-		if _, names, ok := strings.Cut(line, "keys that have no effect because "); ok {
+		if _, names, ok := strings.Cut(line, "keys without effect, because "); ok {
 			_, names, _ = strings.Cut(names, ": ")
 			names, _, _ = strings.Cut(names, " (brolga)")
 			logged = append(logged, strings.Split(strings.TrimSpace(names), ", ")...)
@@ -121,7 +121,7 @@ func TestKeysWithoutEffectAreNotRead(t *testing.T) {
 			text := string(must(os.ReadFile(file))(t))
 			for _, d := range keys {
 				if strings.Contains(text, `"`+d.Name+`"`) {
-					t.Errorf("%s reads %s, but internal/config/no_effect.go says that it has no effect", file, d.Name)
+					t.Errorf("%s reads %s, but internal/config/idle.go says that it has no effect", file, d.Name)
 				}
 			}
 		}
@@ -171,7 +171,7 @@ func withDynamic(value string, observe func(*testing.T, *running), more ...strin
 	}
 }
 
-// withStaticAndDynamic runs both withNode and withDynamic, where the key supports them.
+// withStaticAndDynamic is withNode and withDynamic, as far as the key allows each of them.
 func withStaticAndDynamic(value string, observe func(*testing.T, *running), more ...string) check {
 	return func(t *testing.T, key string) {
 		_, _, base := config.SplitListenerPrefix(key)
@@ -238,7 +238,7 @@ func (r *running) alterConfig(kind int8, name, key, value string) wire.Increment
 	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
 		ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
 	}}}
-	return roundTrip(r, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
+	return ask(r, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
 }
 
 func mustEqual[T comparable](t *testing.T, got, want T) {

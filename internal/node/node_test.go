@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func TestStartAndClose(t *testing.T) {
+func TestStartServesAndCloseEnds(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	admin := n.client()
@@ -35,7 +35,7 @@ func TestStartAndClose(t *testing.T) {
 	}
 }
 
-// TestRestartKeepsEverything verifies that topics, configs, records, offsets and the cluster ID survive a restart.
+// TestRestartKeepsEverything: topics, configs, records, offsets and the cluster id.
 func TestRestartKeepsEverything(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
@@ -100,7 +100,7 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// TestDeletedTopicStaysDeleted verifies that a recreated topic inherits nothing from the deleted one.
+// TestDeletedTopicStaysDeleted: a new topic with the same name is a different one.
 func TestDeletedTopicStaysDeleted(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)

@@ -29,8 +29,7 @@ func (n *Node) sharePartitions() int32 {
 	return int32(n.cfg.Int("share.coordinator.state.topic.num.partitions"))
 }
 
-// buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
-// all brokers.
+// buildShareGroups creates the share coordinator and the way to those of all brokers.
 func (n *Node) buildShareGroups() {
 	n.shareStates = share.New(share.Options{
 		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Alive: n.alive, Log: n.logger(logging.Share),
@@ -45,7 +44,7 @@ func (n *Node) buildShareGroups() {
 	})
 }
 
-// shareRequestTimeout is the timeout for requests to a share coordinator.
+// shareRequestTimeout limits a request to a share coordinator.
 const shareRequestTimeout = 5 * time.Second
 
 // shareSender implements share.Sender.
@@ -54,13 +53,12 @@ type shareSender struct {
 	*brokerConns
 }
 
-// statePartition returns the partition of __share_group_state that stores a share partition's state, for use as a
-// request key.
+// statePartition returns the partition of __share_group_state that a request about a share partition waits for.
 func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
 	return strconv.Itoa(int(s.n.shareStates.PartitionFor(share.KeyOf(group, topic, partition))))
 }
 
-// listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
+// listOffsets asks the leaders of partitions for their ends.
 func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	image, byLeader := n.publisher.Image(), map[int32]*wire.ListOffsetsRequest{}
 	resp := &wire.ListOffsetsResponse{}
@@ -93,10 +91,10 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		}
 	}
 	for leader, q := range byLeader {
-		leaderResp := new(wire.ListOffsetsResponse)
+		answer := new(wire.ListOffsetsResponse)
 		if leader == n.cfg.NodeID() {
-			leaderResp = n.api.ListOffsets(q)
-		} else if err := n.shareSender.send(leader, "offsets", "", q, leaderResp); err != nil {
+			answer = n.api.ListOffsets(q)
+		} else if err := n.shareSender.ask(leader, "offsets", "", q, answer); err != nil {
 			for _, t := range q.Topics {
 				for _, p := range t.Partitions {
 					unknown(t.Name, p.PartitionIndex)
@@ -104,7 +102,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 			}
 			continue
 		}
-		resp.Topics = append(resp.Topics, leaderResp.Topics...)
+		resp.Topics = append(resp.Topics, answer.Topics...)
 	}
 	return resp
 }
@@ -117,7 +115,7 @@ func (s *shareSender) InitializeShareGroupState(
 		return s.n.shareStates.Initialize(q), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupState implements share.Sender.
@@ -126,7 +124,7 @@ func (s *shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupSt
 		return s.n.shareStates.Read(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
-	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // WriteShareGroupState implements share.Sender.
@@ -135,7 +133,7 @@ func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroup
 		return s.n.shareStates.Write(q), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
-	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // DeleteShareGroupState implements share.Sender.
@@ -146,7 +144,7 @@ func (s *shareSender) DeleteShareGroupState(
 		return s.n.shareStates.Delete(q), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
@@ -157,5 +155,5 @@ func (s *shareSender) ReadShareGroupStateSummary(
 		return s.n.shareStates.ReadSummary(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
-	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestTrim verifies that memory is released once after a large change, and not after small ones.
+// TestTrim: after a mass change has ended, memory is released once. Small changes have no such
+// effect.
 func TestTrim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var trims atomic.Int32

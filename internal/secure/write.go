@@ -120,7 +120,7 @@ func (d *Directory) NodeProperties(node int, listener string, controllers ...str
 	line("ssl.keystore.location", d.Certificate(node))
 	line("ssl.truststore.type", "PEM")
 	line("ssl.truststore.location", d.file(filepath.Join(nodeDir(node), "ca.pem")))
-	line("sasl.enabled.mechanisms", auth.Plain+","+auth.ScramSHA512)
+	line("sasl.enabled.mechanisms", strings.Join(Mechanisms(), ","))
 	line("sasl.mechanism.inter.broker.protocol", auth.ScramSHA512)
 	prefix := func(name string) string { return "listener.name." + strings.ToLower(name) + "." }
 	line(prefix(listener)+"plain.sasl.jaas.config", d.plain())
@@ -152,4 +152,12 @@ func (d *Directory) ClientProperties() map[string]string {
 		"security.protocol": "SASL_SSL", "sasl.mechanism": auth.Plain, "sasl.jaas.config": login.String(),
 		"ssl.truststore.certificates": d.authority,
 	}
+}
+
+// Mechanisms returns the SASL mechanisms that the generated configuration enables for clients.
+func Mechanisms() []string { return []string{auth.Plain, auth.ScramSHA512} }
+
+// Authorizer returns the authorizer settings of the generated configuration.
+func Authorizer() *auth.Authorizer {
+	return &auth.Authorizer{Super: []auth.Principal{auth.User(NodeUser), auth.User(AdminUser)}}
 }

@@ -33,6 +33,8 @@ type Error struct {
 	Message string
 	Field   string
 	Hint    string
+	// NamesACL is set if Message already names the missing permission.
+	NamesACL bool
 }
 
 func (f *Error) Error() string { return f.Code + ": " + f.Message }
@@ -106,15 +108,26 @@ func ofKafka(e *kerr.Error) *Error {
 			status = http.StatusServiceUnavailable
 		}
 	}
-	f := &Error{Status: status, Code: e.Message, Message: e.Description}
-	if status == http.StatusForbidden {
-		f.Hint = "Your user lacks a right. The log of the brokers says which: kafka.authorizer.logger."
-	}
+	return &Error{Status: status, Code: e.Message, Message: e.Description}
+}
+
+// Need returns the message for a missing permission, such as "You need WRITE on topic orders.".
+func Need(operation, resource string) string {
+	return fmt.Sprintf("You need %s on %s.", operation, wording.Clip(resource, 300))
+}
+
+// NeedOnTopic returns the error for a missing permission on a topic.
+func NeedOnTopic(operation, topic string) error {
+	f := ofKafka(kerr.TopicAuthorizationFailed)
+	f.Message, f.NamesACL = Need(operation, "topic "+topic), true
 	return f
 }
 
 // Denied reports whether an error means that the user lacks a right.
 func Denied(err error) bool {
+	if err == nil {
+		return false
+	}
 	f, ok := Explain(err)
 	return ok && f.Status == http.StatusForbidden
 }
@@ -136,6 +149,9 @@ func OfBroker(code int16, words *string) error {
 // OfPartition names the partition in which something failed.
 func OfPartition(topic string, partition int32, err error) error {
 	f, _ := Explain(err)
+	if f.NamesACL {
+		return f
+	}
 	named := *f
 	named.Message = fmt.Sprintf("Partition %d of %s: %s", partition, wording.Clip(topic, 249), f.Message)
 	return &named

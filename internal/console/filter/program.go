@@ -2,8 +2,11 @@ package filter
 
 import (
 	"bytes"
+	"encoding/hex"
 	"fmt"
 	"strings"
+
+	"github.com/brolga-io/brolga/internal/console/serde"
 )
 
 // Record is a message as seen by a filter. A nil key, value or header is Kafka's null.
@@ -78,11 +81,27 @@ func (n notNode) test(r *Record) (bool, error) {
 func (n notNode) String() string { return "!" + n.a.String() }
 
 // anywhereNode searches for a text in key, value and headers.
-type anywhereNode struct{ text, lower string }
+type anywhereNode struct {
+	text, lower string
+	binary      []byte // the bytes that text denotes if it has the form "00 ff"
+}
 
 // Anywhere returns a program that searches for a text in key, value and headers, ignoring
 // case.
-func Anywhere(text string) *Program { return &Program{anywhereNode{text, strings.ToLower(text)}} }
+// A text of space-separated hex bytes also matches those bytes in binary data, which is displayed in hex.
+func Anywhere(text string) *Program {
+	n := anywhereNode{text: text, lower: strings.ToLower(text)}
+	if pairs := strings.Fields(text); len(pairs) > 1 {
+		if b, err := hex.DecodeString(strings.Join(pairs, "")); err == nil && len(b) == len(pairs) {
+			n.binary = b
+		}
+	}
+	return &Program{n}
+}
+
+func (n anywhereNode) occursIn(b []byte) bool {
+	return containsFold(b, n.lower) || n.binary != nil && bytes.Contains(b, n.binary) && !serde.IsText(b)
+}
 
 // And returns a program that requires both. A nil program matches everything.
 func And(a, b *Program) *Program {
@@ -96,11 +115,11 @@ func And(a, b *Program) *Program {
 }
 
 func (n anywhereNode) test(r *Record) (bool, error) {
-	if containsFold(r.Key, n.lower) || containsFold(r.Value, n.lower) {
+	if n.occursIn(r.Key) || n.occursIn(r.Value) {
 		return true, nil
 	}
 	for _, h := range r.Headers {
-		if containsFold([]byte(h.Name), n.lower) || containsFold(h.Value, n.lower) {
+		if containsFold([]byte(h.Name), n.lower) || n.occursIn(h.Value) {
 			return true, nil
 		}
 	}

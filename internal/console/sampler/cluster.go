@@ -39,6 +39,7 @@ type Cluster struct {
 	TopicConfigs     *TopicConfigs
 	Events           *EventLog
 	History          *History
+	Denials          Denials
 	Changes          atomic.Int64 // number of updates
 
 	NoDeletion        atomic.Bool  // delete.topic.enable is false
@@ -53,7 +54,7 @@ type Cluster struct {
 	startsMoved  atomic.Bool
 	lastBroker   atomic.Pointer[kgo.Broker]
 	noQuorum     atomic.Bool // the cluster is older than KRaft
-	// quorumDeniedUntil is in nanoseconds since 1970; see deniedPause.
+	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
 	quorumDeniedUntil atomic.Int64
 
 	ctx     context.Context

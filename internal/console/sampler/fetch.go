@@ -184,6 +184,9 @@ func (f *Fetcher) request(positions []FetchFrom) *kmsg.FetchRequest {
 }
 
 func (f *Fetcher) decode(a FetchFrom, p *kmsg.FetchResponseTopicPartition) Fetched {
+	if p.ErrorCode == kerr.TopicAuthorizationFailed.Code {
+		return Fetched{Next: a.Offset, Err: failure.NeedOnTopic("READ", f.Topic.Name)}
+	}
 	if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
 		return Fetched{Next: a.Offset, Err: err}
 	}

@@ -72,8 +72,19 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 		round = append(slices.Clone(round[from:]), round[:from]...)[:groupsPerRound]
 		g.next = from + groupsPerRound
 	}
+	// DESCRIBE on the cluster lists all groups, including those that the user cannot describe.
+	round = slices.DeleteFunc(slices.Clone(round), func(name string) bool {
+		err := k.Denials.Recent(DenialKey{"DescribeGroups", name}, g.At)
+		if err != nil {
+			g.Groups[name].err = err
+		}
+		return err != nil
+	})
 	k.addMembers(ctx, g, round)
 	k.addCommits(ctx, g, prev, round)
+	for _, name := range round {
+		k.Denials.Record(DenialKey{"DescribeGroups", name}, g.At, g.Groups[name].err)
+	}
 	return g, nil
 }
 

@@ -44,10 +44,6 @@ type ReplicaLog struct {
 // ReplicaSize is the size of a replica and its lag in records.
 type ReplicaSize struct{ Bytes, Lag int64 }
 
-// deniedPause is how long the sampler does not repeat a request that the cluster has refused for
-// lack of a right. Each refusal is a line in the brokers' logs, where people look for real ones.
-const deniedPause = 5 * time.Minute
-
 // denied reports whether the user may not see any log directories.
 func (d *LogDirs) denied() bool {
 	for _, b := range d.Brokers {
@@ -60,7 +56,7 @@ func (d *LogDirs) denied() bool {
 
 // fetchLogDirs requests the log directories of all brokers.
 func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, error) {
-	if prev != nil && prev.denied() && k.Now().Sub(prev.at) < deniedPause {
+	if prev != nil && prev.denied() && k.Now().Sub(prev.at) < DeniedPause {
 		return prev, nil
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()

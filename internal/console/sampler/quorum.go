@@ -58,7 +58,7 @@ func (k *Cluster) activeController(ctx context.Context, m *kmsg.MetadataResponse
 		k.noQuorum.Store(true)
 		return m.ControllerID
 	case failure.Denied(err):
-		k.quorumDeniedUntil.Store(k.Now().Add(deniedPause).UnixNano())
+		k.quorumDeniedUntil.Store(k.Now().Add(DeniedPause).UnixNano())
 	}
 	return last
 }

@@ -208,7 +208,9 @@ type openProducer struct {
 func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[TopicPartition]int64) []openProducer {
 	partitions := make([]TopicPartition, 0, len(stableOffsets))
 	for p := range stableOffsets {
-		partitions = append(partitions, p)
+		if k.Denials.Recent(DenialKey{"DescribeProducers", p.Topic}, k.Now()) == nil {
+			partitions = append(partitions, p)
+		}
 	}
 	slices.SortFunc(partitions, ComparePartitions)
 	var open []openProducer
@@ -225,16 +227,17 @@ func (k *Cluster) findOpenProducers(ctx context.Context, stableOffsets map[Topic
 		}
 		for _, shard := range k.Client.RequestSharded(ctx, req) {
 			if shard.Err == nil {
-				open = appendOpen(open, shard.Resp.(*kmsg.DescribeProducersResponse))
+				open = k.appendOpen(open, shard.Resp.(*kmsg.DescribeProducersResponse))
 			}
 		}
 	}
 	return open
 }
 
-func appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
+func (k *Cluster) appendOpen(open []openProducer, resp *kmsg.DescribeProducersResponse) []openProducer {
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
+			k.Denials.Record(DenialKey{"DescribeProducers", t.Topic}, k.Now(), kerr.ErrorForCode(p.ErrorCode))
 			for _, a := range p.ActiveProducers {
 				if a.CurrentTxnStartOffset >= 0 {
 					open = append(open, openProducer{

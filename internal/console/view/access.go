@@ -113,8 +113,9 @@ func (DecidedBy) Values() []string {
 
 // UserList is the users that the cluster keeps, by name.
 type UserList struct {
-	Users   []User `json:"users"`
-	Command string `json:"command" doc:"The same list on the command line."`
+	Users      []User           `json:"users"`
+	Mechanisms []ScramMechanism `json:"mechanisms" doc:"The SCRAM mechanisms that the brokers have enabled, preferred first."`
+	Command    string           `json:"command" doc:"The same list on the command line."`
 }
 
 // User is a user with a password for SCRAM.
@@ -138,6 +139,20 @@ func (ScramMechanism) Values() []string { return []string{"SCRAM-SHA-256", "SCRA
 // NewPassword makes a user, or changes its password.
 type NewPassword struct {
 	Name      string         `json:"name"`
-	Mechanism ScramMechanism `json:"mechanism"`
+	Mechanism ScramMechanism `json:"mechanism,omitempty" doc:"Default: the first enabled mechanism."`
 	Password  string         `json:"password"`
+}
+
+// PermissionQuery selects the resources, in addition to the cluster, whose permissions are returned.
+type PermissionQuery struct {
+	Topic string `json:"topic,omitempty"`
+	Group string `json:"group,omitempty"`
+}
+
+// Permissions lists the operations that the brokers report as denied to the current user (KIP-430).
+// An operation that is not listed may still be denied.
+type Permissions struct {
+	DeniedOnCluster []ACLOperation `json:"deniedOnCluster"`
+	DeniedOnTopic   []ACLOperation `json:"deniedOnTopic"`
+	DeniedOnGroup   []ACLOperation `json:"deniedOnGroup"`
 }

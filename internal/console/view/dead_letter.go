@@ -5,6 +5,7 @@ type DeadLetterQuery struct {
 	Search string `json:"q,omitempty" doc:"Text that must occur in key, value or a header, any case."`
 	Limit  int    `json:"limit,omitempty" doc:"Default: 50."`
 	Cursor string `json:"cursor,omitempty" doc:"next or previous of an earlier page; the other fields must be as they were."`
+	Deserializers
 }
 
 // DeadLetterPage is a page of dead letters.
@@ -56,6 +57,7 @@ type Redrive struct {
 	Search  string      `json:"q,omitempty" doc:"Only those with this text in key, value or a header."`
 	Again   bool        `json:"again,omitempty" doc:"Also those that were sent back before."`
 	ByKey   bool        `json:"byKey,omitempty" doc:"Choose the partition by key instead of the one that a record was in."`
+	Deserializers
 }
 
 // RedriveEvent is a line of the response to a redrive. Exactly one field is set.

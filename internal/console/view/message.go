@@ -1,5 +1,7 @@
 package view
 
+import "github.com/brolga-io/brolga/internal/console/serde"
+
 // MessageQuery says which messages of a topic to read and in which order.
 type MessageQuery struct {
 	Position   Position  `json:"position,omitempty" doc:"Default: newest."`
@@ -14,6 +16,25 @@ type MessageQuery struct {
 	Cursor     string    `json:"cursor,omitempty" doc:"next or previous of an earlier page; the other fields must be as they were."`
 	Control    bool      `json:"control,omitempty" doc:"Show the markers of transactions too."`
 	Fields     []string  `json:"fields,omitempty" doc:"Fields to return with each message, named as in a filter: value.customer.id. At most 20."`
+	Deserializers
+}
+
+// Deserializers selects how keys and values are decoded for display, search, columns and export.
+type Deserializers struct {
+	KeyDeserializer   Deserializer `json:"keyDeserializer,omitempty" doc:"Default: auto."`
+	ValueDeserializer Deserializer `json:"valueDeserializer,omitempty" doc:"Default: auto."`
+}
+
+// Deserializer is the name of a deserializer. auto detects the format of each record.
+type Deserializer string
+
+// Values returns all values.
+func (Deserializer) Values() []string { return serde.Names() }
+
+// Unavailable describes the partitions that are missing from a result. It is empty if there are none.
+type Unavailable struct {
+	UnavailablePartitions []int32 `json:"unavailablePartitions,omitempty" doc:"Partitions that could not be read."`
+	Warning               string  `json:"warning,omitempty" doc:"Names the unavailable partitions and the cause."`
 }
 
 // Position is where to start reading.
@@ -70,6 +91,7 @@ type Progress struct {
 	Millis   Millis `json:"millis" doc:"Time taken."`
 	Complete bool   `json:"complete" doc:"Whether the whole range was read. If not, continue with next."`
 	Stopped  string `json:"stopped,omitempty" doc:"Which limit: limit, time, bytes."`
+	Unavailable
 }
 
 // Message is a record.
@@ -119,9 +141,13 @@ type Payload struct {
 	Encoding  Encoding    `json:"encoding"`
 	Data      string      `json:"data" doc:"Content is never markup: show it as text."`
 	Truncated bool        `json:"truncated" doc:"data is only the beginning; getMessage and downloadPayload have the rest."`
-	Format    PayloadKind `json:"format" doc:"What it looks like."`
+	Format    PayloadKind `json:"format" doc:"The format of text if it is present, otherwise of data."`
 	Hit       string      `json:"hit,omitempty" doc:"The search text with its surroundings, if it is after the end of data."`
-	Number    string      `json:"number,omitempty" doc:"The number that 4 or 8 bytes are, big-endian."`
+
+	Deserializer  Deserializer `json:"deserializer,omitempty" doc:"The deserializer that was applied. Absent if the data was not decoded."`
+	Text          string       `json:"text,omitempty" doc:"The decoded data, if it differs from data. MessagePack and CBOR are converted to JSON."`
+	TextTruncated bool         `json:"textTruncated,omitempty" doc:"Whether text is truncated."`
+	Error         string       `json:"error,omitempty" doc:"Why the selected deserializer failed. The raw data is shown and searched instead."`
 }
 
 // Encoding is how bytes are represented in JSON.
@@ -153,6 +179,7 @@ func (PayloadKind) Values() []string { return []string{"empty", "json", "text", 
 // FullMessage limits the size of a single message.
 type FullMessage struct {
 	MaxBytes int `json:"maxBytes,omitempty" doc:"For key and value each. Default: 1048576, at most 8388608. downloadPayload has no limit."`
+	Deserializers
 }
 
 // ScanEvent is a line of the response to a scan. Exactly one field is set.
@@ -173,6 +200,7 @@ type ScanEnd struct {
 type ExportQuery struct {
 	MessageQuery
 	Format ExportFormat `json:"format,omitempty" doc:"Default: ndjson."`
+	Raw    bool         `json:"raw,omitempty" doc:"Export the original bytes. Search and filter still use the decoded text."`
 }
 
 // ExportFormat is a file format.
@@ -189,6 +217,7 @@ type FilterCheck struct {
 	Partition int32   `json:"partition,omitempty"`
 	Offset    *Int64  `json:"offset,omitempty"`
 	Sample    *Sample `json:"sample,omitempty" doc:"Try it on this text."`
+	Deserializers
 }
 
 // Sample is a message for trying out a filter.

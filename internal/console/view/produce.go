@@ -129,6 +129,7 @@ type TailQuery struct {
 	Fields     []string  `json:"fields,omitempty" doc:"As of a query of messages."`
 	Back       int       `json:"back,omitempty" doc:"Begin with that many messages of the past, at most 1000."`
 	PerSecond  int       `json:"perSecond,omitempty" doc:"Maximum number of messages sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Further messages are dropped and counted."`
+	Deserializers
 }
 
 // TailEvent is an event of a tail. Exactly one field is set.
@@ -148,6 +149,7 @@ type TailStatus struct {
 	Dropped Int64   `json:"dropped" doc:"Matched, but not sent because there were too many."`
 	Errors  Int64   `json:"errors" doc:"Messages on which the filter could not be computed."`
 	Rate    float64 `json:"rate" doc:"Messages seen per second, now."`
+	Unavailable
 }
 
 // TailControl pauses or continues a tail.

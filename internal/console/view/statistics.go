@@ -3,6 +3,7 @@ package view
 // StatisticsQuery says how much of a topic to count.
 type StatisticsQuery struct {
 	Newest Int64 `json:"newest,omitempty" doc:"Only about so many of the newest records, evenly from all partitions. Default: all."`
+	Deserializers
 }
 
 // StatisticsEvent is a line of the response of statistics. Exactly one field is set.
@@ -14,6 +15,7 @@ type StatisticsEvent struct {
 
 // Statistics describes the records of a topic.
 type Statistics struct {
+	Unavailable
 	Records    Int64  `json:"records" doc:"Read so far, without the markers of transactions."`
 	Seen       Int64  `json:"seen" doc:"Offsets passed so far."`
 	Total      Int64  `json:"total" doc:"Offsets to pass."`

@@ -77,13 +77,19 @@ test("null keys, tombstones and hits are plain to see", { timeout: 180_000 }, as
   });
 });
 
-test("binary formats are offered by name", { timeout: 180_000 }, async (t) => {
+test("one deserializer selection applies to the list, search and details", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
-    await visit(page, "topics/packed/messages?message=0-0", "packed");
-    const value = panel(page).getByRole("group", { name: "Forms of the value" });
-    assert.deepEqual(await value.getByRole("button").allInnerTexts(), ["hex", "MessagePack"]);
-    await value.getByRole("button", { name: "MessagePack" }).click();
+    await visit(page, "topics/packed/messages?q=compact&message=0-0", "packed");
+    await table(page).getByText('":true').waitFor();
+    await panel(page).getByText("MessagePack").waitFor();
+    await panel(page).getByRole("button", { name: "pretty" }).click();
     await panel(page).getByText('"compact": true').waitFor();
+    await visit(page, "topics/packed/messages", "packed");
+    await page.getByRole("button", { name: "Format" }).click();
+    await page.getByLabel("Value deserializer").selectOption("Hex");
+    await table(page).getByText("a7 63 6f 6d").waitFor();
+    await visit(page, "topics/packed/messages", "packed");
+    await table(page).getByText("a7 63 6f 6d").waitFor();
   });
 });
 

@@ -16,6 +16,11 @@ export class ApiError extends Error {
     super(message);
   }
 
+  /** Whether the user lacks a permission, in which case the request must not be retried automatically. */
+  get denied(): boolean {
+    return this.code === "FORBIDDEN" || this.code.endsWith("_AUTHORIZATION_FAILED");
+  }
+
   static of(e: unknown): ApiError {
     if (e instanceof ApiError) return e;
     return new ApiError(

@@ -94,11 +94,13 @@ async function lookAtTail(t: Tail, tell: (event: TailEvent) => void): Promise<vo
         sent: String(t.sent),
         dropped: plain && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0",
         errors: "0",
+        warning: page.progress.warning,
         rate: Number(came) / (everyMs / 1000),
       },
     });
   } catch (e) {
-    const { code, message, hint, field } = ApiError.of(e);
+    const { code, message, hint, field, denied } = ApiError.of(e);
+    if (denied) t.paused = true;
     tell({ error: { code, message, hint, field } });
   }
 }

@@ -670,11 +670,17 @@ export interface MessageQuery {
   control?: boolean;
   /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
   fields?: string[];
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export type Position = "newest" | "oldest" | "offset" | "time";
 
 export type Isolation = "read_uncommitted" | "read_committed";
+
+export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float" | "double" | "uuid" | "msgpack" | "cbor" | "hex";
 
 export interface MessagePage {
   messages: Message[];
@@ -723,12 +729,18 @@ export interface Payload {
   data: string;
   /** data is only the beginning; getMessage and downloadPayload have the rest. */
   truncated: boolean;
-  /** What it looks like. */
+  /** The format of text if it is present, otherwise of data. */
   format: PayloadKind;
   /** The search text with its surroundings, if it is after the end of data. */
   hit?: string;
-  /** The number that 4 or 8 bytes are, big-endian. */
-  number?: string;
+  /** The deserializer that was applied. Absent if the data was not decoded. */
+  deserializer?: Deserializer;
+  /** The decoded data, if it differs from data. MessagePack and CBOR are converted to JSON. */
+  text?: string;
+  /** Whether text is truncated. */
+  textTruncated?: boolean;
+  /** Why the selected deserializer failed. The raw data is shown and searched instead. */
+  error?: string;
 }
 
 export type Encoding = "text" | "base64";
@@ -761,6 +773,10 @@ export interface Progress {
   complete: boolean;
   /** Which limit: limit, time, bytes. */
   stopped?: string;
+  /** Partitions that could not be read. */
+  unavailablePartitions?: number[];
+  /** Names the unavailable partitions and the cause. */
+  warning?: string;
 }
 
 export interface OffsetBounds {
@@ -823,8 +839,14 @@ export interface ExportQuery {
   control?: boolean;
   /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
   fields?: string[];
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
   /** Default: ndjson. */
   format?: ExportFormat;
+  /** Export the original bytes. Search and filter still use the decoded text. */
+  raw?: boolean;
 }
 
 export type ExportFormat = "ndjson" | "csv";
@@ -841,6 +863,10 @@ export interface TailQuery {
   back?: number;
   /** Maximum number of messages sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Further messages are dropped and counted. */
   perSecond?: number;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface TailEvent {
@@ -871,6 +897,10 @@ export interface TailStatus {
   errors: Int64;
   /** Messages seen per second, now. */
   rate: number;
+  /** Partitions that could not be read. */
+  unavailablePartitions?: number[];
+  /** Names the unavailable partitions and the cause. */
+  warning?: string;
 }
 
 export interface TailControl {
@@ -882,6 +912,10 @@ export interface TailControl {
 export interface FullMessage {
   /** For key and value each. Default: 1048576, at most 8388608. downloadPayload has no limit. */
   maxBytes?: number;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface Produce {
@@ -994,6 +1028,10 @@ export interface CopyRange {
   control?: boolean;
   /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
   fields?: string[];
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
   /** The topic to write to; it must exist. */
   to: string;
   /** Write to the same partition instead of the one for the key. */
@@ -1030,6 +1068,10 @@ export interface CopyProgress {
   complete: boolean;
   /** Which limit: limit, time, bytes. */
   stopped?: string;
+  /** Partitions that could not be read. */
+  unavailablePartitions?: number[];
+  /** Names the unavailable partitions and the cause. */
+  warning?: string;
   written: Int64;
 }
 
@@ -1059,6 +1101,10 @@ export interface CopyEnd {
   complete: boolean;
   /** Which limit: limit, time, bytes. */
   stopped?: string;
+  /** Partitions that could not be read. */
+  unavailablePartitions?: number[];
+  /** Names the unavailable partitions and the cause. */
+  warning?: string;
   written: Int64;
 }
 
@@ -1081,6 +1127,10 @@ export interface FilterCheck {
   offset?: Int64;
   /** Try it on this text. */
   sample?: Sample;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface Sample {
@@ -1111,6 +1161,10 @@ export interface DeadLetterQuery {
   limit?: number;
   /** next or previous of an earlier page; the other fields must be as they were. */
   cursor?: string;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface DeadLetterPage {
@@ -1169,6 +1223,10 @@ export interface Redrive {
   again?: boolean;
   /** Choose the partition by key instead of the one that a record was in. */
   byKey?: boolean;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface RedriveEvent {
@@ -1227,6 +1285,10 @@ export interface RedriveEnd {
 export interface StatisticsQuery {
   /** Only about so many of the newest records, evenly from all partitions. Default: all. */
   newest?: Int64;
+  /** Default: auto. */
+  keyDeserializer?: Deserializer;
+  /** Default: auto. */
+  valueDeserializer?: Deserializer;
 }
 
 export interface StatisticsEvent {
@@ -1239,6 +1301,10 @@ export interface StatisticsEvent {
 }
 
 export interface Statistics {
+  /** Partitions that could not be read. */
+  unavailablePartitions?: number[];
+  /** Names the unavailable partitions and the cause. */
+  warning?: string;
   /** Read so far, without the markers of transactions. */
   records: Int64;
   /** Offsets passed so far. */
@@ -1961,6 +2027,17 @@ export type ACLPattern = "LITERAL" | "PREFIXED";
 
 export type ACLPermission = "ALLOW" | "DENY";
 
+export interface PermissionQuery {
+  topic?: string;
+  group?: string;
+}
+
+export interface Permissions {
+  deniedOnCluster: ACLOperation[];
+  deniedOnTopic: ACLOperation[];
+  deniedOnGroup: ACLOperation[];
+}
+
 export interface ACLQuery {
   /** Part of the resource's name or the principal, any case. */
   q?: string;
@@ -1980,6 +2057,8 @@ export interface ACLPage {
 
 export interface UserList {
   users: User[];
+  /** The SCRAM mechanisms that the brokers have enabled, preferred first. */
+  mechanisms: ScramMechanism[];
   /** The same list on the command line. */
   command: string;
 }
@@ -1998,7 +2077,8 @@ export type ScramMechanism = "SCRAM-SHA-256" | "SCRAM-SHA-512";
 
 export interface NewPassword {
   name: string;
-  mechanism: ScramMechanism;
+  /** Default: the first enabled mechanism. */
+  mechanism?: ScramMechanism;
   password: string;
 }
 
@@ -2294,6 +2374,7 @@ export const routes = {
   getConnectorConfig: { method: "GET", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: false },
   changeConnector: { method: "POST", path: "/clusters/{cluster}/connectors/{connect}/{connector}", form: "application/json", changes: true },
   getAccess: { method: "GET", path: "/clusters/{cluster}/access", form: "application/json", changes: false },
+  getPermissions: { method: "GET", path: "/clusters/{cluster}/permissions", form: "application/json", changes: false },
   listAcls: { method: "GET", path: "/clusters/{cluster}/acls", form: "application/json", changes: false },
   addAcl: { method: "POST", path: "/clusters/{cluster}/acls", form: "application/json", changes: true },
   removeAcl: { method: "POST", path: "/clusters/{cluster}/acls/remove", form: "application/json", changes: true },
@@ -2453,6 +2534,8 @@ export interface Api {
   changeConnector: { params: { cluster: string; connect: string; connector: string }; query: DryRun; body: ConnectorChange; answer: Done };
   /** Who may do something, and the rule that decides. */
   getAccess: { params: { cluster: string }; query: AccessQuery; body: undefined; answer: Access };
+  /** List the operations that the current user is denied. */
+  getPermissions: { params: { cluster: string }; query: PermissionQuery; body: undefined; answer: Permissions };
   /** A page of ACLs. */
   listAcls: { params: { cluster: string }; query: ACLQuery; body: undefined; answer: ACLPage };
   /** Add an ACL. */

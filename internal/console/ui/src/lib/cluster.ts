@@ -1,6 +1,7 @@
 import { createContext, useContext } from "react";
 import { seg } from "../api/client.ts";
 import type { Limits } from "../api/types.ts";
+import type { Denied } from "./permissions.ts";
 
 /** The cluster that a page is about. */
 export interface ClusterContext {
@@ -14,6 +15,7 @@ export interface ClusterContext {
   /** There are Kafka Connect clusters beside it. */
   connect: boolean;
   limits: Limits;
+  denied: Denied;
 }
 
 export const Cluster = createContext<ClusterContext>({
@@ -23,6 +25,7 @@ export const Cluster = createContext<ClusterContext>({
   transactions: false,
   connect: false,
   limits: { bodyBytes: 0, produceMessages: 0, previewBytes: 0, pageSize: 0, streams: 0, filterBytes: 0 },
+  denied: () => undefined,
 });
 
 export const useCluster = () => useContext(Cluster);

@@ -36,12 +36,13 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
   }, [key, turn]);
 
   const reload = useCallback(() => setTurn((n) => n + 1), []);
+  const current = state.key === key;
+  const denied = current && state.error?.denied;
   useEffect(() => {
-    if (!everyMs) return;
+    if (!everyMs || denied) return;
     const timer = setInterval(() => document.visibilityState === "visible" && reload(), everyMs);
     return () => clearInterval(timer);
-  }, [everyMs, reload]);
+  }, [everyMs, denied, reload]);
 
-  const current = state.key === key;
   return { data: current ? state.data : undefined, error: current ? state.error : undefined, loading, reload };
 }

@@ -17,7 +17,8 @@ test("a payload on one line", () => {
   assert.equal(oneLine(payload({ null: true })), "null");
   assert.equal(oneLine(payload({})), "(empty)");
   assert.equal(oneLine(payload({ data: "a\n  b" })), "a b");
-  assert.equal(oneLine(payload({ data: "AP8=", size: 2, encoding: "base64" })), "(binary, 2 bytes) 00 ff");
+  assert.equal(oneLine(payload({ data: "AP8=", size: 2, encoding: "base64", format: "binary" })), "(binary, 2 bytes) 00 ff");
+  assert.equal(oneLine(payload({ data: "AAASZw==", size: 4, encoding: "base64", text: "4711" })), "4711");
 });
 
 test("bytes of text and of base64", () => {

@@ -7,9 +7,8 @@ export const messageId = (m: { partition: number; offset: string }) => `${m.part
 export function oneLine(p: Payload): string {
   if (p.null) return "null";
   if (p.size === 0) return "(empty)";
-  if (p.encoding === "base64")
-    return p.number !== undefined ? `${p.number} (${p.size} bytes)` : `(binary, ${p.size} bytes) ${hexOf(p, 16)}`;
-  return p.data.slice(0, 400).replaceAll(/\s+/g, " ");
+  if (p.format === "binary") return `(binary, ${p.size} bytes) ${hexOf(p, 16)}`;
+  return (p.text ?? p.data).slice(0, 400).replaceAll(/\s+/g, " ");
 }
 
 /** The bytes of a payload, as far as they are here. */

@@ -73,7 +73,7 @@ export function useTrial<T extends Done>(change: Change | undefined): Trial<T> {
       );
       if (stop.signal.aborted) return;
       setTrial(now);
-      if (refused(now)) timer = window.setTimeout(() => void ask(), againMs);
+      if (refused(now) && !now.error?.denied) timer = window.setTimeout(() => void ask(), againMs);
     };
     timer = window.setTimeout(() => void ask(), 200);
     return () => {

@@ -4,6 +4,7 @@ import { useCluster } from "../lib/cluster.ts";
 import type { Loaded } from "../lib/load.ts";
 import { amount, inWords, isEndless } from "../lib/units.ts";
 import { useQuery } from "../lib/url.ts";
+import { disabledBy } from "../lib/permissions.ts";
 import { ChangeDialog, fault } from "./ChangeDialog.tsx";
 import css from "./ConfigTable.module.css";
 import { Check, Field } from "./Field.tsx";
@@ -25,7 +26,7 @@ const sources: Record<string, string> = {
 
 /** The configs of a topic or a broker: value, where it comes from, what it means; some can be changed. */
 export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>; path: string; own: string[] }) {
-  const { readOnly } = useCluster();
+  const { denied } = useCluster();
   const [query, set] = useQuery();
   const [editing, setEditing] = useState<Config>();
   const words = (query.get("config") ?? "").toLowerCase().split(/\s+/).filter(Boolean);
@@ -87,7 +88,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
                         <button
                           type="button"
                           className="btn small"
-                          disabled={readOnly}
+                          {...disabledBy(denied(own.includes("topic") ? "topic" : "cluster", "ALTER_CONFIGS"))}
                           aria-label={`Change ${c.name}`}
                           onClick={() => setEditing(c)}
                         >

@@ -7,6 +7,8 @@ export interface MenuItem {
   run: () => void;
   danger?: boolean;
   disabled?: boolean;
+  /** Disables the item and is shown below its name. */
+  denied?: string;
 }
 
 /** A button that opens a list of actions (the menu button of the ARIA practices). */
@@ -21,7 +23,7 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
     list.showPopover();
     list.style.top = `${Math.min(at.bottom + 4, innerHeight - list.offsetHeight - 8)}px`;
     list.style.left = `${Math.max(8, Math.min(at.left, innerWidth - list.offsetWidth - 8))}px`;
-    list.querySelector<HTMLElement>("[role=menuitem]")?.focus();
+    list.querySelector<HTMLElement>("[role=menuitem]:not(:disabled)")?.focus();
   };
   const close = () => {
     menu.current!.hidePopover();
@@ -51,7 +53,7 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
             type="button"
             role="menuitem"
             tabIndex={-1}
-            disabled={item.disabled}
+            disabled={item.disabled || item.denied !== undefined}
             className={`${css.item} ${item.danger ? css.danger : ""}`}
             onClick={() => {
               close();
@@ -59,6 +61,7 @@ export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
             }}
           >
             {item.name}
+            {item.denied && <small>{item.denied}</small>}
           </button>
         ))}
       </div>

@@ -7,6 +7,7 @@ import type { ClusterList, Meta } from "../api/types.ts";
 import { Cluster, to } from "../lib/cluster.ts";
 import { focusSearch, useKeys } from "../lib/keys.ts";
 import { useLoad } from "../lib/load.ts";
+import { useDenied } from "../lib/permissions.ts";
 import { Boundary } from "../parts/Boundary.tsx";
 import { Show } from "../parts/Page.tsx";
 import { ClustersPage } from "../pages/ClustersPage.tsx";
@@ -30,6 +31,15 @@ export function App() {
   );
 }
 
+/** Decodes a path segment. The router has already decoded some escapes, so a bare percent sign can remain. */
+function decodeSegment(segment: string): string {
+  try {
+    return decodeURIComponent(segment);
+  } catch {
+    return segment;
+  }
+}
+
 function Shell({ meta }: { meta: Meta }) {
   const [path, navigate] = useLocation();
   const search = useSearch();
@@ -43,9 +53,11 @@ function Shell({ meta }: { meta: Meta }) {
   const readOnly = meta.readOnly || (row?.readOnly ?? false);
   const transactions = row?.transactions ?? false;
   const connect = row?.connect ?? false;
+  const [page = "", name = ""] = path.split("/").slice(3);
+  const denied = useDenied(id, page, decodeSegment(name), readOnly);
   const cluster = useMemo(
-    () => ({ id, readOnly, lab: meta.lab, transactions, connect, limits: meta.limits }),
-    [id, readOnly, transactions, connect, meta],
+    () => ({ id, readOnly, lab: meta.lab, transactions, connect, limits: meta.limits, denied }),
+    [id, readOnly, transactions, connect, meta, denied],
   );
 
   // A new page begins at its beginning, for the keyboard and for who hears it; a tab is no new page.

@@ -5,6 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { useQuery } from "../../lib/url.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
@@ -15,7 +16,7 @@ import { principal, resourceNames, resources, target } from "./words.ts";
 
 /** All ACLs, to be searched, added and removed. */
 export function Acls() {
-  const { id, readOnly, limits } = useCluster();
+  const { id, denied, limits } = useCluster();
   const [query, set] = useQuery();
   const [adding, setAdding] = useState(false);
   const [removed, setRemoved] = useState<ACL>();
@@ -40,7 +41,7 @@ export function Acls() {
             </option>
           ))}
         </select>
-        <button type="button" className="btn primary" disabled={readOnly} onClick={() => setAdding(true)}>
+        <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
           Add an ACL
         </button>
       </div>
@@ -49,7 +50,7 @@ export function Acls() {
           <>
             <DataTable
               label="ACLs"
-              columns={columns(readOnly, setRemoved)}
+              columns={columns(denied("cluster", "ALTER"), setRemoved)}
               total={p.acls.length}
               row={(i) => p.acls[i]}
               rowKey={(a) => JSON.stringify(a)}
@@ -86,7 +87,7 @@ export function Acls() {
   );
 }
 
-const columns = (readOnly: boolean, remove: (a: ACL) => void): Column<ACL>[] => [
+const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<ACL>[] => [
   { id: "resource", title: "Resource", width: "130px", cell: (a) => resources[a.resource].name },
   { id: "name", title: "Name", width: "minmax(160px, 2fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
   { id: "principal", title: "Who", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
@@ -106,7 +107,7 @@ const columns = (readOnly: boolean, remove: (a: ACL) => void): Column<ACL>[] => 
       <button
         type="button"
         className="btn small"
-        disabled={readOnly}
+        {...disabledBy(denied)}
         aria-label={`Remove ${a.permission} ${a.operation} for ${a.principal} on ${target(a)}`}
         onClick={() => remove(a)}
       >

@@ -4,6 +4,7 @@ import type { ScramMechanism, User, UserList } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
@@ -12,14 +13,17 @@ import { Show } from "../../parts/Page.tsx";
 
 /** The users that the cluster keeps: those who log in by SCRAM. */
 export function Users() {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const [changed, setChanged] = useState<string>(); // "" makes a new one
   const [deleted, setDeleted] = useState<string>();
   const users = useLoad(`users/${id}`, (signal) => get<UserList>(api(id, "/users"), {}, signal));
+  const mechanisms = users.data?.mechanisms;
+  const unavailable =
+    denied("cluster", "ALTER") ?? (mechanisms?.length === 0 ? "No SCRAM mechanism is enabled on the brokers." : undefined);
   return (
     <>
       <div className="row">
-        <button type="button" className="btn primary" disabled={readOnly} onClick={() => setChanged("")}>
+        <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => setChanged("")}>
           Create a user
         </button>
         <span className="muted">Users of PLAIN are in the brokers' configuration, not here.</span>
@@ -29,7 +33,7 @@ export function Users() {
           <>
             <DataTable
               label="Users"
-              columns={columns(readOnly, setChanged, setDeleted)}
+              columns={columns(denied("cluster", "ALTER"), setChanged, setDeleted)}
               total={l.users.length}
               row={(i) => l.users[i]}
               rowKey={(u) => u.name}
@@ -40,7 +44,9 @@ export function Users() {
           </>
         )}
       </Show>
-      {changed !== undefined && <PasswordDialog user={changed} onClose={() => setChanged(undefined)} onDone={users.reload} />}
+      {changed !== undefined && mechanisms && (
+        <PasswordDialog user={changed} mechanisms={mechanisms} onClose={() => setChanged(undefined)} onDone={users.reload} />
+      )}
       {deleted && (
         <ChangeDialog
           title={`Delete ${deleted}`}
@@ -57,7 +63,7 @@ export function Users() {
   );
 }
 
-const columns = (readOnly: boolean, change: (name: string) => void, remove: (name: string) => void): Column<User>[] => [
+const columns = (denied: string | undefined, change: (name: string) => void, remove: (name: string) => void): Column<User>[] => [
   { id: "name", title: "Name", width: "minmax(160px, 1fr)", cell: (u) => <span title={u.name}>{u.name}</span> },
   {
     id: "mechanisms",
@@ -74,7 +80,7 @@ const columns = (readOnly: boolean, change: (name: string) => void, remove: (nam
         <button
           type="button"
           className="btn small"
-          disabled={readOnly}
+          {...disabledBy(denied)}
           aria-label={`New password for ${u.name}`}
           onClick={() => change(u.name)}
         >
@@ -83,7 +89,7 @@ const columns = (readOnly: boolean, change: (name: string) => void, remove: (nam
         <button
           type="button"
           className="btn small danger"
-          disabled={readOnly}
+          {...disabledBy(denied)}
           aria-label={`Delete ${u.name}`}
           onClick={() => remove(u.name)}
         >
@@ -94,10 +100,17 @@ const columns = (readOnly: boolean, change: (name: string) => void, remove: (nam
   },
 ];
 
-function PasswordDialog({ user, onClose, onDone }: { user: string; onClose: () => void; onDone: () => void }) {
+interface PasswordProps {
+  user: string;
+  mechanisms: ScramMechanism[];
+  onClose: () => void;
+  onDone: () => void;
+}
+
+function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
   const { id } = useCluster();
   const [name, setName] = useState(user);
-  const [mechanism, setMechanism] = useState<ScramMechanism>("SCRAM-SHA-256");
+  const [mechanism, setMechanism] = useState(mechanisms[0]);
   const [password, setPassword] = useState("");
   return (
     <ChangeDialog
@@ -124,10 +137,11 @@ function PasswordDialog({ user, onClose, onDone }: { user: string; onClose: () =
               onChange={(e) => setPassword(e.target.value)}
             />
           </Field>
-          <Field label="Mechanism" hint="It has to be in sasl.enabled.mechanisms of the listener">
+          <Field label="Mechanism" hint="Only mechanisms in sasl.enabled.mechanisms are listed">
             <select className="input" value={mechanism} onChange={(e) => setMechanism(e.target.value as ScramMechanism)}>
-              <option>SCRAM-SHA-256</option>
-              <option>SCRAM-SHA-512</option>
+              {mechanisms.map((m) => (
+                <option key={m}>{m}</option>
+              ))}
             </select>
           </Field>
         </>

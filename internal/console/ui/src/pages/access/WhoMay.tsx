@@ -99,7 +99,7 @@ function Answer({
           )}
           <DataTable
             label="Verdicts"
-            columns={columns}
+            columns={columns(a.complete)}
             total={a.verdicts.length}
             row={(i) => a.verdicts[i]}
             rowKey={(v) => `${v.principal} ${v.host}`}
@@ -113,7 +113,8 @@ function Answer({
   );
 }
 
-const columns: Column<AccessVerdict>[] = [
+/** If the authorizer settings are unknown, a principal that the ACLs deny may still be a super user. */
+const columns = (complete: boolean): Column<AccessVerdict>[] => [
   {
     id: "principal",
     title: "Who",
@@ -124,8 +125,15 @@ const columns: Column<AccessVerdict>[] = [
   {
     id: "verdict",
     title: "Verdict",
-    width: "100px",
-    cell: (v) => (v.allowed ? <Status level="good">allowed</Status> : <Status level="bad">refused</Status>),
+    width: complete ? "100px" : "210px",
+    cell: (v) =>
+      v.allowed ? (
+        <Status level="good">allowed</Status>
+      ) : complete ? (
+        <Status level="bad">denied</Status>
+      ) : (
+        <Status level="warning">denied unless super user</Status>
+      ),
   },
   { id: "why", title: "Why", width: "minmax(340px, 3fr)", cell: (v) => <span title={v.sentence}>{v.sentence}</span> },
 ];

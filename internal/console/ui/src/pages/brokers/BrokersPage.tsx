@@ -6,6 +6,7 @@ import type { BrokerList, BrokerRow, Quorum } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { ago, bytes, count, rate } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { Command } from "../../parts/Command.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -16,14 +17,14 @@ import { ReassignDialog } from "./ReassignDialog.tsx";
 
 /** The brokers, the controllers, and replicas on the move. */
 export default function BrokersPage() {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const [moving, setMoving] = useState(false);
   const live = useLive<BrokerList>({ kind: "brokers", cluster: id });
   return (
     <Page
       title="Brokers"
       actions={
-        <button type="button" className="btn" disabled={readOnly} onClick={() => setMoving(true)}>
+        <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setMoving(true)}>
           Move replicas…
         </button>
       }

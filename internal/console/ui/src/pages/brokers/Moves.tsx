@@ -3,6 +3,7 @@ import { useLive } from "../../api/live.ts";
 import type { Move, Reassigned, Reassignments } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes } from "../../lib/format.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
@@ -11,14 +12,16 @@ import { ThrottleNote } from "./Throttle.tsx";
 
 /** Replicas on the move, with how far each has come. */
 export function Moves() {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const live = useLive<Reassignments>({ kind: "reassignments", cluster: id });
   const [stopping, setStopping] = useState<Move>();
   const moves = live.data?.moves ?? [];
   return (
     <Section title="Moves under way">
       <ThrottleNote moving={moves.length > 0} />
-      {moves.length === 0 ? (
+      {live.error ? (
+        <p className="muted">{live.error.message}</p>
+      ) : moves.length === 0 ? (
         <p className="muted">No replicas are being moved.</p>
       ) : (
         <PlainTable
@@ -61,7 +64,7 @@ export function Moves() {
                 </div>
               </td>
               <td className="num">
-                <button type="button" className="btn small" disabled={readOnly} onClick={() => setStopping(m)}>
+                <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setStopping(m)}>
                   Stop
                 </button>
               </td>

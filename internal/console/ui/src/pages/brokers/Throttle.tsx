@@ -4,6 +4,7 @@ import type { Throttle } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -26,7 +27,7 @@ export function LimitField({ value, onChange }: { value: string; onChange: (valu
 
 /** The limit for moves, which stays when they are done until somebody removes it. */
 export function ThrottleNote({ moving }: { moving: boolean }) {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
   const [open, setOpen] = useState<"change" | "remove">();
   const [limit, setLimit] = useState("");
@@ -40,10 +41,10 @@ export function ThrottleNote({ moving }: { moving: boolean }) {
           {moving
             ? `Each broker copies at most ${bytes(t.bytesPerSecond)} a second for moves.`
             : `The moves are done, but their limit of ${bytes(t.bytesPerSecond)} a second is still set: it slows replicas that catch up.`}
-          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("change")}>
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("change")}>
             Change the limit…
           </button>
-          <button type="button" className="btn small" disabled={readOnly} onClick={() => setOpen("remove")}>
+          <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("remove")}>
             Remove the limit…
           </button>
         </span>

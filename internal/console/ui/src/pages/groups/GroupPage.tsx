@@ -5,6 +5,7 @@ import { useLive } from "../../api/live.ts";
 import type { Group, ResetResult } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { compact, count, duration, rate } from "../../lib/format.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { Menu } from "../../parts/Menu.tsx";
@@ -24,7 +25,7 @@ import { UndoReset } from "./UndoReset.tsx";
 
 /** One group: how far behind, why, who reads what. */
 export default function GroupPage({ group }: { group: string }) {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const [, navigate] = useLocation();
   const [open, setOpen] = useState<"reset" | "offsets" | "delete">();
   const [moved, setMoved] = useState<ResetResult>();
@@ -45,14 +46,14 @@ export default function GroupPage({ group }: { group: string }) {
       }
       actions={
         <>
-          <button type="button" className="btn" disabled={readOnly} onClick={() => setOpen("reset")}>
+          <button type="button" className="btn" {...disabledBy(denied("group", "READ"))} onClick={() => setOpen("reset")}>
             Reset offsets…
           </button>
           <Menu
             label="More"
             items={[
-              { name: "Delete offsets of a topic…", run: () => setOpen("offsets"), disabled: readOnly, danger: true },
-              { name: "Delete group…", run: () => setOpen("delete"), disabled: readOnly, danger: true },
+              { name: "Delete offsets of a topic…", run: () => setOpen("offsets"), denied: denied("group", "DELETE"), danger: true },
+              { name: "Delete group…", run: () => setOpen("delete"), denied: denied("group", "DELETE"), danger: true },
             ]}
           />
         </>

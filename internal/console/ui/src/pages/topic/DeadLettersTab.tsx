@@ -13,6 +13,7 @@ import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Empty, Facts } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
+import { readDeserializers } from "./deserializers.ts";
 import { RedriveDialog } from "./RedriveDialog.tsx";
 
 const writers: Record<Origin["by"], string> = {
@@ -34,7 +35,8 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   const q = query.get("q") ?? "";
   const cursor = query.get("cursor") ?? "";
   const path = api(cluster, `/topics/${seg(topic)}/dead-letters`);
-  const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor }, signal));
+  const deserializers = readDeserializers(cluster, topic);
+  const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
   const toggle = (l: DeadLetter) => {
     const next = new Map(chosen);
     if (!next.delete(id(l))) next.set(id(l), l);
@@ -109,7 +111,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
             Send {count(chosen.size)} back…
           </button>
         )}
-        <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q } : {})}>
+        <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q, ...deserializers } : {})}>
           Send {q ? "all that match" : "all"} back…
         </button>
         {page.data && (
@@ -119,6 +121,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         )}
       </div>
       {page.data?.problem && <Note level="warning">It is not known what was sent back: {page.data.problem}</Note>}
+      {page.data?.progress.warning && <Note level="warning">{page.data.progress.warning}</Note>}
       <Show of={page}>
         {(p) =>
           p.letters.length === 0 ? (

@@ -6,10 +6,18 @@ import { parseJson } from "../../lib/json.ts";
 import { Check } from "../../parts/Field.tsx";
 import { Popover } from "../../parts/Popover.tsx";
 import css from "./Messages.module.css";
+import type { Deserializers } from "./deserializers.ts";
 import { fieldNames, rememberFields } from "./fieldNames.ts";
 
+interface Props {
+  topic: string;
+  deserializers: Deserializers;
+  chosen: string[];
+  onChange: (fields: string[]) => void;
+}
+
 /** Which fields of the messages are columns; those of the newest are offered. */
-export function Fields({ topic, chosen, onChange }: { topic: string; chosen: string[]; onChange: (fields: string[]) => void }) {
+export function Fields({ topic, deserializers, chosen, onChange }: Props) {
   const { id } = useCluster();
   const [known, setKnown] = useState<string[]>();
   const [text, setText] = useState("");
@@ -18,7 +26,7 @@ export function Fields({ topic, chosen, onChange }: { topic: string; chosen: str
     onChange(fields);
   };
   const learn = () => {
-    if (!known) offered(api(id, `/topics/${seg(topic)}/messages`)).then(setKnown, () => setKnown([]));
+    if (!known) offered(api(id, `/topics/${seg(topic)}/messages`), deserializers).then(setKnown, () => setKnown([]));
   };
   const add = (e: FormEvent) => {
     e.preventDefault();
@@ -57,13 +65,13 @@ export function Fields({ topic, chosen, onChange }: { topic: string; chosen: str
 }
 
 /** The fields of the newest message that has some. */
-async function offered(path: string): Promise<string[]> {
-  const page = await get<MessagePage>(path, { limit: 20 });
+async function offered(path: string, deserializers: Deserializers): Promise<string[]> {
+  const page = await get<MessagePage>(path, { limit: 20, ...deserializers });
   const newest = page.messages.find((m) => m.value.format === "json" || m.key.format === "json");
   if (!newest) return [];
-  const m = await get<Message>(`${path}/${newest.partition}/${newest.offset}`);
+  const m = await get<Message>(`${path}/${newest.partition}/${newest.offset}`, { ...deserializers });
   const json = (["value", "key"] as const).flatMap((part) => {
-    const parsed = m[part].format === "json" ? parseJson(m[part].data) : undefined;
+    const parsed = m[part].format === "json" ? parseJson(m[part].text ?? m[part].data) : undefined;
     return parsed ? fieldNames(parsed, part) : [];
   });
   return [...json, ...m.headers.map((h) => `headers[${JSON.stringify(h.name)}]`)];

@@ -3,6 +3,7 @@ import { Link } from "wouter";
 import { useLive } from "../../api/live.ts";
 import type { GroupPage } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { Show } from "../../parts/Page.tsx";
 import { Empty } from "../../parts/Plain.tsx";
 import { GroupTable } from "../groups/GroupTable.tsx";
@@ -11,13 +12,13 @@ const ResetDialog = lazy(() => import("../groups/ResetDialog.tsx").then((m) => (
 
 /** The groups that read a topic. */
 export function GroupsTab({ topic }: { topic: string }) {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const [setting, setSetting] = useState(false);
   const live = useLive<GroupPage>({ kind: "topicGroups", cluster: id, topic });
   return (
     <>
       <div className="row">
-        <button type="button" className="btn small" disabled={readOnly} onClick={() => setSetting(true)}>
+        <button type="button" className="btn small" {...disabledBy(denied("topic", "READ"))} onClick={() => setSetting(true)}>
           Set the offsets of a group…
         </button>
       </div>

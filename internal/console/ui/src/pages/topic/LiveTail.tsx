@@ -45,8 +45,8 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
         draw((n) => n + 1);
       });
     };
-    const { partitions, q, filter, isolation, fields } = view;
-    tail.current = follow(id, topic, { partitions, q, filter, isolation, fields, back: 50 }, handle);
+    const { partitions, q, filter, isolation, fields, deserializers } = view;
+    tail.current = follow(id, topic, { partitions, q, filter, isolation, fields, ...deserializers, back: 50 }, handle);
     return () => {
       tail.current?.end();
       cancelAnimationFrame(frame);
@@ -82,6 +82,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
         {dropped && <Status level="warning">{count(dropped)} dropped: more than the page takes</Status>}
         {ring.current.forgotten > 0 && <span>{count(ring.current.forgotten)} older ones left the list</span>}
       </div>
+      {status?.warning && <Note level="warning">{status.warning}</Note>}
       {error && (
         <Note level="warning">
           {error.message} {error.hint}

@@ -1,9 +1,12 @@
 import { type ReactNode, useEffect, useRef, useState } from "react";
+import type { Deserializer } from "../../api/types.ts";
+import { useCluster } from "../../lib/cluster.ts";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Popover } from "../../parts/Popover.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
+import { deserializerLabels, type Deserializers, storeDeserializers } from "./deserializers.ts";
 import { Fields } from "./Fields.tsx";
 import css from "./Messages.module.css";
 import { pageSizes, type View } from "./messageQuery.ts";
@@ -50,7 +53,14 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         </button>
       )}
       <Searches topic={topic} />
-      <Fields topic={topic} chosen={view.fields} onChange={(fields) => set({ fields: fields.join(",") || null })} />
+      <DeserializerMenu topic={topic} selected={view.deserializers} set={set} />
+      <Fields
+        key={JSON.stringify(view.deserializers)}
+        topic={topic}
+        deserializers={view.deserializers}
+        chosen={view.fields}
+        onChange={(fields) => set({ fields: fields.join(",") || null })}
+      />
       <Options view={view} partitions={partitions} set={set} more={more} />
       {view.position !== "live" && (
         <button type="button" className="btn" onClick={onRefresh}>
@@ -58,6 +68,36 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         </button>
       )}
     </div>
+  );
+}
+
+/** Selects the topic's deserializers, which apply to the list, live tail, search, columns and export. */
+function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } & Pick<Props, "topic" | "set">) {
+  const { id } = useCluster();
+  const { keyDeserializer: key = "auto", valueDeserializer: value = "auto" } = selected;
+  const field = (label: string, param: keyof Deserializers) => (
+    <Field label={label}>
+      <select
+        className="input"
+        value={selected[param] ?? "auto"}
+        onChange={(e) => {
+          storeDeserializers(id, topic, { ...selected, [param]: e.target.value as Deserializer });
+          set({ [param]: e.target.value });
+        }}
+      >
+        {Object.entries(deserializerLabels).map(([name, text]) => (
+          <option key={name} value={name}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </Field>
+  );
+  return (
+    <Popover label={key === "auto" && value === "auto" ? "Format" : `Format: ${key} / ${value}`} name="Deserializers">
+      {field("Key deserializer", "keyDeserializer")}
+      {field("Value deserializer", "valueDeserializer")}
+    </Popover>
   );
 }
 

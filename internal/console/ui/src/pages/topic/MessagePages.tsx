@@ -6,6 +6,7 @@ import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { noteRead } from "../../lib/read.ts";
 import { Show } from "../../parts/Page.tsx";
+import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 import { apiQuery, type View } from "./messageQuery.ts";
 import { MessageTable } from "./MessageTable.tsx";
@@ -21,7 +22,7 @@ interface Props {
 
 /** One page of messages after another. */
 export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }: Props) {
-  const { id, readOnly } = useCluster();
+  const { id, denied } = useCluster();
   const [cursor, setCursor] = useState("");
   const loaded = useLoad(`messages/${cursor}`, (signal) =>
     get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal),
@@ -48,6 +49,7 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
                 </button>
               </span>
             </div>
+            {page.progress.warning && <Note level="warning">{page.progress.warning}</Note>}
             <MessageTable
               view={view}
               total={page.messages.length}
@@ -55,7 +57,7 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
               chosen={chosen}
               onOpen={onOpen}
               onClose={onClose}
-              empty={<EmptyTopic page={page} onProduce={readOnly ? undefined : onProduce} />}
+              empty={<EmptyTopic page={page} onProduce={denied("topic", "WRITE") ? undefined : onProduce} />}
             />
           </>
         )}
@@ -65,6 +67,7 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
 }
 
 function EmptyTopic({ page, onProduce }: { page: MessagePage; onProduce?: () => void }) {
+  if (page.progress.warning) return <>No records in the available partitions.</>;
   const held = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
   if (held > 0n) return <>No messages in that range. These partitions hold {count(held)}: try the oldest or the newest.</>;
   return (

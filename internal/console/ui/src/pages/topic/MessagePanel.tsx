@@ -7,11 +7,13 @@ import { useBootstrap } from "../../lib/bootstrap.ts";
 import { useLoad } from "../../lib/load.ts";
 import { messageId, oneLine } from "../../lib/message.ts";
 import { useSettings } from "../../lib/settings.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { Command, CopyButton } from "../../parts/Command.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Term } from "../../parts/Term.tsx";
+import type { Deserializers } from "./deserializers.ts";
 import css from "./Messages.module.css";
 import { Became } from "./MessageTable.tsx";
 import { PayloadView } from "./PayloadView.tsx";
@@ -25,20 +27,23 @@ const moreBytes = 1 << 23;
 interface Props {
   topic: string;
   partitions: number;
+  deserializers: Deserializers;
   chosen: string;
   onClose: () => void;
   onWritten: (result: Produced) => void;
 }
 
 /** One message in full, beside the list. */
-export function MessagePanel({ topic, partitions, chosen, onClose, onWritten }: Props) {
-  const { id, readOnly } = useCluster();
+export function MessagePanel({ topic, partitions, deserializers, chosen, onClose, onWritten }: Props) {
+  const { id, denied } = useCluster();
   const bootstrap = useBootstrap();
   const [most, setMost] = useState(firstBytes);
   const [again, setAgain] = useState<"resend" | "edit">();
   const at = chosen.lastIndexOf("-");
   const path = api(id, `/topics/${seg(topic)}/messages/${seg(chosen.slice(0, at))}/${seg(chosen.slice(at + 1))}`);
-  const loaded = useLoad(`${path}/${most}`, (signal) => get<Message>(path, { maxBytes: most }, signal));
+  const loaded = useLoad(JSON.stringify([path, most, deserializers]), (signal) =>
+    get<Message>(path, { maxBytes: most, ...deserializers }, signal),
+  );
   const more = most < moreBytes ? () => setMost(moreBytes) : undefined;
   return (
     <aside className={css.panel} aria-label="Message">
@@ -54,10 +59,10 @@ export function MessagePanel({ topic, partitions, chosen, onClose, onWritten }: 
         {(m) => (
           <>
             <div className="row">
-              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("resend")}>
+              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("resend")}>
                 Send again…
               </button>
-              <button type="button" className="btn small" disabled={readOnly} onClick={() => setAgain("edit")}>
+              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("edit")}>
                 Edit and send…
               </button>
               <CopyButton text={location.href} label="Copy a link to this message" />

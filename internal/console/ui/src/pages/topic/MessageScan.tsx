@@ -104,6 +104,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
           {found.error.message} {found.error.hint}
         </Note>
       )}
+      {progress?.warning && <Note level="warning">{progress.warning}</Note>}
       {progress && progress.errors !== "0" && (
         <Note level="info">
           The filter could not be computed on {count(progress.errors)} messages: {progress.problem}
@@ -116,8 +117,15 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
         chosen={chosen}
         onOpen={onOpen}
         onClose={onClose}
-        empty={done ? "Nothing matches. Try the oldest first, all partitions, or a shorter text." : "Searching…"}
+        empty={emptyText(found)}
       />
     </div>
   );
+}
+
+function emptyText({ done, error, progress }: Found): string {
+  if (!done) return "Searching…";
+  if (error) return "The search failed.";
+  if (progress?.warning) return "No matching records in the available partitions.";
+  return progress?.complete ? "No matching records." : "No matching records so far. The search is incomplete.";
 }

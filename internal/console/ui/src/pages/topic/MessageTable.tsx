@@ -193,7 +193,9 @@ function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: strin
   if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null, a tombstone" : "null"}</span>;
   if (p.size === 0) return <span className={css.nothing}>empty</span>;
   return (
-    <span className="mono">
+    <span className="mono" title={p.error}>
+      {p.error && <span className={css.nothing}>not decoded</span>}
+      {p.error && " "}
       <Marked text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />
     </span>
   );

@@ -7,6 +7,7 @@ import { useBootstrap } from "../../lib/bootstrap.ts";
 import { useQuery } from "../../lib/url.ts";
 import { Command } from "../../parts/Command.tsx";
 import { CopyDialog } from "./CopyDialog.tsx";
+import { readDeserializers } from "./deserializers.ts";
 import { LiveTail } from "./LiveTail.tsx";
 import { MessageControls } from "./MessageControls.tsx";
 import { MessagePages } from "./MessagePages.tsx";
@@ -31,7 +32,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const [query, set] = useQuery();
   const [turn, setTurn] = useState(0);
   const [copying, setCopying] = useState(false);
-  const view = readView(query, rememberedFields(topic));
+  const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
   const bootstrap = useBootstrap();
   const chosen = query.get("message") ?? "";
   // Opening is a step that Back takes back; walking from one to the next is none.
@@ -40,8 +41,8 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const seen = useRef({ written, turn: 0 });
   if (seen.current.written !== written) seen.current = { written, turn: seen.current.turn + 1 };
   const key = JSON.stringify([id, topic, view, turn, view.position === "live" ? 0 : seen.current.turn]);
-  const exported = (format: "ndjson" | "csv") =>
-    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format });
+  const exported = (format: "ndjson" | "csv", raw = false) =>
+    address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw });
   const props = { topic, view, chosen, onOpen: open, onClose: close };
   return (
     <div className="stack">
@@ -59,6 +60,9 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
             <a className="btn small" href={exported("csv")} download>
               CSV file
             </a>
+            <a className="btn small" href={exported("ndjson", true)} download title="NDJSON with the original bytes, without decoding">
+              Raw bytes
+            </a>
             <button type="button" className="btn small" onClick={() => setCopying(true)}>
               Copy to another topic…
             </button>
@@ -74,7 +78,15 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
           <MessagePages key={key} {...props} onProduce={() => set({ produce: "1" })} />
         )}
         {chosen && (
-          <MessagePanel key={chosen} topic={topic} partitions={partitions} chosen={chosen} onClose={close} onWritten={onWritten} />
+          <MessagePanel
+            key={chosen}
+            topic={topic}
+            partitions={partitions}
+            deserializers={view.deserializers}
+            chosen={chosen}
+            onClose={close}
+            onWritten={onWritten}
+          />
         )}
       </div>
       <Command text={viewCommand(topic, view, bootstrap)} />

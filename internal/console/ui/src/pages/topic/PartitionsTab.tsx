@@ -4,6 +4,7 @@ import { seg } from "../../api/client.ts";
 import type { Elected, Partition, Topic } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, rate } from "../../lib/format.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
@@ -14,7 +15,7 @@ import { Placement } from "./Placement.tsx";
 
 /** Where the partitions are: leaders and copies, in-sync or behind, live. */
 export function PartitionsTab({ topic: t }: { topic: Topic }) {
-  const { readOnly } = useCluster();
+  const { denied } = useCluster();
   const [electing, setElecting] = useState(false);
   const holds = useHolds(t.name);
   const away = t.partitionList.filter((p) => !p.preferred).length;
@@ -25,7 +26,7 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
           <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and the <Term name="isr">in-sync set</Term>
           {t.minIsr > 0 && <>; acks=all needs {t.minIsr} in sync</>}
         </span>
-        <button type="button" className="btn small" disabled={readOnly} onClick={() => setElecting(true)}>
+        <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
           Elect leaders…
         </button>
         {away > 0 && <Status level="info">{away} not led by the preferred replica</Status>}

@@ -9,7 +9,19 @@ import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 
 /** What a search is made of in the address; nothing else is taken from a saved one. */
-const parts = ["from", "offset", "time", "until", "partitions", "q", "filter", "committed", "fields"];
+const parts = [
+  "from",
+  "offset",
+  "time",
+  "until",
+  "partitions",
+  "q",
+  "filter",
+  "committed",
+  "fields",
+  "keyDeserializer",
+  "valueDeserializer",
+];
 
 const only = (query: URLSearchParams) =>
   new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();

@@ -9,6 +9,7 @@ import { Section } from "../../parts/Page.tsx";
 import { Empty, Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { TimeChart } from "../../parts/TimeChart.tsx";
+import { readDeserializers } from "./deserializers.ts";
 import css from "./Statistics.module.css";
 import { start, useJob } from "./statisticsJob.ts";
 
@@ -45,7 +46,11 @@ export default function StatisticsTab({ topic }: { topic: string }) {
             Stop
           </button>
         ) : (
-          <button type="button" className="btn primary" onClick={() => void start(id, topic, newest ? { newest } : {})}>
+          <button
+            type="button"
+            className="btn primary"
+            onClick={() => void start(id, topic, { newest: newest || undefined, ...readDeserializers(id, topic) })}
+          >
             {r ? "Count again" : "Count"}
           </button>
         )}
@@ -65,6 +70,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
           {job.error.message} {job.error.hint}
         </Note>
       )}
+      {r?.warning && <Note level="warning">{r.warning}</Note>}
       {r ? (
         <Result topic={topic} result={r} />
       ) : (
@@ -124,7 +130,7 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
             {r.topKeys.map((k, i) => (
               <tr key={i}>
                 <td className="mono">
-                  <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.data)}`}>{oneLine(k.key)}</Link>
+                  <Link href={`${to.topic(id, topic)}?q=${encodeURIComponent(k.key.text ?? k.key.data)}`}>{oneLine(k.key)}</Link>
                 </td>
                 <td className="num">
                   {k.over === "0" ? "" : "≤ "}

@@ -6,6 +6,7 @@ import type { Produced, Topic } from "../../api/types.ts";
 import { api, deadLetters, to, useCluster } from "../../lib/cluster.ts";
 import { bytes, count, plural, rate } from "../../lib/format.ts";
 import { useQuery } from "../../lib/url.ts";
+import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Menu } from "../../parts/Menu.tsx";
@@ -29,7 +30,7 @@ type Open = "partitions" | "clone" | "purge" | "records" | "delete";
 
 /** One topic: its messages first, then where they are and who reads them. */
 export default function TopicPage({ topic, tab }: { topic: string; tab: string }) {
-  const { id, readOnly } = useCluster();
+  const { id, readOnly, denied } = useCluster();
   const [query, set] = useQuery();
   const [open, setOpen] = useState<Open>();
   const [written, setWritten] = useState<Produced>();
@@ -46,18 +47,24 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       beside={t && <Summary topic={t} />}
       actions={
         <>
-          <button type="button" className="btn primary" disabled={readOnly} onClick={() => set({ produce: "1" })}>
+          {!readOnly && denied("topic", "WRITE") && <span className="muted">{denied("topic", "WRITE")}</span>}
+          <button type="button" className="btn primary" {...disabledBy(denied("topic", "WRITE"))} onClick={() => set({ produce: "1" })}>
             Produce
           </button>
           <Menu
             label="More"
             items={[
-              { name: "Add partitions…", run: () => setOpen("partitions"), disabled: readOnly },
-              { name: "Clone…", run: () => setOpen("clone"), disabled: readOnly },
+              { name: "Add partitions…", run: () => setOpen("partitions"), denied: denied("topic", "ALTER") },
+              { name: "Clone…", run: () => setOpen("clone"), denied: denied("topic", "DESCRIBE_CONFIGS") },
               { name: "Dead letters", run: () => navigate(address("dead-letters")) },
-              { name: "Delete records…", run: () => setOpen("records"), disabled: readOnly },
-              { name: "Purge…", run: () => setOpen("purge"), disabled: readOnly, danger: true },
-              { name: "Delete topic…", run: () => setOpen("delete"), disabled: readOnly || t?.deletionDisabled, danger: true },
+              { name: "Delete records…", run: () => setOpen("records"), denied: denied("topic", "DELETE") },
+              { name: "Purge…", run: () => setOpen("purge"), denied: denied("topic", "DELETE"), danger: true },
+              {
+                name: "Delete topic…",
+                run: () => setOpen("delete"),
+                denied: denied("topic", "DELETE") ?? (t?.deletionDisabled ? "delete.topic.enable is false." : undefined),
+                danger: true,
+              },
             ]}
           />
         </>
@@ -124,7 +131,8 @@ function Summary({ topic: t }: { topic: Topic }) {
         </Status>
       )}
       {plural(t.partitions, "partition")} × {plural(t.replicationFactor, "replica")} · {records}
-      {bytes(t.bytes)} · {rate(t.in, " records")}
+      {t.bytes !== "-1" && `${bytes(t.bytes)} · `}
+      {rate(t.in, " records")}
     </span>
   );
 }

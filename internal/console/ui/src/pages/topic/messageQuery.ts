@@ -1,4 +1,5 @@
 import type { Isolation, Position } from "../../api/types.ts";
+import type { Deserializers } from "./deserializers.ts";
 import { splitFields } from "./fieldNames.ts";
 
 /** What the messages view looks at, as its address says it. */
@@ -14,13 +15,14 @@ export interface View {
   limit: number;
   /** Fields of the messages that are columns. */
   fields: string[];
+  deserializers: Deserializers;
 }
 
 /** Sizes of a page that can be chosen. */
 export const pageSizes = [25, 50, 100, 250, 500];
 
 /** Reads the view out of the address. */
-export function readView(query: URLSearchParams, remembered: string[] = []): View {
+export function readView(query: URLSearchParams, remembered: string[] = [], deserializers: Deserializers = {}): View {
   const position = query.get("from") ?? "newest";
   return {
     position: (["newest", "oldest", "offset", "time", "live"].includes(position) ? position : "newest") as View["position"],
@@ -33,6 +35,7 @@ export function readView(query: URLSearchParams, remembered: string[] = []): Vie
     isolation: query.get("committed") ? "read_committed" : "read_uncommitted",
     limit: pageSizes.find((n) => String(n) === query.get("limit")) ?? 50,
     fields: query.has("fields") ? splitFields(query.get("fields")!) : remembered,
+    deserializers,
   };
 }
 
@@ -60,5 +63,6 @@ export function apiQuery(v: View) {
     isolation: v.isolation,
     limit: v.limit,
     fields: v.fields,
+    ...v.deserializers,
   };
 }

@@ -9,12 +9,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Regression tests for bugs found by the random crash scripts.
+// Bugs that random scripts have found.
 
-// losePower simulates a power loss in which no unsynced data survives.
-func (w *testEnv) losePower() { w.setFS(w.mem.CrashClone(vfs.CrashOptions{})) }
+// losePower returns the world after a power loss in which no unsynced data survives.
+func (w *world) losePower() { w.become(w.mem.CrashClone(vfs.CrashOptions{})) }
 
-func (w *testEnv) setFS(mem *vfs.Mem) {
+func (w *world) become(mem *vfs.Mem) {
 	w.mem = mem
 	env := *w.env
 	env.FS, env.FDs = mem, NewFDCache(64)
@@ -22,7 +22,7 @@ func (w *testEnv) setFS(mem *vfs.Mem) {
 }
 
 // abortedTxn appends an aborted transaction.
-func (w *testEnv) abortedTxn(l *Log) {
+func (w *world) abortedTxn(l *Log) {
 	w.t.Helper()
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = 9, 0, 0, true
@@ -34,7 +34,7 @@ func (w *testEnv) abortedTxn(l *Log) {
 	}
 }
 
-func (w *testEnv) wantAborted(l *Log, n int, what string) {
+func (w *world) wantAborted(l *Log, n int, what string) {
 	w.t.Helper()
 	aborted, err := l.AbortedTxns(l.StartOffset(), l.EndOffset())
 	if err != nil || len(aborted) != n {
@@ -42,19 +42,19 @@ func (w *testEnv) wantAborted(l *Log, n int, what string) {
 	}
 }
 
-func (w *testEnv) sync(l *Log) {
+func (w *world) sync(l *Log) {
 	w.t.Helper()
 	if err := l.Sync(); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// TestNewTransactionIndexIsSynced verifies that Sync persists the directory entry of a newly created transaction index.
+// The first aborted transaction creates a file. Sync must make its name durable too.
 func TestNewTransactionIndexIsSynced(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	l := w.open(recoveryPoint(0))
 	w.append(l, 1, records(1, 10, w.nowMs))
-	w.sync(l) // syncs the segment's directory entry
+	w.sync(l) // the segment's name
 	w.abortedTxn(l)
 	w.sync(l)
 	point := l.RecoveryPoint()
@@ -62,10 +62,10 @@ func TestNewTransactionIndexIsSynced(t *testing.T) {
 	w.wantAborted(w.open(recoveryPoint(point)), 1, "after the power loss")
 }
 
-// TestSyncAfterAKill verifies that the first Sync after a restart persists directory entries that a killed process left
-// unsynced.
+// A killed process may leave files whose names were never synced. The Sync of the next process
+// must do that.
 func TestSyncAfterAKill(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	dir := "data/fresh-0"
 	if err := w.mem.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -95,10 +95,10 @@ func TestSyncAfterAKill(t *testing.T) {
 	}
 }
 
-// TestEpochsOfRestoredRecords verifies that when a crash loses the new log start offset, the deleted records
-// reappear together with their leader epochs.
-func TestEpochsOfRestoredRecords(t *testing.T) {
-	w := newTestEnv(t)
+// If there is a crash before the new start offset is stored, deleted records come back, and
+// with them the epochs in which they were written.
+func TestEpochsOfRecordsThatCameBack(t *testing.T) {
+	w := newWorld(t)
 	l := w.open(recoveryPoint(0))
 	for epoch := range int32(3) {
 		w.append(l, epoch+1, records(4, 10, w.nowMs))
@@ -126,8 +126,8 @@ func TestEpochsOfRestoredRecords(t *testing.T) {
 
 // retained returns a log with two segments, the first of which retention is about to delete.
 // It contains an aborted transaction and the last batch of an idempotent producer.
-func retained(t *testing.T) (*testEnv, *Log) {
-	w := newTestEnv(t)
+func retained(t *testing.T) (*world, *Log) {
+	w := newWorld(t)
 	w.cfg.RetentionBytes, w.cfg.FileDeleteDelayMs = 0, 60_000
 	l := w.open(recoveryPoint(0))
 	w.append(l, 1, produced(3, 0, 0, 1, w.nowMs))
@@ -138,8 +138,7 @@ func retained(t *testing.T) (*testEnv, *Log) {
 	return w, l
 }
 
-// TestRetentionKeepsProducersDurably verifies that retention deletes a producer's batches only after a snapshot of its
-// state is durable.
+// Retention deletes the batches of a producer only after a snapshot with its state is on disk.
 func TestRetentionKeepsProducersDurably(t *testing.T) {
 	w, l := retained(t)
 	if done, err := l.EnforceRetention(w.nowMs, 3); err != nil || len(done.Deleted) != 1 {
@@ -153,14 +152,14 @@ func TestRetentionKeepsProducersDurably(t *testing.T) {
 	}
 }
 
-// TestRestoredSegmentKeepsTxnIndex verifies that a segment restored by a power loss during retention still has
-// its transaction index.
-func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
+// A power loss during retention may bring a segment back. Then the index of its aborted
+// transactions must exist too.
+func TestSegmentComesBackWithItsTransactions(t *testing.T) {
 	w, l := retained(t)
 	looks := 0
-	k := crashChecker{look: func(op int) {
+	k := kills{look: func(op int) {
 		after := *w
-		after.setFS(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
+		after.become(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
 			return !strings.HasSuffix(c.Name, logSuffix)
 		}}))
 		again := after.open(recoveryPoint(4))
@@ -179,11 +178,11 @@ func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	}
 }
 
-// TestEmptiedLogKeepsItsStart verifies that a fully truncated log always has a segment. Without one, all flushed data
-// would appear to be lost.
+// A log that is emptied always keeps one segment, because a directory without any looks as if
+// all flushed data was lost.
 func TestEmptiedLogKeepsItsStart(t *testing.T) {
 	for _, to := range []int64{4, 6, 100} { // the base offset of a segment, an offset inside one, and one beyond the end
-		w := newTestEnv(t)
+		w := newWorld(t)
 		l := w.open(recoveryPoint(0))
 		for range 3 {
 			w.append(l, 1, records(4, 10, w.nowMs))
@@ -198,10 +197,10 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 		}
 		point := l.RecoveryPoint()
 		l.env.LowerRecoveryPoint = func(_ string, offset int64) error { point = offset; return nil }
-		k := crashChecker{look: func(op int) {
+		k := kills{look: func(op int) {
 			for what, disk := range disksAfter(op, 3) {
 				after := *w
-				after.setFS(w.mem.CrashClone(disk))
+				after.become(w.mem.CrashClone(disk))
 				after.env.LowerRecoveryPoint = nil
 				again, err := after.tryOpen(recoveryPoint(point))
 				if err == nil {
@@ -223,10 +222,10 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 	}
 }
 
-// TestFailedSyncIsFinal verifies that after a failed fsync the recovery point stops advancing and appends are rejected,
-// even if a later fsync would succeed.
+// TestFailedSyncIsFinal: after a failed fsync it is unknown what is on the disk, even if the
+// next one succeeds. Nothing more counts as synced, and no appends are accepted.
 func TestFailedSyncIsFinal(t *testing.T) {
-	w := newTestEnv(t)
+	w := newWorld(t)
 	isLog := func(name string) bool { return strings.HasSuffix(name, logSuffix) }
 	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(vfs.OpSync, 2, isLog, errPowerLoss))
 	l := w.open(recoveryPoint(0))

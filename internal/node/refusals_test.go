@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestForeignClusterIsRejected(t *testing.T) {
+func TestForeignClusterIsRefused(t *testing.T) {
 	t.Parallel()
 	dirs := []string{t.TempDir(), t.TempDir()}
 	for _, dir := range dirs {
@@ -19,10 +19,10 @@ func TestForeignClusterIsRejected(t *testing.T) {
 	if err == nil {
 		t.Fatal("a node takes over the data of another cluster")
 	}
-	mustBeOneLine(t, err.Error(), "belongs to cluster")
+	mustSay(t, err.Error(), "belongs to cluster")
 }
 
-func TestForeignNodeIsRejected(t *testing.T) {
+func TestForeignNodeIsRefused(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	start(t, dir).stop()
@@ -34,15 +34,15 @@ func TestForeignNodeIsRejected(t *testing.T) {
 	if err == nil {
 		t.Fatal("a node takes over the data of another one")
 	}
-	mustBeOneLine(t, err.Error(), "7")
+	mustSay(t, err.Error(), "7")
 	if after, _ := os.ReadFile(filepath.Join(dir, "meta.properties")); !bytes.Equal(before, after) {
 		t.Errorf("meta.properties was changed to %s", after)
 	}
 	start(t, dir).stop()
 }
 
-// TestLockedDirectoryIsRejected verifies that two processes cannot use the same directory.
-func TestLockedDirectoryIsRejected(t *testing.T) {
+// TestLockedDirectoryIsRefused: two processes never use the same directory.
+func TestLockedDirectoryIsRefused(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
@@ -50,21 +50,22 @@ func TestLockedDirectoryIsRejected(t *testing.T) {
 	if err == nil {
 		t.Fatal("two nodes share a directory")
 	}
-	mustBeOneLine(t, err.Error(), n.dir)
+	mustSay(t, err.Error(), n.dir)
 }
 
-// TestUnknownKeysAreLogged verifies that unknown keys are listed in one INFO line and have no other effect.
-func TestUnknownKeysAreLogged(t *testing.T) {
+// TestUnknownKeysAreTold: they are listed in one INFO line and have no other effect.
+func TestUnknownKeysAreTold(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "jmx.port=9", "confluent.x=y", "zookeeper.connect=zoo:2181", "inter.broker.protocol.version=3.1")
 	defer n.stop()
-	want := fmt.Sprintf("INFO Ignoring unknown configuration keys: %v", []string{"confluent.x", "jmx.port"})
+	want := fmt.Sprintf("INFO Ignoring configuration keys that are not known: %v", []string{"confluent.x", "jmx.port"})
 	if strings.Count(n.text.String(), "Ignoring") != 1 || !strings.Contains(n.text.String(), want) {
 		t.Errorf("want one line %q:\n%s", want, n.text)
 	}
 }
 
-// TestEveryoneIsAllowed covers the three class names of Kafka's authorizer. A standalone node logs no warning.
+// TestEveryoneIsAllowed: Kafka's authorizer has three names. A single node does not log a
+// warning.
 func TestEveryoneIsAllowed(t *testing.T) {
 	t.Parallel()
 	for _, class := range []string{

@@ -1,0 +1,109 @@
+package console
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+// unavailable holds the partitions that a read skips, with the cause for each.
+type unavailable map[int32]error
+
+var errMissedFirstPage = errors.New("partition is not in the cursor")
+
+// isUnavailable reports whether an error affects only one partition or its leader, so that the
+// other partitions can still be read.
+func isUnavailable(err error) bool {
+	if errors.As(err, new(*failure.Error)) || errors.Is(err, context.Canceled) {
+		return false
+	}
+	return kerr.IsRetriable(err) || failure.Unreachable(err) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// availableBounds returns the offset ranges of the partitions that can be read, and the other
+// partitions. It fails if none can be read.
+func (k *cluster) availableBounds(
+	ctx context.Context, t *sampler.Topic, partitions []int32, isolation int8,
+) (map[int32]sampler.Bounds, unavailable, error) {
+	skipped := unavailable{}
+	starts, ends := map[sampler.TopicPartition]int64{}, map[sampler.TopicPartition]int64{}
+	for _, p := range partitions {
+		if t.Partitions[p].Leader < 0 {
+			skipped[p] = kerr.LeaderNotAvailable
+			continue
+		}
+		at := sampler.TopicPartition{Topic: t.Name, Partition: p}
+		starts[at], ends[at] = sampler.AtStart, sampler.AtEnd
+	}
+	// The requests run concurrently, so that an unresponsive broker costs only one timeout.
+	var first map[sampler.TopicPartition]sampler.ListedOffset
+	var running sync.WaitGroup
+	running.Go(func() { first = k.ListOffsets(ctx, isolation, starts) })
+	last := k.ListOffsets(ctx, isolation, ends)
+	running.Wait()
+	bounds := map[int32]sampler.Bounds{}
+	for at, end := range last {
+		start := first[at]
+		if start.Err != nil {
+			end.Err = start.Err
+		}
+		switch {
+		case end.Err == nil:
+			bounds[at.Partition] = sampler.Bounds{Start: start.Offset, End: max(start.Offset, end.Offset)}
+		case isUnavailable(end.Err):
+			skipped[at.Partition] = end.Err
+		default:
+			return nil, nil, failure.OfPartition(t.Name, at.Partition, end.Err)
+		}
+	}
+	if len(bounds) == 0 && len(skipped) > 0 {
+		return nil, nil, skipped.err(t.Name)
+	}
+	return bounds, skipped, ctx.Err()
+}
+
+// err returns the error of the first unavailable partition, or nil. It is for operations that must
+// not skip partitions.
+func (u unavailable) err(topic string) error {
+	if len(u) == 0 {
+		return nil
+	}
+	first := slices.Min(slices.Collect(maps.Keys(u)))
+	return failure.OfPartition(topic, first, u[first])
+}
+
+func (u unavailable) view() view.Unavailable {
+	if len(u) == 0 {
+		return view.Unavailable{}
+	}
+	numbers := slices.Sorted(maps.Keys(u))
+	cause := "leader not responding"
+	switch err := u[numbers[0]]; {
+	case errors.Is(err, kerr.LeaderNotAvailable):
+		cause = "no leader"
+	case errors.Is(err, kerr.KafkaStorageError):
+		cause = "storage error"
+	case errors.Is(err, errMissedFirstPage):
+		cause = "missing since the first page; refresh to retry"
+	}
+	const maxListed = 20
+	list := wording.IDs(numbers[:min(len(numbers), maxListed)])
+	if len(numbers) > maxListed {
+		list = fmt.Sprintf("%s (%d in total)", list, len(numbers))
+	}
+	warning := fmt.Sprintf("Partition %s is unavailable (%s). Its records are not included.", list, cause)
+	if len(numbers) > 1 {
+		warning = fmt.Sprintf("Partitions %s are unavailable (%s). Their records are not included.", list, cause)
+	}
+	return view.Unavailable{UnavailablePartitions: numbers, Warning: warning}
+}
