@@ -6,6 +6,8 @@ type Authorizer struct {
 	Super []Principal
 	// Everyone allows everybody access to resources without ACLs (allow.everyone.if.no.acl.found).
 	Everyone bool
+	// Self, if set, is a super user that no client can authenticate as. A standalone node uses it for its own requests.
+	Self *Principal
 }
 
 // Decide reports whether a request is allowed by the settings and ACLs.
@@ -37,5 +39,5 @@ func (a *Authorizer) isSuper(p *Principal) bool {
 			return true
 		}
 	}
-	return false
+	return a.Self != nil && *a.Self == *p
 }

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -24,6 +25,7 @@ func (s *Listeners) openAuthorizer(among []string) error {
 	}
 	s.authorizer = &auth.Authorizer{Super: super, Everyone: everyone}
 	if s.cfg.Alone() {
+		s.authorizer.Self = &auth.Principal{Type: "Node", Name: rand.Text()} // random, so that no Envelope can claim it
 		return nil
 	}
 	for _, listener := range among {
@@ -35,7 +37,16 @@ func (s *Listeners) openAuthorizer(among []string) error {
 	return nil
 }
 
-// ownPrincipal is who this node is to the others on a listener.
+// NodePrincipal returns the principal of this node's own requests to brokers, and whether it has all permissions.
+func (s *Listeners) NodePrincipal() (who auth.Principal, unrestricted bool) {
+	if s.authorizer != nil && s.authorizer.Self != nil {
+		return *s.authorizer.Self, true
+	}
+	who = s.ownPrincipal(s.cfg.InterBrokerListener())
+	return who, s.authorizer == nil || s.authorizer.IsSuper(who)
+}
+
+// ownPrincipal returns the principal as which this node authenticates to other nodes on a listener.
 func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 	if l := s.logins[listener]; l != nil {
 		if own := l.own; own != nil {

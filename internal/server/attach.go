@@ -1,18 +1,31 @@
 package server
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"os"
 	"syscall"
+
+	"github.com/brolga-io/brolga/internal/auth"
 )
 
 // Attach returns an in-process connection to a listener that the server treats as one from the
 // address from, for ACLs, connection limits and logs. The listener's TLS and SASL apply as usual.
 // It fails if the listener is not being served or has reached max.connections.
 func (s *Server) Attach(listener string, from netip.Addr) (net.Conn, error) {
+	return s.attach(listener, from, nil)
+}
+
+// AttachAs is like Attach for the node's own use: the connection is already authenticated as who, and has no TLS.
+// It must never carry the requests of a user.
+func (s *Server) AttachAs(listener string, who auth.Principal) (net.Conn, error) {
+	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &who})
+}
+
+func (s *Server) attach(listener string, from netip.Addr, override *Security) (net.Conn, error) {
 	s.mu.Lock()
 	security, room := s.security[listener], s.roomLocked(listener)
 	s.mu.Unlock()
@@ -23,7 +36,7 @@ func (s *Server) Attach(listener string, from netip.Addr) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.start(attachedConn{own, net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}, listener, security)
+	s.start(attachedConn{own, net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))}, listener, cmp.Or(override, security))
 	return client, nil
 }
 

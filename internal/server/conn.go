@@ -89,6 +89,9 @@ func (c *Conn) Complete(ticket uint64, code int16) {
 func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn {
 	c := &Conn{srv: s, socket: nc, nc: nc, listener: listener, security: security}
 	c.session = session{principal: auth.Anonymous, openUntilMs: forever}
+	if security.preset != nil {
+		c.session.principal = *security.preset
+	}
 	if security.TLS != nil {
 		c.secured = tls.Server(handshakeConn{nc, c}, security.TLS())
 		c.handshaking = true

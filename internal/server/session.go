@@ -25,6 +25,8 @@ type Security struct {
 	// MaxLoginBytes limits the size of requests before the login (sasl.server.max.receive.size). 0
 	// means 512 KiB.
 	MaxLoginBytes int
+
+	preset *auth.Principal // see AttachAs
 }
 
 // session is the principal of a connection and the time until which it is valid.
