@@ -177,11 +177,3 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 	}
 	return nil, failure.NotFound("There is no such cluster.")
 }
-
-// changed notes what somebody did through the page.
-func (c *call) logChange(k *cluster, e view.Event) {
-	e.At, e.Kind, e.Status, e.User = view.Millis(c.s.now().UnixMilli()), view.EventChange, view.LevelInfo, c.identity.name
-	k.Events.Add(e)
-	k.Changes.Add(1)
-	k.Log.Info("Changed through the console", "what", wording.Clip(e.Sentence, 256), "user", c.identity.name, "address", c.identity.address)
-}

@@ -169,8 +169,23 @@ func (cs *clusters) has(id string) bool {
 }
 
 func (cs *clusters) open(o ClusterOptions) (*cluster, error) {
-	k, err := cs.s.openCluster(cs.ctx, cs.idFor(o.Name), o)
+	id := cs.idFor(o.Name)
+	if o.CollectAs != nil {
+		as := *o.CollectAs
+		as.HistoryFile = cs.s.historyFile(o)
+		collector, err := cs.s.openCluster(cs.ctx, id, as)
+		if err != nil {
+			return nil, err
+		}
+		o.Collector = collector.Cluster
+	} else if o.Visit == nil && len(o.Mechanisms) == 0 {
+		o.HistoryFile = cs.s.historyFile(o)
+	}
+	k, err := cs.s.openCluster(cs.ctx, id, o)
 	if err != nil {
+		if o.Collector != nil {
+			o.Collector.Close()
+		}
 		return nil, err
 	}
 	if o.Visit != nil && len(o.Mechanisms) == 0 {
@@ -185,8 +200,8 @@ func (cs *clusters) start() {
 	defer cs.mu.Unlock()
 	cs.started = true
 	for _, k := range cs.all {
-		if !k.perUser() && !cs.s.o.Locked {
-			k.Start()
+		if (!k.perUser() || k.Collector != nil) && !cs.s.o.Locked {
+			k.Collecting().Start()
 		}
 	}
 }
@@ -194,6 +209,9 @@ func (cs *clusters) start() {
 func (cs *clusters) close() {
 	for _, k := range cs.list() {
 		k.Close()
+		if k.Collector != nil {
+			k.Collector.Close()
+		}
 	}
 }
 
@@ -264,5 +282,10 @@ func (cs *clusters) remove(k *cluster) error {
 	err := cs.saveLocked()
 	cs.mu.Unlock()
 	k.Close()
+	if k.HistoryFile != "" {
+		if err := os.Remove(k.HistoryFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			k.Log.Warn("Failed to delete the history of a removed cluster", "err", err)
+		}
+	}
 	return err
 }

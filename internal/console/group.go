@@ -5,11 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -57,7 +59,7 @@ func (c *call) group() (view.Group, error) {
 		drain := view.Millis(float64(v.Lag) / pace * 1000)
 		v.DrainMs = &drain
 	}
-	v.History = k.History.GroupLag(s.Name)
+	v.History = c.groupCharts(k, time.Hour, s.Name)[s.Name].Lag
 	v.Why = explainLag(k, s, e, c.blockingTransactions(k, s, e), &v)
 	return v, nil
 }
@@ -151,14 +153,6 @@ func memberViews(s *sampler.Group, e *sampler.Ends) []view.Member {
 	return all
 }
 
-func (c *call) groupHistory() (view.GroupHistory, error) {
-	k, s, _, err := c.findGroup()
-	if err != nil {
-		return view.GroupHistory{}, err
-	}
-	return k.History.Group(s.Name), nil
-}
-
 func (c *call) deleteGroup() (view.Done, error) {
 	k, s, _, err := c.findGroup()
 	if err != nil {
@@ -180,7 +174,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	c.logChange(k, view.Event{Group: s.Name, Sentence: done.Message})
+	c.logObservedChange(k, history.GroupDeleted, done.Message, s.Name)
 	k.AwaitRefresh(c, k.Groups)
 	return done, nil
 }

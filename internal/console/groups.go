@@ -46,10 +46,7 @@ func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
 	if q.Sort != "timeBehind" {
 		c.addTimesBehind(k, g, page.Groups)
 	}
-	const sparkline = 30
-	for i := range page.Groups {
-		page.Groups[i].LagHistory = k.History.Sparkline(page.Groups[i].Name, sparkline)
-	}
+	c.addSparklines(k, page.Groups)
 	return page, nil
 }
 

@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -79,7 +78,7 @@ func (c *call) removeGroups(k *cluster, names []string, problems map[string]erro
 	if err != nil && len(answers) == 0 {
 		return err
 	}
-	removed := 0
+	var removed []string
 	for _, name := range names {
 		switch r, ok := answers[name]; {
 		case !ok && err != nil:
@@ -89,22 +88,22 @@ func (c *call) removeGroups(k *cluster, names []string, problems map[string]erro
 		case r.Err != nil:
 			problems[name] = withWords(r.Err, r.ErrMessage)
 		default:
-			removed++
+			removed = append(removed, name)
 		}
 	}
-	if removed > 0 {
-		c.logChange(k, view.Event{Sentence: removedGroups(names, answers, removed)})
+	if len(removed) > 0 {
+		c.logObservedChange(k, history.GroupDeleted, deletedSentence("Group", removed), removed...)
 		k.AwaitRefresh(c, k.Groups)
 	}
 	return nil
 }
 
-func removedGroups(names []string, answers kadm.DeleteGroupResponses, removed int) string {
-	if removed > 1 {
-		return fmt.Sprintf("%s were deleted.", wording.Count(removed, "group"))
+// deletedSentence describes the deletion of one or more resources of a type, such as "Topic".
+func deletedSentence(resourceType string, names []string) string {
+	if len(names) == 1 {
+		return fmt.Sprintf("%s %s was deleted.", resourceType, names[0])
 	}
-	i := slices.IndexFunc(names, func(n string) bool { r, ok := answers[n]; return ok && r.Err == nil })
-	return fmt.Sprintf("Group %s was deleted.", names[i])
+	return fmt.Sprintf("%s were deleted: %s.", wording.Count(len(names), strings.ToLower(resourceType)), strings.Join(names, ", "))
 }
 
 // bulkMessage says how many of several things were changed.

@@ -81,9 +81,9 @@ func TestGroups(t *testing.T) {
 	if of := get[view.GroupPage](w, "GET", "topics/t/groups", nil); of.Matched != 1 || of.Groups[0].Lag != 10 {
 		t.Errorf("of the topic %+v", of)
 	}
-	if h := get[view.GroupHistory](w, "GET", "groups/Pizza/history", nil); len(h.Lag.Times) == 0 || len(h.Partitions) == 0 {
-		t.Errorf("history %+v", h)
-	}
+	eventually(t, "the chart shows the lag", func() bool {
+		return slices.Contains(get[view.GroupHistory](w, "GET", "groups/Pizza/history", nil).Lag.Values, 10)
+	})
 	_, _, csv := w.raw("GET", "/api/v1/clusters/fake/groups.csv", "")
 	if !strings.Contains(csv, "Pizza,classic,Empty") {
 		t.Errorf("CSV %s", csv)

@@ -23,6 +23,8 @@ type Options struct {
 	// StateFile stores clusters that were added in the page, and saved searches. If it is "", they
 	// are only kept in memory.
 	StateFile string
+	// HistoryDir is an existing directory for the events and charts of each cluster. If it is "", they are only kept in memory.
+	HistoryDir string
 	// BasePath is the path below which the console is served: "" or "/name".
 	BasePath string
 	// Hosts are accepted host names, in addition to IP addresses, localhost and names without a

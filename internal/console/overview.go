@@ -3,9 +3,7 @@ package console
 import (
 	"cmp"
 	"slices"
-	"time"
 
-	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -49,26 +47,10 @@ func (c *call) overview() (view.Overview, error) {
 		v.LaggingGroups = c.laggingGroups(k, g, e, top)
 	}
 	const newest = 20
-	v.Events = k.Events.Page(view.EventQuery{Limit: newest}).Events
+	v.Events = k.Store.Events(c.viewer(k), k.Now(), view.EventQuery{Limit: newest}).Events
 	v.FirstRun = v.Topics == 0
 	v.Verdict = c.verdict(k, m, g, e)
 	return v, nil
-}
-
-// clusterHistory returns what the charts show.
-func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.ClusterHistory{}, err
-	}
-	const most = 24 * 60
-	switch {
-	case q.Minutes == 0:
-		q.Minutes = 60
-	case q.Minutes < 0 || q.Minutes > most:
-		return view.ClusterHistory{}, failure.Invalid("minutes", "It is from 1 to 1440.")
-	}
-	return k.History.Cluster(k.Now(), time.Duration(q.Minutes)*time.Minute), nil
 }
 
 // laggingGroups returns the groups with the largest lag.
@@ -120,15 +102,4 @@ func brokerTiles(m *sampler.Metadata, d *sampler.LogDirs) []view.BrokerTile {
 		}
 	}
 	return tiles
-}
-
-func (c *call) listEvents(q view.EventQuery) (view.EventPage, error) {
-	k, err := c.findCluster()
-	if err != nil {
-		return view.EventPage{}, err
-	}
-	if q.Limit <= 0 || q.Limit > pageSize {
-		q.Limit = 100
-	}
-	return k.Events.Page(q), nil
 }

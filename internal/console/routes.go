@@ -119,7 +119,7 @@ func (t *routeTable) groups() {
 	t.post(c+"/delete", "deleteGroups", "Delete several groups without members.", change((*call).deleteGroups))
 	t.get(c+"/{group}", "getGroup", "One group with members, committed offsets and why it is behind.", noInput((*call).group))
 	t.del(c+"/{group}", "deleteGroup", "Delete a group without members.", changeWithoutBody((*call).deleteGroup))
-	t.get(c+"/{group}/history", "getGroupHistory", "How the group did lately.", noInput((*call).groupHistory))
+	t.get(c+"/{group}/history", "getGroupHistory", "How the group did lately.", withQuery((*call).groupHistory))
 	t.get(c+"/{group}/queue", "getGroupQueue", "What members of a share group hold, what came back from them, what was given up.",
 		noInput((*call).queue))
 	t.post(c+"/{group}/reset", "resetGroup", "Move the group's committed offsets; with dryRun show before and after.",

@@ -56,6 +56,13 @@ func Run(args []string, stdout, stderr io.Writer) int {
 		return 1
 	}
 	a.Log = slog.New(slog.NewTextHandler(stderr, nil))
+	if a.StateFile != "" {
+		a.HistoryDir = filepath.Dir(a.StateFile)
+		if err := os.MkdirAll(a.HistoryDir, 0o700); err != nil {
+			a.Log.Warn("Failed to create the directory for the history; keeping it in memory", "err", err)
+			a.HistoryDir = ""
+		}
+	}
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
@@ -168,7 +169,7 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 		Warnings: []string{"Records with a key go to other partitions from then on; those that are there stay where they are."}}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s has %s now.", t.Name, wording.Count(in.Total, "partition"))
-		c.logChange(k, view.Event{Topic: t.Name, Sentence: done.Message})
+		c.logObservedChange(k, history.PartitionsAdded, done.Message, t.Name)
 		k.AwaitRefresh(c, k.Meta)
 		k.AwaitRefresh(c, k.Ends)
 	}

@@ -15,6 +15,8 @@ import (
 
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -54,6 +56,7 @@ func (c *call) createTopic(in view.NewTopic) (view.Done, error) {
 	if err := checkNewTopic(in); err != nil {
 		return view.Done{}, err
 	}
+	k.Collecting().Meta.Fresh(c, k.Now, sampler.LiveAge) // the collector must see the cluster without the topic first
 	made, err := k.sendCreate(c, in, c.dryRun)
 	if err != nil {
 		return view.Done{}, err
@@ -74,7 +77,7 @@ func (c *call) createTopic(in view.NewTopic) (view.Done, error) {
 	if made.NumPartitions > 0 {
 		done.Message = fmt.Sprintf("Topic %s was created with %s.", in.Name, wording.Count(int(made.NumPartitions), "partition"))
 	}
-	c.logChange(k, view.Event{Topic: in.Name, Sentence: done.Message})
+	c.logObservedChange(k, history.TopicCreated, done.Message, in.Name)
 	k.awaitTopic(c, in.Name)
 	return done, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -97,14 +98,10 @@ func (c *call) removeTopics(k *cluster, names []string, problems map[string]erro
 		gone = append(gone, *r.Topic)
 		k.TopicConfigs.Invalidate(*r.Topic)
 	}
-	switch len(gone) {
-	case 0:
+	if len(gone) == 0 {
 		return nil
-	case 1:
-		c.logChange(k, view.Event{Topic: gone[0], Sentence: fmt.Sprintf("Topic %s was deleted.", gone[0])})
-	default:
-		c.logChange(k, view.Event{Sentence: fmt.Sprintf("%s were deleted.", wording.Count(len(gone), "topic"))})
 	}
+	c.logObservedChange(k, history.TopicDeleted, deletedSentence("Topic", gone), gone...)
 	k.awaitTopicsGone(c, gone)
 	return nil
 }

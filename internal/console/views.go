@@ -90,6 +90,9 @@ func visiting(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visito
 			who = auth.User(o.Login.User)
 		}
 		v = o.Visit(who, from)
+		if local, ok := v.(sampler.LocalVisitor); ok {
+			o.Allows = local.Allows
+		}
 	}
 	if o.Dial == nil {
 		o.Dial = v.Dial

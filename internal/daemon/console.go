@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/connectors"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/metadata"
 	"github.com/brolga-io/brolga/internal/security"
 	"github.com/brolga-io/brolga/internal/version"
 )
@@ -44,6 +46,7 @@ func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors
 	o = console.Options{
 		Now: time.Now, Clusters: others, ReadOnly: cfg.Bool("console.read.only"), Hosts: cfg.List("console.allowed.hosts"),
 		StateFile: filepath.Join(cfg.LogDirs()[0], consoleClusters), UsersFile: cfg.String("console.users.file"),
+		HistoryDir: cfg.LogDirs()[0],
 	}
 	if u, err := url.Parse(where); err == nil && (u.Path == "" || u.Path == "/") {
 		o.BasePath = console.EnvironmentBase(os.Getenv)
@@ -161,6 +164,8 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		Authorizer: n.Security().Authorizer(), LocalBrokers: []int32{n.cfg.NodeID()},
 		Version: "brolga, compatible with Kafka " + version.Kafka,
 	}
+	o.HostBroker, o.Unrestricted = &o.LocalBrokers[0], o.Authorizer == nil
+	collector := o
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
 		if e.Name != name {
@@ -170,11 +175,41 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		o.Bootstrap = []string{advertised}
 		if access.Mode == config.ConsoleClusterLogin || access.Mode == config.ConsoleAnonymous && o.Authorizer != nil {
 			o.Visit = n.visit(advertised, name)
+			o.CollectAs = n.collectAs(collector, b)
 		} else {
 			o.Dial = n.dialOwn(advertised, name)
 		}
 	}
 	return o, len(o.Bootstrap) > 0
+}
+
+// collectAs completes the options with which the console collects history under the node's own identity, on the
+// inter-broker listener. It returns nil if that identity is not allowed to describe everything.
+func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *console.ClusterOptions {
+	listener := n.cfg.InterBrokerListener()
+	i := slices.IndexFunc(b.Endpoints, func(e metadata.Endpoint) bool { return e.Name == listener })
+	who, unrestricted := n.Security().NodePrincipal()
+	if i < 0 || !unrestricted {
+		n.log.Warn("The console keeps history only while a user is logged in, because this node's principal is not in super.users",
+			"principal", who.String())
+		return nil
+	}
+	advertised := net.JoinHostPort(b.Endpoints[i].Host, strconv.Itoa(int(b.Endpoints[i].Port)))
+	dial := n.Security().DialBroker(func(address string, timeout time.Duration) (net.Conn, error) {
+		return net.DialTimeout("tcp", address, timeout)
+	})
+	o.Bootstrap, o.Mechanisms = []string{advertised}, nil
+	o.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
+		if address != advertised && !n.cfg.Alone() {
+			return dial(address, 3*time.Second)
+		}
+		nc, err := n.Server().AttachAs(listener, who)
+		if err != nil {
+			return nil, &net.OpError{Op: "dial", Net: network, Err: err}
+		}
+		return nc, nil
+	}
+	return &o
 }
 
 // visit returns how users connect to a listener in their own name and from their own address.

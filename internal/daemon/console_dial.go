@@ -85,6 +85,12 @@ func hostMatches(host string, addr netip.Addr) bool {
 // Permissions implements sampler.Visitor.
 func (v *visitor) Permissions() [sha256.Size]byte { return v.acls().digest }
 
+// Allows implements sampler.LocalVisitor.
+func (v *visitor) Allows(op auth.Operation, resource auth.ResourceType, name string) bool {
+	request := auth.Request{Principal: v.who, Host: v.from, Operation: op, Resource: resource, Name: name}
+	return v.authorizer == nil || v.authorizer.Decide(v.image().ACLIndex(), &request).Allowed
+}
+
 // Dial implements sampler.Visitor.
 func (v *visitor) Dial(ctx context.Context, network, address string) (nc net.Conn, err error) {
 	if address == v.route.advertised {

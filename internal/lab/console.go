@@ -21,12 +21,17 @@ func serveConsole(l *Lab) (stop func(), err error) {
 	for _, b := range l.brokers {
 		own.LocalBrokers = append(own.LocalBrokers, b.id)
 	}
+	if own.Unrestricted = l.o.secured == nil; !own.Unrestricted {
+		administrator := own
+		administrator.Properties = l.o.clientProperties()
+		own.CollectAs = &administrator
+	}
 	delete(own.Properties, "sasl.mechanism") // people may use any
 	console.LetPeopleLogIn(&own)             // the properties are the administrator's
 	if l.o.secured != nil {
 		own.Authorizer, own.Mechanisms = secure.Authorizer(), secure.Mechanisms()
 	}
-	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, Clusters: []console.ClusterOptions{own}}
+	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, HistoryDir: l.o.Dir, Clusters: []console.ClusterOptions{own}}
 	if l.o.secured != nil {
 		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate(1)); err != nil {
 			return nil, fmt.Errorf("its certificate: %w", err)

@@ -19,6 +19,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -210,24 +211,24 @@ const (
 // chartMetrics is the query for them. A broker at rest should not have to measure itself for nobody.
 var chartMetrics = url.Values{"name[]": {bytesIn, bytesOut, requestTime, requestWork}}.Encode()
 
-// onBrokerMetrics adds to the charts what only the brokers know.
-func (k *Cluster) onBrokerMetrics(was, now *BrokerMetrics) {
-	k.Changes.Add(1)
+// chartValues returns the chart values since an earlier response. Both responses may be nil.
+func (v *BrokerMetrics) chartValues(earlier *BrokerMetrics) history.BrokerValues {
+	if v == nil {
+		v = &BrokerMetrics{Missing: true}
+	}
 	const p99 = `",quantile="0.99"}`
-	h := k.History
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.now[chartBytesIn] = now.rate(was, bytesIn)
-	h.now[chartBytesOut] = now.rate(was, bytesOut)
-	h.now[chartProduceMs] = now.largest(requestTime + `{request="Produce` + p99)
-	h.now[chartFetchMs] = now.largest(requestWork + `{request="Fetch` + p99)
+	return history.BrokerValues{
+		BytesIn: float32(v.rate(earlier, bytesIn)), BytesOut: float32(v.rate(earlier, bytesOut)),
+		ProduceMs: float32(v.largest(requestTime + `{request="Produce` + p99)),
+		FetchMs:   float32(v.largest(requestWork + `{request="Fetch` + p99)),
+	}
 }
 
 // rate returns by how much a counter grows per second, over all brokers. A part of them would look like
 // the whole.
 func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
-	if was == nil || v.Missing || !v.At.After(was.At) {
-		return unknownValue
+	if was == nil || v.Missing || was.Missing || !v.At.After(was.At) {
+		return history.Unknown
 	}
 	sum := 0.0
 	for id, samples := range v.Brokers {
@@ -240,7 +241,7 @@ func (v *BrokerMetrics) rate(was *BrokerMetrics, name string) float64 {
 
 // largest returns the largest value among the brokers.
 func (v *BrokerMetrics) largest(name string) float64 {
-	most := float64(unknownValue)
+	most := float64(history.Unknown)
 	for _, samples := range v.Brokers {
 		if n, known := samples[name]; known && n > most { // not so for NaN: nothing was measured lately
 			most = n

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
@@ -37,7 +38,7 @@ type Cluster struct {
 	Transactions     *Poller[Transactions]
 	TransactionalIDs *Poller[TransactionalIDs]
 	TopicConfigs     *TopicConfigs
-	Events           *EventLog
+	Store            *history.Store // shared with the Collector; read it with Viewer
 	History          *History
 	Denials          Denials
 	Changes          atomic.Int64 // number of updates
@@ -57,6 +58,10 @@ type Cluster struct {
 	// quorumDeniedUntil is in nanoseconds since 1970; see DeniedPause.
 	quorumDeniedUntil atomic.Int64
 
+	grants             *Poller[grants]
+	chartsWatchedUntil atomic.Int64 // Unix time in nanoseconds
+	sampleNow          chan struct{}
+
 	ctx     context.Context
 	stop    context.CancelFunc
 	running sync.WaitGroup
@@ -71,7 +76,8 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 		o.Reads = NewReadBudget()
 	}
 	k := &Cluster{Options: o, ID: id, Log: log.With("cluster", wording.Clip(o.Name, 100)), Now: now,
-		Events: newEventLog(), History: newHistory(), TopicConfigs: newTopicConfigs()}
+		Store: history.New(), History: newHistory(), TopicConfigs: newTopicConfigs(), sampleNow: make(chan struct{}, 1)}
+	k.Store = k.Collecting().Store
 	security, secure, err := SecurityOptions(o.Properties, o.Source != view.SourceAdded)
 	if err != nil {
 		return nil, err
@@ -107,18 +113,37 @@ func Open(ctx context.Context, id string, o Options, log *slog.Logger, now func(
 	k.LogDirs = newPoller(5*time.Second, time.Minute, k.fetchLogDirs)
 	k.metrics = newMetricsSource(secure)
 	k.BrokerMetrics = newPoller(historyStep, unwatchedInterval, k.fetchBrokerMetrics)
-	k.BrokerMetrics.onUpdate = k.onBrokerMetrics
+	k.BrokerMetrics.onUpdate = func(_, _ *BrokerMetrics) { k.Changes.Add(1) }
 	k.Transactions = newPoller(time.Second, 0, k.fetchTransactions)
 	k.TransactionalIDs = newPoller(2*time.Second, 0, k.fetchTransactionalIDs)
+	k.grants = newPoller(time.Second, 0, k.fetchGrants)
+	if o.Collector == nil {
+		k.Meta.slow = idleMetadataInterval
+	}
+	k.Meta.minInterval = k.scaledInterval(500*time.Microsecond, 8*time.Second)
+	k.Ends.minInterval = k.Meta.minInterval
+	k.LogDirs.minInterval = k.scaledInterval(samplePerPartition, time.Minute)
 	k.MaxTransactionMs.Store(defaultMaxTxnMs)
 	k.Meta.onUpdate = k.onMetadata
-	k.Ends.onUpdate = k.onEnds
+	k.Ends.onUpdate = func(_, _ *Ends) { k.Changes.Add(1) }
 	k.Groups.onUpdate = k.onGroups
 	k.LogDirs.onUpdate = func(_, _ *LogDirs) { k.Changes.Add(1) }
 	k.Transactions.onUpdate = func(_, _ *Transactions) { k.Changes.Add(1) }
 	k.TransactionalIDs.onUpdate = func(_, _ *TransactionalIDs) { k.Changes.Add(1) }
 	k.ctx, k.stop = context.WithCancel(ctx)
 	return k, nil
+}
+
+// scaledInterval returns an interval that grows with the number of partitions, as the cost of a request for all of them does.
+func (k *Cluster) scaledInterval(perPartition, limit time.Duration) func() time.Duration {
+	return func() time.Duration { return min(time.Duration(k.partitionCount())*perPartition, limit) }
+}
+
+func (k *Cluster) partitionCount() int {
+	if m := k.Meta.Newest.Load(); m != nil {
+		return m.Partitions
+	}
+	return 0
 }
 
 // unwatchedInterval is how often a cluster is polled for the charts while nobody is watching.
@@ -130,10 +155,14 @@ const maxResponseBytes = 128 << 20
 
 // Start starts polling.
 func (k *Cluster) Start() {
+	if k.Collector == nil {
+		k.startCollector()
+	}
 	k.running.Go(func() { k.awaitVersion(k.ctx) })
 	k.running.Go(func() { k.runTopicConfigs(k.ctx) })
 	for _, run := range []func(context.Context, func() time.Time, func() bool){
 		k.Meta.run, k.Ends.run, k.Groups.run, k.LogDirs.run, k.BrokerMetrics.run, k.Transactions.run, k.TransactionalIDs.run,
+		k.grants.run,
 	} {
 		k.running.Go(func() { run(k.ctx, k.Now, k.watched) })
 	}
@@ -151,6 +180,7 @@ func (k *Cluster) Close() {
 
 // Touch keeps the pollers fast for a while, because somebody is watching.
 func (k *Cluster) Touch() {
+	k.Collecting().touchCharts()
 	was := k.watchedUntil.Swap(k.Now().Add(watchTime).UnixNano())
 	if was < k.Now().UnixNano() {
 		k.Meta.PollNow()
@@ -165,7 +195,10 @@ func (k *Cluster) watched() bool { return k.watchedUntil.Load() > k.Now().UnixNa
 
 // AwaitRefresh waits until the pollers have sent a new request and received the response.
 func (k *Cluster) AwaitRefresh(ctx context.Context, parts ...refresher) {
-	const timeout = 3 * time.Second
+	awaitRefresh(ctx, 3*time.Second, parts...)
+}
+
+func awaitRefresh(ctx context.Context, timeout time.Duration, parts ...refresher) {
 	waitCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var all sync.WaitGroup

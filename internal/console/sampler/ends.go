@@ -14,7 +14,7 @@ type Ends struct {
 	at       time.Time
 	startsAt time.Time
 	Topics   map[string][]PartitionEnds // by partition number
-	in       float64                    // records per second, all topics
+	meta     *Metadata                  // the partitions that were requested
 }
 
 // PartitionEnds are the first offset of a partition, the one after the last record, and the
@@ -43,14 +43,14 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 				continue
 			}
 			ends[TopicPartition{t.Name, int32(p)}] = AtEnd
-			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 {
+			if allStarts || prev.Get(t.Name, int32(p)).Start < 0 || prev.meta.isNew(t, p) {
 				starts[TopicPartition{t.Name, int32(p)}] = AtStart
 			}
 		}
 	}
 	first := k.ListOffsets(ctx, 0, starts)
 	last := k.ListOffsets(ctx, 0, ends)
-	e := &Ends{at: now, startsAt: now, Topics: make(map[string][]PartitionEnds, len(m.Topics))}
+	e := &Ends{at: now, startsAt: now, meta: m, Topics: make(map[string][]PartitionEnds, len(m.Topics))}
 	if !allStarts {
 		e.startsAt = prev.startsAt
 	}
@@ -58,8 +58,14 @@ func (k *Cluster) fetchEnds(ctx context.Context, prev *Ends) (*Ends, error) {
 		list := make([]PartitionEnds, len(t.Partitions))
 		for p := range list {
 			at := TopicPartition{t.Name, int32(p)}
-			list[p] = nextEnds(prev.Get(t.Name, int32(p)), first, last, at, prev.age(now))
-			e.in += list[p].In
+			was := prev.Get(t.Name, int32(p))
+			if prev != nil && prev.meta.isNew(t, p) {
+				was = PartitionEnds{Start: -1, End: -1}
+				if start, ok := first[at]; ok && start.Err == nil {
+					was.End = start.Offset // all its records were appended since the previous response
+				}
+			}
+			list[p] = nextEnds(was, first, last, at, prev.age(now))
 		}
 		e.Topics[t.Name] = list
 	}

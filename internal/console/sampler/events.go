@@ -4,123 +4,133 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// onMetadata records what has changed in the metadata.
+// onMetadata records the differences between two metadata responses as events.
 func (k *Cluster) onMetadata(was, now *Metadata) {
 	k.Changes.Add(1)
+	if k.Collector != nil {
+		return
+	}
+	k.Store.SetClusterID(now.ClusterID)
 	if was == nil || was.ClusterID != now.ClusterID {
 		return
 	}
-	n := &eventBatch{atMilli: view.Millis(now.At.UnixMilli())}
-	addBrokerEvents(n, was, now)
+	b := &history.Batch{At: now.At}
+	addBrokerEvents(b, was, now)
 	for _, name := range now.Names {
-		t := now.Topics[name]
-		before := was.Topics[name]
-		switch {
+		switch t, before := now.Topics[name], was.Topics[name]; {
 		case before == nil:
-			n.effect(effect{
-				kind: created, topic: name, sentence: fmt.Sprintf("Topic %s was created with %s.", name, wording.Count(len(t.Partitions), "partition")),
-			})
+			b.AddEffect(history.Effect{Change: history.TopicCreated, Topic: name,
+				Sentence: fmt.Sprintf("Topic %s was created with %s.", name, wording.Count(len(t.Partitions), "partition"))})
 		case before.ID != t.ID:
-			n.add(view.Event{
-				Kind: view.EventTopic, Status: view.LevelInfo, Topic: name, Sentence: fmt.Sprintf("Topic %s was deleted and created again.", name),
-			})
+			b.AddEffect(history.Effect{Change: history.TopicRecreated, Topic: name,
+				Sentence: fmt.Sprintf("Topic %s was deleted and recreated.", name)})
 		default:
-			addPartitionEvents(n, before, t)
+			addPartitionEvents(b, before, t)
 		}
 	}
 	for _, name := range was.Names {
 		if now.Topics[name] == nil {
-			n.effect(effect{kind: deleted, topic: name, sentence: fmt.Sprintf("Topic %s was deleted.", name)})
+			b.AddEffect(history.Effect{Change: history.TopicDeleted, Topic: name, Sentence: fmt.Sprintf("Topic %s was deleted.", name)})
 		}
 	}
-	k.Events.addAll(n)
+	k.Store.AddBatch(b)
 }
 
-func addBrokerEvents(n *eventBatch, was, now *Metadata) {
+func addBrokerEvents(batch *history.Batch, was, now *Metadata) {
 	for _, b := range now.Brokers {
 		before, known := was.Broker(b.ID)
-		id := b.ID
+		event := func(status view.Level, text string) view.Event {
+			return view.Event{Kind: view.EventBroker, Status: status, Broker: &b.ID, Sentence: fmt.Sprintf("Broker %d %s.", b.ID, text)}
+		}
 		switch {
-		case b.Online && (!known || !before.Online):
-			n.addCause(cause{kind: brokerHere, broker: id}, view.Event{
-				Kind: view.EventBroker, Status: view.LevelGood, Broker: &id, Sentence: fmt.Sprintf("Broker %d is here (%s:%d).", b.ID, b.Host, b.Port),
-			})
+		case b.Online && !known:
+			batch.AddBroker(history.BrokerOnline, event(view.LevelGood, fmt.Sprintf("joined the cluster at %s:%d", b.Host, b.Port)))
+		case b.Online && !before.Online:
+			batch.AddBroker(history.BrokerOnline, event(view.LevelGood, "is back online"))
 		case !b.Online && known && before.Online:
-			n.addCause(cause{kind: brokerGone, broker: id}, view.Event{
-				Kind: view.EventBroker, Status: view.LevelBad, Broker: &id, Sentence: fmt.Sprintf("Broker %d is gone.", b.ID),
-			})
-		case b.Online && (b.Host != before.Host || b.Port != before.Port):
-			n.add(view.Event{
-				Kind: view.EventBroker, Status: view.LevelInfo, Broker: &id,
-				Sentence: fmt.Sprintf("Broker %d now tells clients to connect to %s:%d.", b.ID, b.Host, b.Port),
-			})
+			batch.AddBroker(history.BrokerOffline, event(view.LevelBad, "went offline"))
+		}
+		if b.Online && before.Host != "" && (b.Host != before.Host || b.Port != before.Port) {
+			batch.Add(event(view.LevelInfo, fmt.Sprintf("now advertises %s:%d", b.Host, b.Port)))
 		}
 	}
 	if was.Controller != now.Controller && now.Controller >= 0 {
-		n.effect(effect{kind: controllerMoved, from: was.Controller, to: now.Controller,
-			sentence: fmt.Sprintf("Node %d is the active controller now; before it was %d.", now.Controller, was.Controller)})
+		batch.AddEffect(history.Effect{Change: history.ControllerChanged, From: was.Controller, To: now.Controller,
+			Sentence: fmt.Sprintf("Node %d became the active controller.", now.Controller)})
 	}
 }
 
-func addPartitionEvents(n *eventBatch, was, now *Topic) {
+func addPartitionEvents(b *history.Batch, was, now *Topic) {
 	if len(now.Partitions) > len(was.Partitions) {
-		n.add(view.Event{Kind: view.EventTopic, Status: view.LevelInfo, Topic: now.Name,
-			Sentence: fmt.Sprintf("Topic %s has %s now; before it had %d.",
-				now.Name, wording.Count(len(now.Partitions), "partition"), len(was.Partitions))})
+		b.AddEffect(history.Effect{Change: history.PartitionsAdded, Topic: now.Name,
+			Sentence: fmt.Sprintf("Topic %s was expanded from %d to %d partitions.", now.Name, len(was.Partitions), len(now.Partitions))})
 	}
 	for i := range min(len(was.Partitions), len(now.Partitions)) {
-		before, p, number := was.Partitions[i], now.Partitions[i], int32(i)
-		if before.Leader != p.Leader {
-			e := effect{kind: leaderMoved, from: before.Leader, to: p.Leader, topic: now.Name, partition: &number,
-				sentence: fmt.Sprintf("%s-%d: broker %d leads now; before it was %d.", now.Name, i, p.Leader, before.Leader)}
-			if p.Leader < 0 {
-				e.kind, e.sentence = leaderLost, fmt.Sprintf("%s-%d has no leader: nothing can be read or written.", now.Name, i)
-			} else if before.Leader < 0 {
-				e.sentence = fmt.Sprintf("%s-%d: broker %d leads again.", now.Name, i, p.Leader)
-			}
-			n.effect(e)
+		before, p := was.Partitions[i], now.Partitions[i]
+		add := func(change history.Change, from, to int32, text string) {
+			number := int32(i)
+			b.AddEffect(history.Effect{Change: change, From: from, To: to, Topic: now.Name, Partition: &number,
+				Sentence: fmt.Sprintf("%s-%d: %s.", now.Name, i, text)})
+		}
+		switch {
+		case before.Leader == p.Leader:
+		case p.Leader < 0:
+			add(history.LeaderLost, before.Leader, p.Leader, "offline (no leader)")
+		case before.Leader < 0:
+			add(history.LeaderChanged, before.Leader, p.Leader, fmt.Sprintf("back online with leader %d", p.Leader))
+		default:
+			add(history.LeaderChanged, before.Leader, p.Leader, fmt.Sprintf("leader changed from %d to %d", before.Leader, p.Leader))
 		}
 		for _, id := range before.ISR {
 			if !slices.Contains(p.ISR, id) {
-				n.effect(effect{kind: leftISR, from: id, topic: now.Name, partition: &number,
-					sentence: fmt.Sprintf("%s-%d: broker %d left the in-sync replicas; left are %s.", now.Name, i, id, wording.IDs(p.ISR))})
+				add(history.ISRShrunk, id, 0, fmt.Sprintf("broker %d left the ISR (now %s)", id, wording.IDs(p.ISR)))
 			}
 		}
 		for _, id := range p.ISR {
 			if !slices.Contains(before.ISR, id) {
-				n.effect(effect{kind: joinedISR, to: id, topic: now.Name, partition: &number,
-					sentence: fmt.Sprintf("%s-%d: broker %d is in sync again; in sync are %s.", now.Name, i, id, wording.IDs(p.ISR))})
+				add(history.ISRExpanded, 0, id, fmt.Sprintf("broker %d joined the ISR (now %s)", id, wording.IDs(p.ISR)))
 			}
 		}
 	}
 }
 
-// onGroups records what has changed in the groups.
+// addReachabilityEvent records that no broker responds, or that one responds again.
+func (k *Cluster) addReachabilityEvent(unreachable bool) {
+	e := view.Event{Kind: view.EventBroker, Status: view.LevelGood, Sentence: "The cluster is reachable again."}
+	if unreachable {
+		e.Status, e.Sentence = view.LevelBad, "The cluster became unreachable: no broker responds."
+	}
+	b := &history.Batch{At: k.Now()}
+	b.Add(e)
+	k.Store.AddBatch(b)
+}
+
+// onGroups records the differences between two lists of groups as events.
 func (k *Cluster) onGroups(was, now *Groups) {
 	k.Changes.Add(1)
 	k.History.groups(k.Ends.Newest.Load(), now)
-	if was == nil {
+	if was == nil || k.Collector != nil {
 		return
 	}
-	n := &eventBatch{atMilli: view.Millis(now.At.UnixMilli())}
+	b := &history.Batch{At: now.At}
 	for _, name := range now.Names {
-		g, before := now.Groups[name], was.Groups[name]
-		switch {
+		switch g, before := now.Groups[name], was.Groups[name]; {
 		case before == nil:
-			n.add(view.Event{Kind: view.EventGroup, Status: view.LevelInfo, Group: name, Sentence: fmt.Sprintf("Group %s is new.", name)})
-		case len(g.Members) != len(before.Members):
-			n.add(view.Event{Kind: view.EventGroup, Status: view.LevelInfo, Group: name,
-				Sentence: fmt.Sprintf("Group %s has %s now; before it had %d.", name, wording.Count(len(g.Members), "member"), len(before.Members))})
+			b.AddGroup(history.GroupCreated, name, fmt.Sprintf("Group %s was created.", name))
+		case len(g.Members) != len(before.Members) && !before.At.IsZero() && !g.At.IsZero():
+			b.AddGroup(history.MembersChanged, name,
+				fmt.Sprintf("Group %s has %s (previously %d).", name, wording.Count(len(g.Members), "member"), len(before.Members)))
 		}
 	}
 	for _, name := range was.Names {
 		if now.Groups[name] == nil {
-			n.add(view.Event{Kind: view.EventGroup, Status: view.LevelInfo, Group: name, Sentence: fmt.Sprintf("Group %s is gone.", name)})
+			b.AddGroup(history.GroupDeleted, name, fmt.Sprintf("Group %s was deleted.", name))
 		}
 	}
-	k.Events.addAll(n)
+	k.Store.AddBatch(b)
 }

@@ -42,7 +42,7 @@ func (k *Cluster) addShareOffsets(ctx context.Context, g, prev *Groups, names []
 		s := g.Groups[name]
 		d, ok := described[name]
 		if !ok || d.Err != nil {
-			s.err = errors.Join(err, d.Err)
+			s.setError(errors.Join(err, d.Err))
 			continue
 		}
 		was := prev.Get(name)

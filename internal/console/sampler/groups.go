@@ -229,7 +229,7 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			continue
 		}
 		if r.Err != nil {
-			s.err = r.Err
+			s.setError(r.Err)
 			continue
 		}
 		was := prev.Get(name)
@@ -241,6 +241,14 @@ func (k *Cluster) addCommits(ctx context.Context, g, prev *Groups, names []strin
 			at := TopicPartition{o.Topic, o.Partition}
 			s.Commits[at] = nextCommit(was, at, o, now)
 		})
+	}
+}
+
+// setError records why the offsets of a group are unknown. After a denial, what was known before is discarded.
+func (s *Group) setError(err error) {
+	s.err = err
+	if errors.Is(err, kerr.GroupAuthorizationFailed) {
+		s.Members, s.Commits, s.At = nil, nil, time.Time{}
 	}
 }
 

@@ -64,9 +64,4 @@ func TestNewCommittedOffsetsAreNoFallingBehind(t *testing.T) {
 			t.Errorf("%s: %s, not %s", name, got, c.want)
 		}
 	}
-	h := newHistory()
-	h.groups(ends(1000), &Groups{At: at, Groups: map[string]*Group{"not asked yet": {}}})
-	if h.now[chartLag] != unknownValue {
-		t.Error("an unknown lag counts in the sum of all")
-	}
 }

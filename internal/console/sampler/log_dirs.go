@@ -17,7 +17,6 @@ type LogDirs struct {
 	at      time.Time
 	Brokers map[int32]BrokerDirs
 	Sizes   map[TopicPartition]map[int32]ReplicaSize // by broker
-	in      map[TopicPartition]float64               // growth in bytes per second of the largest replica
 }
 
 // BrokerDirs contains the log directories of a broker, or the error.
@@ -61,7 +60,7 @@ func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 	}
 	req := kmsg.NewPtrDescribeLogDirsRequest()
 	d := &LogDirs{
-		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[TopicPartition]map[int32]ReplicaSize{}, in: map[TopicPartition]float64{},
+		at: k.Now(), Brokers: map[int32]BrokerDirs{}, Sizes: map[TopicPartition]map[int32]ReplicaSize{},
 	}
 	var failed error
 	for _, shard := range k.Client.RequestSharded(ctx, req) {
@@ -76,11 +75,6 @@ func (k *Cluster) fetchLogDirs(ctx context.Context, prev *LogDirs) (*LogDirs, er
 	}
 	if len(d.Sizes) == 0 && failed != nil {
 		return nil, failed
-	}
-	for p, sizes := range d.Sizes {
-		if was := prev.Largest(p); was >= 0 {
-			d.in[p] = smoothRate(prev.in[p], was, largest(sizes), d.at.Sub(prev.at))
-		}
 	}
 	return d, nil
 }

@@ -46,6 +46,20 @@ type Options struct {
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Visit, if set, replaces Dial: each principal and client address gets connections of its own.
 	Visit func(who auth.Principal, from netip.Addr) Visitor
+
+	// HistoryFile stores the events and charts. If it is "", they are only kept in memory.
+	HistoryFile string
+	// CollectAs is the connection that collects the history of a cluster whose users have connections of their own. Its
+	// principal must be allowed to describe everything. If it is nil, each user's history ends with the session.
+	CollectAs *Options
+	// Collector is the cluster opened with CollectAs. If it is nil, this cluster collects its own history.
+	Collector *Cluster
+	// HostBroker is the ID of the broker that runs in this process, if any.
+	HostBroker *int32
+	// Unrestricted is true if the cluster is known to have no authorizer.
+	Unrestricted bool
+	// Allows evaluates the current ACLs for this connection's principal. It is nil unless the cluster runs in this process.
+	Allows func(auth.Operation, auth.ResourceType, string) bool
 }
 
 // Visitor connects one principal at one client address to a cluster.
@@ -55,4 +69,11 @@ type Visitor interface {
 	// Permissions returns a digest of the ACLs that affect the principal. Responses that were cached
 	// with another digest must not be shown.
 	Permissions() [sha256.Size]byte
+}
+
+// LocalVisitor is a Visitor of the cluster that runs in this process.
+type LocalVisitor interface {
+	Visitor
+	// Allows evaluates the current ACLs for the principal and its address. It logs nothing.
+	Allows(op auth.Operation, resource auth.ResourceType, name string) bool
 }

@@ -17,6 +17,8 @@ type Poller[T any] struct {
 	onUpdate   func(prev, now *T) // nil: nothing
 	fast, slow time.Duration      // if slow is 0, it only polls on demand
 	timeout    time.Duration      // for one answer
+	// minInterval, if set, lengthens the intervals for large clusters. It also overrides a smaller maxAge in Fresh.
+	minInterval func() time.Duration
 
 	Newest atomic.Pointer[T]
 	wake   chan struct{}
@@ -63,13 +65,23 @@ func (p *Poller[T]) run(ctx context.Context, now func() time.Time, watched func(
 		if p.slow == 0 {
 			continue
 		}
-		pause, most := p.slow, time.Minute
+		pause, most := max(p.slow, min(idleFactor*p.floor(), time.Minute)), time.Minute
 		if watched() {
-			pause, most = p.fast, maxWatchedInterval
+			pause, most = max(p.fast, p.floor()), maxWatchedInterval
 		}
 		cost := now().Sub(begun)
 		timer.Reset(max(pause, min(cost*costFactor, most)))
 	}
+}
+
+// idleFactor multiplies minInterval while no page is open.
+const idleFactor = 12
+
+func (p *Poller[T]) floor() time.Duration {
+	if p.minInterval == nil {
+		return 0
+	}
+	return p.minInterval()
 }
 
 func (p *Poller[T]) poll(ctx context.Context, now func() time.Time) {
@@ -129,6 +141,7 @@ const cheapRequest = 50 * time.Millisecond
 // Fresh returns a result that is at most maxAge old if requests are fast, or else the latest
 // one. It returns nil if there has never been one.
 func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time.Duration) *T {
+	maxAge = max(maxAge, p.floor())
 	p.mu.Lock()
 	age, cost, failing := now().Sub(p.at), p.cost, p.err != nil
 	p.mu.Unlock()
@@ -155,7 +168,7 @@ func (p *Poller[T]) Fresh(ctx context.Context, now func() time.Time, maxAge time
 func (p *Poller[T]) Interval() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return max(p.fast, min(p.cost*costFactor, maxWatchedInterval))
+	return max(p.fast, p.floor(), min(p.cost*costFactor, maxWatchedInterval))
 }
 
 func (p *Poller[T]) pollIfOld(age, maxAge time.Duration) {

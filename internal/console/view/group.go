@@ -138,17 +138,9 @@ type QueuePartition struct {
 
 // GroupHistory contains the charts of a group.
 type GroupHistory struct {
-	Lag        Series          `json:"lag"`
-	Members    Series          `json:"members"`
-	Out        Series          `json:"out" doc:"Records committed per second."`
-	Partitions []PartitionLags `json:"partitions" doc:"For a heat map: the partitions with the largest lag, at most 64."`
-}
-
-// PartitionLags is the lag of one partition over time.
-type PartitionLags struct {
-	Topic     string `json:"topic"`
-	Partition int32  `json:"partition"`
-	Lag       Series `json:"lag"`
+	Lag     Series `json:"lag"`
+	Members Series `json:"members"`
+	Out     Series `json:"out" doc:"Records committed per second."`
 }
 
 // DeleteGroups names groups to delete.

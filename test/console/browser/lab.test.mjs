@@ -58,7 +58,7 @@ test("a broker is stopped and started by click", { timeout: 240_000 }, async (t)
     const verdict = page.getByText(/Broker 2 is down; \d+ partitions have a replica less/);
     await verdict.waitFor(patient);
     assert.equal(await verdict.count(), 1);
-    const event = page.getByText(/^Broker 2 is gone: .*partitions have a replica less/);
+    const event = page.getByText(/^Broker 2 went offline: .*replicas left the ISR/);
     await event.waitFor(patient);
     assert.equal(
       await page

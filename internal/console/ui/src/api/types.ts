@@ -1481,14 +1481,6 @@ export interface GroupHistory {
   members: Series;
   /** Records committed per second. */
   out: Series;
-  /** For a heat map: the partitions with the largest lag, at most 64. */
-  partitions: PartitionLags[];
-}
-
-export interface PartitionLags {
-  topic: string;
-  partition: number;
-  lag: Series;
 }
 
 export interface Queue {
@@ -2489,7 +2481,7 @@ export interface Api {
   /** Delete a group without members. */
   deleteGroup: { params: { cluster: string; group: string }; query: DryRun; body: undefined; answer: Done };
   /** How the group did lately. */
-  getGroupHistory: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: GroupHistory };
+  getGroupHistory: { params: { cluster: string; group: string }; query: HistoryQuery; body: undefined; answer: GroupHistory };
   /** What members of a share group hold, what came back from them, what was given up. */
   getGroupQueue: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Queue };
   /** Move the group's committed offsets; with dryRun show before and after. */

@@ -3,34 +3,12 @@ package sampler
 import (
 	"io"
 	"math"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/history"
 )
-
-func TestChartsOfACluster(t *testing.T) {
-	s := clusterSeries{step: time.Minute, points: 100}
-	at := time.Unix(6000, 0)
-	value := func(in, bytes float64) clusterValues { return clusterValues{chartRecordsIn: in, chartBytesIn: bytes} }
-	s.add(at, value(10, unknownValue))
-	s.add(at.Add(20*time.Second), value(20, 5))
-	s.add(at.Add(40*time.Second), value(60, 5))
-	s.add(at.Add(time.Minute), value(1, 1))
-	s.add(at.Add(10*time.Minute), value(2, 2))
-	v := s.since(view.Millis(at.UnixMilli()))
-	if !slices.Equal(v.RecordsIn, []float64{30, 1, unknownValue, 2}) || !slices.Equal(v.BytesIn, []float64{5, 1, unknownValue, 2}) {
-		t.Errorf("means of a minute, with a gap: %v %v", v.RecordsIn, v.BytesIn)
-	}
-	for i := range 1000 {
-		s.add(at.Add(time.Duration(i+20)*time.Minute), value(1, 1))
-	}
-	if len(s.at) > s.points {
-		t.Errorf("%d points are kept", len(s.at))
-	}
-}
 
 func TestSamplesOfABroker(t *testing.T) {
 	samples, err := parseSamples(strings.NewReader(`# HELP bytes_total Bytes.
@@ -51,10 +29,10 @@ none NaN
 	if rate := now.rate(was, "bytes_total"); rate != 2 {
 		t.Errorf("%v bytes/s: a broker that began anew or is new counts", rate)
 	}
-	if rate := (&BrokerMetrics{At: now.At, Brokers: now.Brokers, Missing: true}).rate(was, "bytes_total"); rate != unknownValue {
+	if rate := (&BrokerMetrics{At: now.At, Brokers: now.Brokers, Missing: true}).rate(was, "bytes_total"); rate != history.Unknown {
 		t.Errorf("%v bytes/s of some brokers pass for all", rate)
 	}
-	if most := now.largest("none"); most != unknownValue {
+	if most := now.largest("none"); most != history.Unknown {
 		t.Errorf("nothing measured is %v", most)
 	}
 	if _, err := parseSamples(io.LimitReader(strings.NewReader(strings.Repeat("x", 1<<20)), 1<<20)); err == nil {

@@ -1,0 +1,75 @@
+package console
+
+import (
+	"slices"
+	"time"
+
+	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/history"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+// clusterHistory returns the charts of the overview.
+func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) {
+	k, err := c.findCluster()
+	if err != nil {
+		return view.ClusterHistory{}, err
+	}
+	period, err := historyPeriod(q)
+	if err != nil {
+		return view.ClusterHistory{}, err
+	}
+	return k.Store.Cluster(c.viewer(k), k.Now(), period), nil
+}
+
+// groupHistory returns the charts of a group.
+func (c *call) groupHistory(q view.HistoryQuery) (view.GroupHistory, error) {
+	k, s, _, err := c.findGroup()
+	if err != nil {
+		return view.GroupHistory{}, err
+	}
+	period, err := historyPeriod(q)
+	if err != nil {
+		return view.GroupHistory{}, err
+	}
+	return c.groupCharts(k, period, s.Name)[s.Name], nil
+}
+
+func historyPeriod(q view.HistoryQuery) (time.Duration, error) {
+	switch {
+	case q.Minutes == 0:
+		return time.Hour, nil
+	case q.Minutes < 0 || q.Minutes > int(history.Retention.Minutes()):
+		return 0, failure.Invalid("minutes", "The period must be between 1 and 1440 minutes.")
+	}
+	return time.Duration(q.Minutes) * time.Minute, nil
+}
+
+func (c *call) groupCharts(k *cluster, period time.Duration, names ...string) map[string]view.GroupHistory {
+	return k.Store.Groups(c.viewer(k), k.Now(), period, names...)
+}
+
+// addSparklines adds the lag of the last hour to each row.
+func (c *call) addSparklines(k *cluster, rows []view.GroupRow) {
+	names := make([]string, len(rows))
+	for i, r := range rows {
+		names[i] = r.Name
+	}
+	charts := c.groupCharts(k, time.Hour, names...)
+	for i, r := range rows {
+		const points = 30
+		rows[i].LagHistory = sparkline(charts[r.Name].Lag.Values, points)
+	}
+}
+
+// sparkline reduces a series to at most n points. Each is the maximum of its part, or unknown if a value in that part is.
+func sparkline(values []float64, n int) []float64 {
+	line := make([]float64, min(n, len(values)))
+	for i := range line {
+		part := values[i*len(values)/len(line) : (i+1)*len(values)/len(line)]
+		if line[i] = slices.Max(part); slices.Min(part) < 0 {
+			line[i] = history.Unknown
+		}
+	}
+	return line
+}

@@ -1,0 +1,76 @@
+package console
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+
+	"github.com/brolga-io/brolga/internal/console/history"
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/internal/console/wording"
+)
+
+func (c *call) listEvents(q view.EventQuery) (view.EventPage, error) {
+	k, err := c.findCluster()
+	if err != nil {
+		return view.EventPage{}, err
+	}
+	if q.Limit <= 0 || q.Limit > pageSize {
+		q.Limit = 100
+	}
+	return k.Store.Events(c.viewer(k), k.Now(), q), nil
+}
+
+// viewer returns what the caller may see of a cluster's history now.
+func (c *call) viewer(k *cluster) *history.Viewer {
+	v := k.Viewer(c)
+	v.Author = c.author()
+	if k.Login == nil && k.Visit == nil {
+		v.Alter = true // all users share one principal, so they see each other's changes
+	}
+	return v
+}
+
+func (c *call) author() history.Author {
+	if c.identity.name == "" {
+		return history.Author{Address: c.identity.ip.String()}
+	}
+	return history.Author{User: c.identity.name}
+}
+
+// logChange logs a change that the caller made, and adds it to the events. For a change that the collector observes, use
+// logObservedChange.
+func (c *call) logChange(k *cluster, e view.Event) {
+	k.Store.AddChange(c.s.now(), c.author(), e)
+	c.audit(k, e.Sentence)
+}
+
+// logObservedChange logs a change to topics or groups, and names the caller in the event that the collector records for it.
+func (c *call) logObservedChange(k *cluster, change history.Change, sentence string, names ...string) {
+	k.Store.Attribute(c.s.now(), c.author(), change, names)
+	c.audit(k, sentence)
+	switch collector := k.Collector; {
+	case collector == nil: // the caller refreshes k
+	case change == history.GroupDeleted:
+		collector.AwaitRefresh(c, collector.Groups)
+	default:
+		collector.AwaitRefresh(c, collector.Meta)
+	}
+}
+
+func (c *call) audit(k *cluster, sentence string) {
+	k.Changes.Add(1)
+	k.Log.Info("Changed through the console", "what", wording.Clip(sentence, 256), "user", c.identity.name, "address", c.identity.address)
+}
+
+// historyFile returns the path of a cluster's history, or "" if it is only kept in memory.
+func (s *Server) historyFile(o ClusterOptions) string {
+	switch {
+	case s.o.HistoryDir == "":
+		return ""
+	case o.Source == view.SourceBuiltIn:
+		return filepath.Join(s.o.HistoryDir, "console-history.dat")
+	}
+	digest := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", o.Source, o.Owner, o.Name))
+	return filepath.Join(s.o.HistoryDir, fmt.Sprintf("console-history-%x.dat", digest[:8]))
+}
