@@ -1,12 +1,14 @@
-# A file of the ZooKeeper time, in the form that labs made for Confluent's images of
-# Kafka 3 have. Only the names of the images are others: brolga/brolga takes the place
-# of cp-zookeeper, of cp-kafka and of kafka-ui.
+# ZooKeeper, three brokers and Kafka UI, configured as for Confluent's Kafka 3 images. The brolga
+# image replaces cp-zookeeper, cp-kafka and kafka-ui. Used by docs/tutorial.md; requires Compose v2.
+
+# Gives the containers the names that the lab uses, such as tp-docker-kafka-kafka1-1.
+name: tp-docker-kafka
 
 services:
   zoo1:
     image: brolga/brolga
+    pull_policy: never
     hostname: zoo1
-    container_name: zoo1
     ports:
       - "127.0.0.1:2181:2181"
     environment:
@@ -16,8 +18,9 @@ services:
 
   kafka1:
     image: brolga/brolga
+    build: ../.. # builds the image for all services
+    pull_policy: never
     hostname: kafka1
-    container_name: kafka1
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9092:9092"
     environment:
@@ -32,8 +35,8 @@ services:
 
   kafka2:
     image: brolga/brolga
+    pull_policy: never
     hostname: kafka2
-    container_name: kafka2
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9093:9093"
     environment:
@@ -48,8 +51,8 @@ services:
 
   kafka3:
     image: brolga/brolga
+    pull_policy: never
     hostname: kafka3
-    container_name: kafka3
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:9094:9094"
     environment:
@@ -64,7 +67,7 @@ services:
 
   kafka-ui:
     image: brolga/brolga
-    container_name: kafka-ui
+    pull_policy: never
     ports:
       - "${DOCKER_HOST_IP:-127.0.0.1}:8080:8080"
     depends_on:

@@ -14,28 +14,6 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// A compose file from the time of ZooKeeper, with one broker and Kafka UI.
-func TestZooKeeperEra(t *testing.T) {
-	up(t, "deploy/zookeeper-era/docker-compose.yml")
-	awaitHealthy(t, "zoo1", "kafka1", "kafka-ui")
-	for word, want := range map[string]string{"ruok": "imok", "srvr": "Mode: standalone"} {
-		if r := runInContainer(t, "zoo1", word, "nc", "localhost", "2181"); !strings.Contains(r.stdout, want) {
-			t.Errorf("%s: %q %q", word, r.stdout, r.stderr)
-		}
-	}
-	l := lab{t, "kafka1"}
-	commandLine(l)
-	committedOffsets(l)
-	page(t, "http://127.0.0.1:8080/actuator/health")
-}
-
-// The same with three brokers, two of which are lost in turn.
-func TestZooKeeperEraThreeBrokers(t *testing.T) {
-	up(t, "deploy/zookeeper-era/docker-compose-multiple-kafka.yml")
-	awaitHealthy(t, "zoo1", "kafka1", "kafka2", "kafka3", "kafka-ui")
-	loseBrokers(lab{t, "kafka1"})
-}
-
 // Three controllers replace three ZooKeepers. One of them is the leader, any of them may be
 // lost, and a broker without a configured id gets one.
 func TestThreeZooKeepers(t *testing.T) {

@@ -43,8 +43,8 @@ done`)
 		`exec kafka-console-consumer --topic testreplicated --group Pizza --from-beginning --bootstrap-server localhost:19092`)
 	producer.await(3)
 	for victim, take := range map[string]func(string){
-		"kafka2": func(c string) { stop(l.T, c) },
-		"kafka3": func(c string) { must(l.T, "docker", "kill", c) },
+		strings.Replace(l.container, "kafka1", "kafka2", 1): func(c string) { stop(l.T, c) },
+		strings.Replace(l.container, "kafka1", "kafka3", 1): func(c string) { must(l.T, "docker", "kill", c) },
 	} {
 		take(victim)
 		awaitISR(l, 2)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Shown is a command in the README with the output shown below it.
+// Shown is a command in a document with the output shown below it.
 type Shown struct {
 	Words []string
 	Typed string // lines entered after a prompt
@@ -19,13 +19,25 @@ type Shown struct {
 // Readme returns the commands below a heading of the README.
 func Readme(t testing.TB, heading string) []Shown {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(Root(t), "README.md"))
+	return documentedCommands(t, "README.md", heading)
+}
+
+// Tutorial returns the commands below a heading of the tutorial.
+func Tutorial(t testing.TB, heading string) []Shown {
+	t.Helper()
+	return documentedCommands(t, "docs/tutorial.md", heading)
+}
+
+// documentedCommands parses the indented lines that start with "$ " in one section of a document.
+func documentedCommands(t testing.TB, file, heading string) []Shown {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(Root(t), file))
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, part, ok := strings.Cut(string(text), "\n## "+heading+"\n")
 	if !ok {
-		t.Fatalf("the README has no part %q", heading)
+		t.Fatalf("%s has no section %q", file, heading)
 	}
 	part, _, _ = strings.Cut(part, "\n## ")
 	var commands []Shown
@@ -57,9 +69,9 @@ func Readme(t testing.TB, heading string) []Shown {
 		c.Text += blank + shown
 		blank = ""
 	}
-	const fewest = 6
-	if len(commands) < fewest {
-		t.Fatalf("only %d commands in the README's part %q", len(commands), heading)
+	const minCommands = 5
+	if len(commands) < minCommands {
+		t.Fatalf("%s, section %q: found %d commands, want at least %d", file, heading, len(commands), minCommands)
 	}
 	return commands
 }

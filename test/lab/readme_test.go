@@ -11,10 +11,22 @@ import (
 // The commands in the README's tour produce the output shown there.
 func TestReadme(t *testing.T) {
 	t.Parallel()
+	runDocumentedCommands(t, "localhost:9092", harness.Readme(t, "Produce and consume"))
+}
+
+// The tutorial's single-broker commands produce the output shown there.
+func TestTutorial(t *testing.T) {
+	t.Parallel()
+	runDocumentedCommands(t, "localhost:19092",
+		append(harness.Tutorial(t, "Produce and consume"), harness.Tutorial(t, "Track progress with consumer groups")...))
+}
+
+// runDocumentedCommands runs commands against a new broker, whose address replaces bootstrap.
+func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.Shown) {
 	d := &desk{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
-	for _, c := range harness.Readme(t, "Produce and consume") {
+	for _, c := range commands {
 		for i, w := range c.Words {
-			c.Words[i] = strings.ReplaceAll(w, "localhost:9092", d.broker.Address)
+			c.Words[i] = strings.ReplaceAll(w, bootstrap, d.broker.Address)
 		}
 		want := harness.Tidied(d.plain(c.Text))
 		var got string
@@ -30,7 +42,7 @@ func TestReadme(t *testing.T) {
 			got = r.Stdout + r.Stderr
 		}
 		if diff := difference(harness.Tidied(d.plain(got)), want); diff != "" {
-			t.Errorf("%s (- README, + what happens)\n%s", strings.Join(c.Words, " "), diff)
+			t.Errorf("%s (- documented, + actual)\n%s", strings.Join(c.Words, " "), diff)
 		}
 	}
 }

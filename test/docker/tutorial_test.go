@@ -1,0 +1,95 @@
+//go:build integration
+
+package docker
+
+import (
+	"fmt"
+	"os/exec"
+	"path"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/brolga-io/brolga/test/harness"
+)
+
+const (
+	zooKeeperDir = "deploy/zookeeper-era"
+	// tutorialProject is the project name in those files; test/lint checks it.
+	tutorialProject = "tp-docker-kafka"
+)
+
+// tutorialContainer returns the default container name of a service in zooKeeperDir.
+func tutorialContainer(service string) string { return tutorialProject + "-" + service + "-1" }
+
+// upZooKeeper starts a Compose file in zooKeeperDir and waits until its containers are healthy.
+func upZooKeeper(t *testing.T, file string) *project {
+	t.Helper()
+	if exec.Command("docker", "compose", "version").Run() != nil {
+		t.Fatal("Compose v2 is missing; run make deps DEPS=compose")
+	}
+	p := upAs(t, tutorialProject, path.Join(zooKeeperDir, file))
+	p.awaitAll()
+	return p
+}
+
+// The lab works with a ZooKeeper-based Compose file that has one broker and Kafka UI.
+func TestZooKeeperEra(t *testing.T) {
+	upZooKeeper(t, "docker-compose.yml")
+	for word, want := range map[string]string{"ruok": "imok", "srvr": "Mode: standalone"} {
+		if r := runInContainer(t, tutorialContainer("zoo1"), word, "nc", "localhost", "2181"); !strings.Contains(r.stdout, want) {
+			t.Errorf("%s: got %q %q, want %q", word, r.stdout, r.stderr, want)
+		}
+	}
+	l := lab{t, tutorialContainer("kafka1")}
+	commandLine(l)
+	committedOffsets(l)
+	page(t, "http://127.0.0.1:8080/actuator/health")
+}
+
+// With three brokers, no record is lost while two of them fail in turn.
+func TestZooKeeperEraThreeBrokers(t *testing.T) {
+	upZooKeeper(t, multiple)
+	loseBrokers(lab{t, tutorialContainer("kafka1")})
+}
+
+// The commands in the tutorial produce the output shown there.
+func TestTutorial(t *testing.T) {
+	p := upZooKeeper(t, "docker-compose.yml")
+	awaitClusterPage(t)
+	compare := func(c harness.Shown, r result) error {
+		// Any broker may lead once all three are in sync.
+		normalize := func(text string) string {
+			if strings.Contains(c.Text, "Leader: 3") {
+				text = strings.ReplaceAll(text, "Leader: 3", "Leader: 1")
+			}
+			return removeVariable(text)
+		}
+		if got, want := normalize(r.stdout+r.stderr), normalize(c.Text); got != want {
+			return fmt.Errorf("%v printed\n%s\nwant\n%s", c.Words, got, want)
+		}
+		return nil
+	}
+	for _, c := range append(harness.Tutorial(t, "Produce and consume"), harness.Tutorial(t, "Track progress with consumer groups")...) {
+		if c.CtrlC { // stop after the records shown, which are followed by one summary line
+			c.Words = append(c.Words, "--max-messages", strconv.Itoa(strings.Count(c.Text, "\n")-1))
+		}
+		if err := compare(c, runInContainer(t, tutorialContainer("kafka1"), c.Typed, c.Words...)); err != nil {
+			t.Error(err)
+		}
+	}
+	for _, c := range harness.Tutorial(t, "Survive a broker failure") {
+		switch command := strings.Join(c.Words, " "); {
+		case strings.HasPrefix(command, "docker compose "): // without --project-name, as a reader runs it
+			must(t, "sh", "-c", "cd "+zooKeeperDir+" && "+command)
+			p.useFile(path.Join(zooKeeperDir, multiple))
+			p.awaitAll()
+		case strings.Contains(command, "--describe"):
+			harness.Eventually(t, limit, func() error { return compare(c, run(t, "", c.Words...)) })
+		default:
+			if err := compare(c, run(t, "", c.Words...)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}

@@ -1,0 +1,48 @@
+package lint_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func TestComposeFilesPublishOnLoopback(t *testing.T) {
+	published := regexp.MustCompile(`(?m)^ +- "?(\S*\d+:\d+)"?$`)
+	for _, dir := range []string{"../../", "../../deploy/zookeeper-era/"} {
+		for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
+			text, err := os.ReadFile(dir + name)
+			ports := published.FindAllStringSubmatch(string(text), -1)
+			if len(ports) == 0 {
+				t.Fatalf("%s%s publishes no port: %v", dir, name, err)
+			}
+			for _, m := range ports {
+				if !strings.HasPrefix(m[1], "127.0.0.1:") && !strings.HasPrefix(m[1], "${DOCKER_HOST_IP:-127.0.0.1}:") {
+					t.Errorf("%s%s publishes %s on all interfaces", dir, name, m[1])
+				}
+			}
+		}
+	}
+}
+
+// The lab's docker exec command depends on the project name and on default container names.
+// The image is not published, so Compose must build it instead of pulling it.
+func TestTutorialComposeFiles(t *testing.T) {
+	const command = "docker exec -ti tp-docker-kafka-kafka1-1 bash"
+	if !strings.Contains(readTracked(t, "docs/tutorial.md"), command) {
+		t.Errorf("the tutorial does not contain %q", command)
+	}
+	for _, name := range []string{"docker-compose.yml", "docker-compose-multiple-kafka.yml"} {
+		text := readTracked(t, "deploy/zookeeper-era/"+name)
+		for part, want := range map[string]int{
+			"\nname: tp-docker-kafka\n": 1,
+			"container_name:":           0,
+			"build: ../..":              1,
+			"pull_policy: never":        strings.Count(text, "image: brolga/brolga"),
+		} {
+			if got := strings.Count(text, part); got != want {
+				t.Errorf("%s contains %q %d times, want %d", name, part, got, want)
+			}
+		}
+	}
+}
