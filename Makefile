@@ -129,12 +129,12 @@ bench-controller:
 	BROKERS=$(or $(BROKERS),1000) PARTITIONS=$(or $(PARTITIONS),1000000) \
 	  $(GO) test -count 1 -timeout 10m -run '^TestScale$$' -v ./internal/controller
 
-## soak: a mixed load with restarts for HOURS (1), then whether all stayed as it was (docs/evidence/soak.md)
+## soak: a mixed load with restarts for HOURS (1), then whether all stayed as it was (docs/testing.md)
 soak: build
 	$(GO) build -o bin/soak ./bench/soak
 	bin/soak -hours $(or $(HOURS),1)
 
-## churn: 500 members of a group come, leave and crash, CHANGES (200) a minute for MINUTES (2); their offsets stay (docs/evidence/torture.md)
+## churn: 500 members of a group come, leave and crash, CHANGES (200) a minute for MINUTES (2); their offsets stay (docs/testing.md)
 churn: build
 	$(GO) build -o bin/churn ./bench/churn
 	bin/churn -members $(or $(MEMBERS),500) -changes $(or $(CHANGES),200) -minutes $(or $(MINUTES),2) -seed $(or $(SEED),1)
@@ -163,7 +163,7 @@ torture-long: build-torture
 torture-short: build
 	scripts/torture.sh
 
-## simulate: clusters in one goroutine, a seed each: SEEDS=20000 FIRST=1 (docs/evidence/torture-simulator.md)
+## simulate: clusters in one goroutine, a seed each: SEEDS=20000 FIRST=1 (docs/testing.md)
 simulate:
 	BROLGA_SIM_SEEDS=$(or $(SEEDS),1000) BROLGA_SIM_FIRST_SEED=$(or $(FIRST),1) \
 	  $(GO) test -count 1 -timeout 120m -run '^TestSeeds$$' -v ./test/simulator

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/bench/load"
 )
 
-// timesKafka returns the goals of docs/evidence/performance.md relative to Kafka: how many
+// timesKafka returns the targets relative to Kafka: how many
 // times brolga's value Kafka's must be.
 func timesKafka() map[string]float64 {
 	return map[string]float64{

@@ -131,7 +131,7 @@ func lastRelease() (kind, error) {
 		return kind{}, err
 	}
 	names := strings.Fields(string(text))
-	build := exec.Command("scripts/older.sh", names[len(names)-1])
+	build := exec.Command("scripts/build-commit.sh", names[len(names)-1])
 	build.Stderr = os.Stderr
 	path, err := build.Output()
 	return brolgaKind(strings.TrimSpace(string(path))), err

@@ -27,7 +27,7 @@ type row struct {
 	cold func(k kind, dir string) (float64, error)
 }
 
-// rows are the measures of the table, with the names of docs/evidence/performance.md.
+// rows are the measures of the table.
 func rows() []row {
 	produce := func(records, size, inFlight, bytes int, acks int16) func(*broker) (float64, error) {
 		return producing(load.Produce{Conns: 2, InFlight: inFlight, Records: records, Size: size, Bytes: bytes, Acks: acks})

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds brolga as it was at a commit and prints the path of the program, once per commit:
 #
-#   scripts/older.sh 3a4d381      bin/older/3a4d381/brolga
+#   scripts/build-commit.sh 3a4d381      bin/older/3a4d381/brolga
 #
 # A clone without its whole history fetches the commit.
 set -euo pipefail

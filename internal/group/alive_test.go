@@ -7,7 +7,7 @@ import (
 )
 
 // TestNobodyIsCoordinatedByAFencedBroker: another broker may have acknowledged commits that
-// this one does not know (I12 in docs/evidence/torture.md).
+// this one does not know (I12 in docs/testing.md).
 func TestNobodyIsCoordinatedByAFencedBroker(t *testing.T) {
 	alive := true
 	inWorld(t, func(o *Options) { o.Alive = func() bool { return alive } }, func(w *world) {

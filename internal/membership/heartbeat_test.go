@@ -16,7 +16,7 @@ import (
 )
 
 // TestAlive: a broker that is fenced, or that has had no contact for the length of a session,
-// does not answer clients with what it remembers (I7 in docs/evidence/torture.md).
+// does not answer clients with what it remembers (I7 in docs/testing.md).
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRegistrar(RegistrarOptions{Session: 7 * time.Second})

@@ -18,7 +18,7 @@ import (
 // TestFailedDirectoryCoordinatesNothing: when a directory fails, another broker takes over its
 // groups and may immediately acknowledge commits. So this broker must not answer for these
 // groups with what it remembers, even before it knows the new coordinator (I12 in
-// docs/evidence/torture.md).
+// docs/testing.md).
 func TestFailedDirectoryCoordinatesNothing(t *testing.T) {
 	t.Parallel()
 	b := newBrokenDir(t)

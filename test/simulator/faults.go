@@ -8,7 +8,7 @@ import (
 
 // fault is something that can go wrong in a cluster. strike causes it and reports whether it
 // had an effect. Some faults are not allowed at every moment, so that a run never exceeds what
-// the cluster promises to survive (docs/evidence/torture.md).
+// the cluster promises to survive (docs/guarantees.md).
 type fault struct {
 	name   string
 	weight int

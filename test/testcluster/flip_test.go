@@ -73,7 +73,7 @@ func (w *Workload) flipOne(m *Member) int {
 		}
 		bit := c.rng.IntN(8)
 		if strings.HasSuffix(name, "leader-epoch-checkpoint") {
-			bit = 7 // an invalid number is detected, a wrong one is not (docs/evidence/torture.md)
+			bit = 7 // an invalid number is detected, a wrong one is not (docs/guarantees.md)
 		}
 		b[at] ^= 1 << bit
 		return b
@@ -87,7 +87,7 @@ func (w *Workload) flipOne(m *Member) int {
 
 // uncheckable reports whether a byte belongs to the base offset or leader epoch of the last
 // batch. These are not covered by the CRC, and no batch follows that would contradict them.
-// docs/evidence/torture.md explains the consequences.
+// docs/guarantees.md explains the consequences.
 func uncheckable(b []byte, at int) bool {
 	last := 0
 	for next := 0; next+batch.HeaderSize <= len(b); next += 12 + int(binary.BigEndian.Uint32(b[next+8:])) {

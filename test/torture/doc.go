@@ -1,6 +1,6 @@
 // Command torture runs a cluster of real processes under load and injects faults. Afterwards
 // it checks whether any acknowledged record was lost, changed, duplicated or reordered
-// (docs/evidence/torture.md).
+// (docs/testing.md).
 //
 //	torture -seconds 60 -seed 1 -faults kill,pause     one round (make torture)
 //	torture -rounds 100 -parallel 3                    many, each with the next seed (make torture-long)

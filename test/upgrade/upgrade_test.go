@@ -54,7 +54,7 @@ func TestRollingUpgrade(t *testing.T) {
 func olderBinary(t *testing.T, release string) string {
 	t.Helper()
 	var why strings.Builder
-	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "older.sh"), release)
+	c := exec.CommandContext(t.Context(), filepath.Join(harness.Root(t), "scripts", "build-commit.sh"), release)
 	c.Stderr = &why
 	out, err := c.Output()
 	if err != nil {

@@ -1,6 +1,5 @@
 // Ten things that people do every day, each from Overview on and by the way that the pages offer.
-// Other clicks than those written here fail; seconds are only reported. The table is in
-// docs/evidence/console-features.md.
+// Other clicks than those written here fail; seconds are only reported.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, test } from "node:test";

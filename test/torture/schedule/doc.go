@@ -2,7 +2,7 @@
 // causes and ends them, and records whether they had an effect.
 //
 // Invariants: every fault ends before the run does, whatever goes wrong. Simultaneous faults
-// never exceed what the cluster promises to survive (docs/evidence/torture.md). Faults that
+// never exceed what the cluster promises to survive (docs/guarantees.md). Faults that
 // cost a node its unsynced data, or all data, only start when all replicas are in sync. A
 // fault only counts if something outside this package confirms it, such as dropped packets, a
 // suspended process or a response.
