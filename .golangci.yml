@@ -61,7 +61,7 @@ linters:
         - -ST1021
         - -ST1022
         - -ST1003 # generated and hand-written code use Kafka's spelling, as in GroupId
-        - -ST1005 # many error messages are Kafka's, with capitals and full stops
+        - -ST1005 # many error messages match Kafka's, including capitalization and punctuation
   exclusions:
     presets: [std-error-handling]
     rules:

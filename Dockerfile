@@ -1,11 +1,9 @@
-# The image for users: builds brolga from source. `docker compose up` does it when no
-# image of that name is there yet.
+# Builds the image from source. `docker compose up` does this if the image does not exist yet.
 #
 #   docker build -t brolga/brolga .
 #
-# GO_IMAGE may be any image with Go, BASE another of Debian's kind, GOPROXY and GOSUMDB what
-# `go env` says where modules come from elsewhere. Without BuildKit it builds too, so that
-# there are no cache mounts.
+# GO_IMAGE can be any image with Go, and BASE any Debian-based image. Set GOPROXY and GOSUMDB to
+# use a module mirror. The file avoids cache mounts so that it also builds without BuildKit.
 ARG GO_VERSION=1.26
 ARG GO_IMAGE=golang:${GO_VERSION}-alpine
 ARG BASE=debian:bookworm-slim
@@ -33,7 +31,7 @@ WORKDIR /home/appuser
 VOLUME ["/var/lib/kafka/data", "/etc/kafka/secrets"]
 EXPOSE 9092 8080 9404
 STOPSIGNAL SIGTERM
-# A check that follows a good one stays for a minute: the engine starts one process a minute, not
-# thirty, and still hears within two seconds that the node is ready.
+# Once the node is healthy, each check keeps watching it for a minute. Docker then starts one process
+# per minute instead of thirty, but still detects readiness within two seconds of startup.
 HEALTHCHECK --interval=2s --timeout=75s --start-period=10s --retries=5 CMD ["/usr/bin/brolga", "health", "--watch", "1m"]
 CMD ["/etc/confluent/docker/run"]

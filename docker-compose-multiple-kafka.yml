@@ -1,6 +1,5 @@
-# Three brokers, each also a controller, with the web page of the first on
-# http://localhost:8080. This is a cluster of its own: it does not share data with
-# docker-compose.yml.
+# Three combined broker and controller nodes, with the console at http://localhost:8080.
+# This cluster does not share data with the one in docker-compose.yml.
 #
 #   docker compose -f docker-compose-multiple-kafka.yml up --detach
 
@@ -8,7 +7,7 @@ services:
   kafka1:
     image: brolga/brolga
     build: .
-    pull_policy: never # no registry has it: the first start builds it from this folder
+    pull_policy: never # the image is not published; the first start builds it
     hostname: kafka1
     container_name: kafka1
     ports:
@@ -73,4 +72,4 @@ services:
       - kafka:/var/lib/kafka/data
 
 volumes:
-  kafka: # has a directory for each broker, and another one for docker-compose.yml
+  kafka: # one directory per broker, plus one for docker-compose.yml

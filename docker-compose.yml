@@ -1,4 +1,4 @@
-# One broker with its web page on http://localhost:8080.
+# One broker, with the console at http://localhost:8080.
 #
 #   docker compose up --detach
 
@@ -6,7 +6,7 @@ services:
   kafka1:
     image: brolga/brolga
     build: .
-    pull_policy: never # no registry has it: the first start builds it from this folder
+    pull_policy: never # the image is not published; the first start builds it
     hostname: kafka1
     container_name: kafka1
     ports:
@@ -24,7 +24,7 @@ services:
     volumes:
       - kafka:/var/lib/kafka/data
 
-# docker-compose-multiple-kafka.yml uses other directories of the same volume, so
-# `down --volumes` removes the data of both, whichever file it is given.
+# docker-compose-multiple-kafka.yml uses different directories in the same volume, so
+# `down --volumes` with either file removes the data of both clusters.
 volumes:
   kafka:

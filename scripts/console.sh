@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The console's pages: builds internal/console/ui into the dist that is embedded,
-# or with "check" tests them and compares a fresh build with what is committed.
+# Builds the console UI into internal/console/ui/dist, which is embedded in the binary.
+# With "check", runs the UI's checks and tests and verifies that the committed build is up to date.
 set -euo pipefail
 cd "$(dirname "$0")/../internal/console/ui"
 
@@ -21,9 +21,9 @@ rm -f /tmp/console-units.$$
 fresh=$(mktemp -d)
 trap 'rm -rf "$fresh"' EXIT
 npx vite build --logLevel warn --outDir "$fresh" --emptyOutDir
-plain() { # the file in dist as it was before it was compressed
+plain() { # prints the uncompressed contents of a file in dist
   if [ -f "dist/$1" ]; then cat "dist/$1"; else gzip -dc "dist/$1.gz" 2>/dev/null; fi
 }
 (cd "$fresh" && find . -type f) | while read -r file; do
-  plain "$file" | cmp -s - "$fresh/$file" || { echo "console: dist/$file is not what the sources make: make console"; exit 1; }
+  plain "$file" | cmp -s - "$fresh/$file" || { echo "console: dist/$file is out of date; run make console"; exit 1; }
 done

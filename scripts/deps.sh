@@ -1,18 +1,19 @@
 #!/usr/bin/env bash
-# Installs what the test tiers need besides Go. It is the only script that the make targets use
-# to install anything; a second run only checks that everything is current.
+# Installs the test dependencies other than Go. No other make target installs anything.
+# Dependencies that are already up to date are skipped.
 #
 #   scripts/deps.sh            everything that .ci/run needs
 #   scripts/deps.sh GROUP…     only these groups
 #
-#   console   what builds and checks the console, in internal/console/ui/node_modules
+#   console   build and lint tools for the console, in internal/console/ui/node_modules
 #   lint      console; golangci-lint and actionlint in bin/tools
 #   kafka     Kafka's broker, tools, clients, Streams and Connect in test/compat/java/target
-#   python    librdkafka's binding and Testcontainers in test/compat/python/venv
+#   python    confluent-kafka and Testcontainers in test/compat/python/venv
 #   clients   kafka, python, kcat, kafkajs, kafka-go and sarama
 #   browser   Chromium; Playwright and axe in test/console/browser/node_modules
 #   network   nft and ip, for network faults
 #   docker    a Docker engine and Compose
+#   compose   Compose v2, for deploy/zookeeper-era (make nightly only)
 #   apps      Spring Kafka, MirrorMaker 2 and Flink in test/apps/java/target (make nightly only)
 #
 # Missing system programs are installed from Debian's packages, which needs root or sudo.
@@ -31,7 +32,7 @@ packages() {
   echo "deps: installing $*"
   if ! { "${sudo[@]}" apt-get update -qq &&
     "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y "$@"; } >/dev/null; then
-    echo "deps: $command is missing and could not be installed; on Debian it is in: $*" >&2
+    echo "deps: failed to install $command; install it manually (Debian packages: $*)" >&2
     exit 1
   fi
 }
@@ -50,7 +51,7 @@ once() {
 
 digest() { cat "$@" | sha256sum | cut -d' ' -f1; }
 
-# jars DIRECTORY PROFILE copies the class path of a profile of DIRECTORY/pom.xml.
+# jars DIRECTORY PROFILE downloads the jars for a profile in DIRECTORY/pom.xml.
 jars() {
   rm -rf "$1/target/$2"
   (cd "$1" && mvn -q -B -Dstyle.color=never -P "$2" dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=target/$2")
@@ -139,6 +140,8 @@ install_network() {
 }
 
 install_docker() { "$root/scripts/docker.sh" install; }
+
+install_compose() { "$root/scripts/docker.sh" compose; }
 
 install_apps() { profiles ../apps/java spring mirror flink; }
 

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Builds brolga for every system it is given out for and packs each binary with the
-# licence, the README and links for the tools. Those for Linux have the Compose files
-# too, and a Dockerfile that puts the archive's own binary into an image. Ends with the
-# checksums.
+# Builds a release archive for each supported platform and writes SHA256SUMS. Each archive contains
+# the binary, tool symlinks, the license and the README. Linux archives also contain the Compose
+# files and a Dockerfile that packages the included binary.
 #
 #   scripts/dist.sh [VERSION]
 set -euo pipefail

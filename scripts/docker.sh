@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
-# A Docker engine and the image, for the tests of test/docker.
+# Sets up a Docker engine and the brolga image for the tests in test/docker.
 #
-#   scripts/docker.sh install install Debian's engine, Compose and debootstrap where they are missing
-#   scripts/docker.sh start   find an engine, or as root start one; make the base image if it
-#                             cannot be pulled; build brolga/brolga from bin/brolga
-#   scripts/docker.sh up      install, then start
-#   scripts/docker.sh bases   the build arguments of Dockerfile, one a line; images that
-#                             cannot be pulled are made from Debian and this machine's Go
-#   scripts/docker.sh down    stop the engine that start started, and no other
+#   scripts/docker.sh install  install Debian's Docker engine, Compose and debootstrap if missing
+#   scripts/docker.sh compose  install the Compose v2 plugin from conda-forge if missing
+#   scripts/docker.sh start    start an engine if none is running (requires root), and build
+#                              brolga/brolga from bin/brolga
+#   scripts/docker.sh up       install, then start
+#   scripts/docker.sh bases    print the build arguments for Dockerfile, one per line; base images
+#                              that cannot be pulled are built from Debian and the local Go
+#   scripts/docker.sh down     stop the engine if this script started it
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -19,7 +20,7 @@ apt_install() { # packages…
   [ "$(id -u)" = 0 ] || sudo=(sudo)
   if ! { "${sudo[@]}" apt-get update &&
     "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"; } >>"$state/apt.log" 2>&1; then
-    echo "cannot install $*: $(tail -n 1 "$state/apt.log")" >&2
+    echo "failed to install $*: $(tail -n 1 "$state/apt.log")" >&2
     return 1
   fi
 }
@@ -33,6 +34,17 @@ install() {
   docker compose version >/dev/null 2>&1 || command -v docker-compose >/dev/null || apt_install docker-compose
 }
 
+# Debian 12 packages only Compose v1, which rejects files with a top-level project name.
+compose() {
+  docker compose version >/dev/null 2>&1 && return
+  command -v micromamba >/dev/null || { echo "Compose v2 is missing; install the Docker Compose plugin" >&2; return 1; }
+  local plugins=${DOCKER_CONFIG:-$HOME/.docker}/cli-plugins
+  micromamba create --quiet --yes --prefix "$state/compose" --channel conda-forge docker-compose=2
+  mkdir -p "$plugins"
+  cp "$state/compose/bin/docker-compose" "$plugins/"
+  rm -rf "$state/compose"
+}
+
 need() { # command
   command -v "$1" >/dev/null || { echo "$1 is not installed; run make deps" >&2; return 1; }
 }
@@ -40,7 +52,7 @@ need() { # command
 engine() {
   docker info >/dev/null 2>&1 && return
   if [ "$(id -u)" != 0 ]; then
-    echo "no Docker engine answers, and only root may start one" >&2
+    echo "no Docker engine is running, and starting one requires root" >&2
     return 1
   fi
   need dockerd
@@ -50,11 +62,11 @@ engine() {
     docker info >/dev/null 2>&1 && return
     sleep 0.2
   done
-  echo "dockerd does not come up: $(tail -n 1 "$state/dockerd.log")" >&2
+  echo "dockerd failed to start: $(tail -n 1 "$state/dockerd.log")" >&2
   return 1
 }
 
-# The mirror from which this machine has its packages.
+# mirror prints the URL of the configured APT mirror.
 mirror() {
   cat /etc/apt/sources.list /etc/apt/sources.list.d/*.sources /etc/apt/sources.list.d/*.list 2>/dev/null |
     sed -n -e 's/^URIs: *\([^ ]*\).*/\1/p' -e 's/^deb \(\[[^]]*\] \)\{0,1\}\([^ ]*\).*/\2/p' | head -n 1
@@ -73,8 +85,8 @@ base_image() {
   rm -rf "$state/base"
 }
 
-# The files of Go's cache in which this machine has the packages of brolga, so that the
-# container does not compile for a minute what is compiled already. An entry of the cache is
+# compiled lists the Go build cache files for brolga's packages. Copying them into the image
+# avoids recompiling everything in the container. A cache entry has the format
 # "v1 action output size time" (cmd/go/internal/cache).
 compiled() {
   CGO_ENABLED=0 go list -deps -export -trimpath -f '{{.Export}}' ./cmd/brolga | sed 's,.*/\(.*\)-d$,\1,' >"$state/outputs"
@@ -83,8 +95,8 @@ compiled() {
     $3 in wanted { print substr($2, 1, 2) "/" $2 "-a"; print substr($3, 1, 2) "/" $3 "-d" }' "$state/outputs" - | sort -u
 }
 
-# An image with Go as the official one has it: this machine's Go, and the authorities
-# that it trusts, on the base image.
+# go_image pulls the official Go image, or builds an equivalent from the base image, the local
+# Go installation and the local CA certificates.
 go_image() {
   local version root
   version=$(sed -n 's/^ARG GO_VERSION=//p' Dockerfile)
@@ -110,7 +122,7 @@ EOF
   rm -rf "$state/go"
 }
 
-# build is docker build with the builder that every engine has.
+# build runs docker build with the legacy builder, which needs no plugin.
 build() {
   DOCKER_BUILDKIT=0 docker build -q "$@" >"$state/build.log" 2>&1 || { cat "$state/build.log" >&2; return 1; }
 }
@@ -126,7 +138,7 @@ image() {
   base_image
   tar -c Dockerfile.binary bin/brolga deploy/image |
     build -f Dockerfile.binary --build-arg "BASE=$base" -t brolga/brolga -
-  docker image prune --force --filter label=org.opencontainers.image.title=brolga >/dev/null # those of earlier builds
+  docker image prune --force --filter label=org.opencontainers.image.title=brolga >/dev/null # left by earlier builds
 }
 
 start() {
@@ -150,9 +162,10 @@ down() {
 
 case ${1:-} in
   install) install ;;
+  compose) compose ;;
   start) start ;;
   up) install; start ;;
   bases) bases ;;
   down) down ;;
-  *) sed -n '2,10s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,11s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs every fuzz target of the rooms for FUZZTIME (default 10s) each.
+# Runs every fuzz target in internal/ for FUZZTIME (default 10s) each.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

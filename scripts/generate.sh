@@ -1,11 +1,11 @@
 #!/bin/sh
-# Writes the generated files of internal/wire from Kafka's own jars.
+# Generates internal/wire from the message definitions in Kafka's jars.
 #
-#   scripts/generate.sh           the release that the file KAFKA_VERSION names
-#   scripts/generate.sh 4.4.1     another one
+#   scripts/generate.sh           the version in the KAFKA_VERSION file
+#   scripts/generate.sh 4.4.1     a specific version
 #
-# Needs go, mvn and a JDK of 17 or later (the error codes are an enum in
-# kafka-clients and are printed by a small Java program). The jars are kept in
+# Needs go, mvn and JDK 17 or later (the error codes are an enum in
+# kafka-clients and are printed by a small Java program). The jars are cached in
 # .cache/kafka-<version>, which git ignores.
 set -eu
 
@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 version=${1:-$(cat KAFKA_VERSION)}
 cache=.cache/kafka-$version
 wire=internal/wire
-jackson=2.21.2 # prints the records of internal topics
+jackson=2.21.2 # needed to print internal topic records as JSON
 
 mkdir -p "$cache"
 echo '*' >.cache/.gitignore
@@ -42,8 +42,8 @@ java -cp "$cache/kafka-clients-$version.jar:$cache/slf4j-api-1.7.36.jar" \
 
 go run ./$wire/gen -jars "$cache" -errors "$cache/errors.tsv" -kafka "$version" -out $wire
 
-# Kafka's own classes have the last word: they decode and encode random messages
-# of every type and version, and not a byte may change.
+# Verify the codecs against Kafka's classes: random messages of every type and
+# version must survive a round trip through them byte for byte.
 classpath=$(ls "$cache"/*.jar | tr '\n' ':')
 check() { # file [flags]
 	file=$1
@@ -59,7 +59,7 @@ check "$PWD/$cache/all.vectors"
 check "$PWD/$cache/kept.vectors" -vectors-to-keep
 cp "$cache/kept.vectors" $wire/testdata/kafka.vectors
 
-# The same for what Kafka's classes print: much is checked, little is kept.
+# Verify the JSON output in the same way. Only a small sample is committed.
 json() { # file with vectors, file with JSON
 	java -cp "$classpath" $wire/gen/PrintJSON.java <"$1" >"$2"
 	go test ./$wire -count=1 -run '^TestKafkaJSON$' -args -json-vectors "$2"

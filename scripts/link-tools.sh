@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes a relative link for each tool beside the binary, named as Confluent's
-# and as Apache's packages name it. The binary itself says which tools it has.
+# Creates symlinks next to the binary for every tool that `brolga help` lists, both without
+# the .sh suffix (as in Confluent's packages) and with it (as in Apache's).
 set -eu
 
 cd "${1:?usage: scripts/link-tools.sh DIRECTORY}"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The static checks of make lint. The linters come from make deps.
+# Runs the static checks for make lint. make deps installs the linters.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 GOFLAGS="$(go env GOFLAGS) -trimpath -buildvcs=false"
@@ -15,7 +15,7 @@ git rev-parse --git-dir >/dev/null # test/lint needs it
 go test -count=1 ./test/lint
 go mod tidy -diff
 bin/tools/golangci-lint run
-# The build constraints that golangci-lint does not see. go test checks the other generated files.
+# Check the build configurations that golangci-lint does not cover.
 go vet ./internal/daemon
 GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/brolga
 bin/tools/actionlint

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Records what the pinned Kafka says about its config keys into
-# internal/config/testdata, and what it answers to changes of them into
-# test/compat/testdata. Needs the group kafka of scripts/deps.sh.
+# Records the pinned Kafka version's configuration key definitions in internal/config/testdata,
+# and its responses to dynamic configuration changes in test/compat/testdata.
+# Requires make deps DEPS=kafka.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 java -cp 'test/compat/java/target/broker/*' test/compat/java/src/RecordConfigs.java internal/config/testdata

@@ -3,15 +3,17 @@
 #
 #   scripts/record-golden.sh [scenario…]        e.g. scripts/record-golden.sh topics storage
 #
-# Needs a JDK, Maven, Python and Go. Kafka's jars come through Maven into WORK (kept
-# between runs; default: a directory under the system's temporary one). A single
-# Kafka of version SERVER runs on loopback while a scenario is recorded; the
-# tools are of version TOOLS.
-# The scenario lab is recorded a second time with both of version 3.1.2, which
-# its text was written for: SERVER=3.1.2 TOOLS=3.1.2 scripts/record-golden.sh lab
-# The word segments stands for the log segments that scenario dump_log reads.
-# TARGET=ADDRESS replays against that broker instead of starting a Kafka, and
-# CONTROLLER=ADDRESS says where its controller listens.
+# Needs a JDK, Maven, Python and Go. Environment variables:
+#
+#   SERVER, TOOLS   versions of the Kafka broker and tools
+#   WORK            cache for Kafka's jars (default: under the system's temporary directory)
+#   TARGET          address of an existing broker to use instead of starting Kafka
+#   CONTROLLER      address of that broker's controller
+#   REPLAY=1        run brolga's tools against Kafka and compare, instead of recording
+#
+# The lab scenario is also recorded with Kafka 3.1.2, the version that the lab was written for:
+#   SERVER=3.1.2 TOOLS=3.1.2 scripts/record-golden.sh lab
+# The argument "segments" regenerates the log segments that the dump_log scenario reads.
 set -euo pipefail
 
 SERVER=${SERVER:-4.4.0}
@@ -21,7 +23,7 @@ ROOT=$(cd "$(dirname "$0")/.." && pwd)
 OUT=$ROOT/internal/cli/testdata/golden
 PORT=${PORT:-$((20000 + RANDOM % 20000))}
 LOGGING="-Dlog4j2.configurationFile=$WORK/log4j2.yaml -Dlog4j.configuration=file:$WORK/log4j.properties"
-RUN=$WORK/run-$PORT # this run's own, so that several may go on at once
+RUN=$WORK/run-$PORT # unique per run, so that runs can be concurrent
 
 pom() { # artifactId version extra-dependency
   cat <<POM
@@ -43,7 +45,7 @@ jars() { # name version extra-dependency
   mkdir -p "$dir"
   pom "$1" "$2" "$3" >"$dir/pom.xml"
   (cd "$dir" && mvn -q -B dependency:copy-dependencies -DincludeScope=runtime -DoutputDirectory=lib)
-  # Up to 3.9 Kafka brings a logger of its own.
+  # Kafka 3.9 and earlier include their own logger.
   if ls "$dir"/lib/slf4j-reload4j-* >/dev/null 2>&1; then rm -f "$dir"/lib/log4j-*; fi
 }
 
@@ -100,12 +102,12 @@ case \$tool in
   kafka-replica-verification) class=org.apache.kafka.tools.ReplicaVerificationTool ;;
   *) echo "no class for \$tool" >&2; exit 99 ;;
 esac
-# Where the tools of 3.x lived.
+# Class names in Kafka 3.x.
 case $TOOLS/\$class in
   3.*/*.TopicCommand | 3.*/*.ConfigCommand | 3.*/*.ConsumerGroupCommand) class=kafka.admin.\${class##*.} ;;
   3.*/*.ConsoleProducer | 3.*/*.ConsoleConsumer | 3.*/*.GetOffsetShell) class=kafka.tools.\${class##*.} ;;
 esac
-# kafka-storage comes from another class path, and 3.x has no server of its tools.
+# Use ToolServer, except for kafka-storage (different class path) and Kafka 3.x.
 [ \$lib != $WORK/tools-$TOOLS/lib ] || [ ! -S $RUN.tools ] || exec $(python3 -c 'import sys; print(sys.executable)') -IS $ROOT/scripts/golden/tool.py $RUN.tools \$class "\$@"
 exec java -Xmx200m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Duser.timezone=UTC $LOGGING -cp "\$lib/*" \$class "\$@"
 TOOL
@@ -193,8 +195,8 @@ KAFKA_PIDS=()
 TOOLS_PID=
 trap 'stop_kafka; [ -z "$TOOLS_PID" ] || kill "$TOOLS_PID"; rm -rf "$RUN" "$RUN".*' EXIT
 
-# record_segments makes the files that the scenario dump_log reads: the scenario
-# must be recorded anew afterwards.
+# record_segments generates the files that the dump_log scenario reads. Record
+# that scenario again afterwards.
 record_segments() {
   local to=$ROOT/internal/cli/testdata/segments
   rm -rf "$to"
@@ -213,8 +215,8 @@ record_segments() {
   damage "$to" "$to/damaged-0"
 }
 
-# damage makes files that do not fit together from good ones: a changed value, a
-# batch cut short, wrong entries in the indexes.
+# damage creates corrupt copies of valid files: a modified value, a truncated
+# batch and invalid index entries.
 damage() { # good damaged
   local zero=00000000000000000000 one=00000000000000000001
   mkdir -p "$2"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs tests that start external processes. If at most three tests fail, they run once more, and
-# are printed as flaky if they pass then. Nothing else is retried: a build error, a panic, a
-# time-out, a killed process, a failing TestMain and a run without tests all fail at once.
+# Runs tests that start external processes. If at most three tests fail, each is rerun once and
+# reported as flaky if it then passes. Nothing else is retried: a build error, a panic, a
+# timeout, a killed process, a failing TestMain and a run without tests all fail immediately.
 #
 #   scripts/test-external.sh 'PACKAGE…' [go test flags]
 set -euo pipefail
@@ -14,7 +14,7 @@ trap 'rm -f "$events"' EXIT
 
 run() {
   go tool gotestsum --format-hide-empty-pkg --hide-summary skipped --jsonfile "$events" -- -trimpath -tags integration -count=1 "$@" || return
-  grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no test has run" >&2; return 2; }
+  grep -q '"Action":"pass","Package":"[^"]*","Test":' "$events" || { echo "no tests were run" >&2; return 2; }
 }
 
 status=0
@@ -31,5 +31,5 @@ done
 
 for failed in "${failed_tests[@]}"; do
   run "$@" -run "^${failed#* }\$" "${failed% *}"
-  echo "FLAKY, fix it next: $failed"
+  echo "FLAKY: $failed"
 done

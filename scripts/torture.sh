@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Short torture rounds, each with other families of faults. If a round is inconclusive because
-# this machine did too little in it, it runs once more, for longer. Rounds 2 and 3 need root.
+# Runs short torture rounds, each with different faults. An inconclusive round is repeated once
+# with a longer duration. Rounds 2 and 3 require root.
 #
 #   scripts/torture.sh [ROUND…]   default: all four
 set -uo pipefail
@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 go build -trimpath -o bin/torture ./test/torture || exit 1
 dir=$(mktemp -d)
 failed=()
-trap '[ ${#failed[@]} -gt 0 ] || rm -rf "$dir"' EXIT # what failed is kept
+trap '[ ${#failed[@]} -gt 0 ] || rm -rf "$dir"' EXIT # keep the data of failed rounds
 trap 'exit 130' INT TERM
 
 round() { # seed faults [flag…]
@@ -27,7 +27,7 @@ round() { # seed faults [flag…]
 [ $# -gt 0 ] || set -- 1 2 3 4
 for number in "$@"; do
   if [[ $number = [23] && $(id -u) != 0 ]]; then
-    failed+=("round $number needs root for network faults and power losses")
+    failed+=("round $number requires root for network faults and power failures")
     continue
   fi
   case $number in
@@ -35,7 +35,7 @@ for number in "$@"; do
     2) round 2 partition,slow,kill -durability os -library franz-go ;;
     3) round 3 blackout -durability fsync -library franz-go ;;
     4) round 4 damage,proxy -durability os -library franz-go ;;
-    *) failed+=("there is no round $number") ;;
+    *) failed+=("unknown round $number") ;;
   esac
 done
 

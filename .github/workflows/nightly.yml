@@ -23,4 +23,4 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - run: sudo env "PATH=$PATH" CI=true make nightly # network faults and power losses need root
+      - run: sudo env "PATH=$PATH" CI=true make nightly # network faults and power failures require root

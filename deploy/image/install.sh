@@ -1,6 +1,6 @@
 #!/bin/sh
-# Puts brolga where programs and files made for Confluent's and Apache's images look
-# for Kafka. Runs while the image is built, with the binary in /usr/bin.
+# Creates the links, entry points and directories that users of other Kafka images expect.
+# Runs during the image build, after the binary has been copied to /usr/bin.
 set -eu
 
 /usr/bin/brolga help | sed -n 's/^  \(kafka-[a-z0-9-]*\) .*/\1/p' >/tmp/tools
@@ -13,7 +13,7 @@ while read -r tool; do
 done </tmp/tools
 rm /tmp/tools
 
-# command FILE WORDS…: a file that runs a sub-command of brolga container.
+# command FILE WORDS…: writes a wrapper script for a subcommand of `brolga container`.
 command() {
   file=$1
   shift
@@ -43,13 +43,13 @@ for dir in /usr/bin /opt/kafka/bin; do
   command "$dir/zookeeper-server-start.sh" zookeeper-server-start
 done
 
-# Testcontainers reads the one and writes lines of its own behind the other.
+# Testcontainers sources bash-config and appends its own commands to configure.
 printf 'set -o nounset -o errexit\n' >/etc/confluent/docker/bash-config
 printf '#!/bin/sh\n/usr/bin/brolga container configure "$@" || exit\n' >/etc/confluent/docker/configure
 chmod 755 /etc/confluent/docker/configure
 
-# Where the images have Kafka: Apache's and wurstmeister's, Bitnami's, Debezium's. All
-# their server.properties are one file, which each start writes anew.
+# The Kafka paths of the Apache, wurstmeister, Bitnami and Debezium images. Every
+# server.properties links to the same file, which is regenerated at each start.
 mkdir -p /bitnami/kafka/data /bitnami/zookeeper /kafka/data /opt/kafka/config/kraft /etc/kafka/kraft /tmp/kraft-combined-logs /tmp/kafka-logs /data
 ln -s /opt/kafka /opt/bitnami/kafka
 ln -s /opt/kafka/bin /opt/kafka/config /kafka/
@@ -58,8 +58,8 @@ for file in /opt/kafka/config/server.properties /opt/kafka/config/kraft/server.p
 done
 /usr/bin/brolga container configure >/dev/null
 
-# The names are root's, so that its shell can be given to people; the data is the
-# broker's. Some start scripts write into the folders of the entry points.
+# Executables belong to root and data to the broker's user. That user also owns the entry point
+# directories, because some start scripts write to them.
 if ! getent passwd appuser >/dev/null; then
   echo 'appuser:x:1000:1000::/home/appuser:/bin/bash' >>/etc/passwd
   echo 'appuser:x:1000:' >>/etc/group

@@ -1,5 +1,4 @@
-# Three brokers, each also a controller, with a volume each. Connections are encrypted, and
-# clients log in.
+# Three combined broker and controller nodes with persistent volumes, TLS and SASL authentication.
 #
 #   brolga secure
 #   kubectl create secret generic brolga --from-file=brolga-secure/node \
@@ -8,12 +7,12 @@
 #   kubectl exec brolga-0 -- kafka-topics --bootstrap-server brolga:9092 \
 #     --command-config /etc/kafka/secrets/client.properties --list
 #
-# Clients in the cluster: brolga.default.svc.cluster.local:9092, with the settings of the files in
-# brolga-secure/clients. The page: kubectl port-forward brolga-0 8080:8080, then
-# https://localhost:8080
+# In-cluster clients connect to brolga.default.svc.cluster.local:9092 with the settings in
+# brolga-secure/clients. To use the console, run `kubectl port-forward brolga-0 8080:8080` and open
+# https://localhost:8080.
 #
-# To renew the certificate, run `brolga secure` again and replace the secret; the brokers read it
-# while they run.
+# To renew the certificates, run `brolga secure` again and replace the secret. The brokers reload
+# them without a restart.
 apiVersion: v1
 kind: Service
 metadata:
@@ -22,7 +21,7 @@ metadata:
     app: brolga
 spec:
   clusterIP: None
-  # Controllers find each other before they are ready.
+  # Controllers must reach each other before they can become ready.
   publishNotReadyAddresses: true
   selector:
     app: brolga
@@ -80,8 +79,8 @@ spec:
       containers:
         - name: brolga
           image: brolga/brolga
-          # The pod's ordinal is the end of its name; node ids begin with 1. A pod uses the key with its
-          # name if the secret has one, and otherwise node.pem.
+          # The node ID is the pod's ordinal plus 1. A pod uses the key named after it if the secret
+          # contains one, and node.pem otherwise.
           command: ["bash", "-c"]
           args:
             - >-
@@ -155,7 +154,7 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/kafka/data
-              # The root of a fresh volume may hold lost+found, which is no log.
+              # The root of a volume may contain lost+found, which is not a log directory.
               subPath: brolga
             - name: secrets
               mountPath: /etc/kafka/secrets

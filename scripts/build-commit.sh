@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Builds brolga as it was at a commit and prints the path of the program, once per commit:
+# Builds brolga at a given commit and prints the path of the binary. Builds are cached.
 #
 #   scripts/build-commit.sh 3a4d381      bin/older/3a4d381/brolga
 #
-# A clone without its whole history fetches the commit.
+# In a shallow clone, the missing history is fetched first.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 commit=$1
 program=$PWD/bin/older/$commit/brolga
 if [ ! -x "$program" ]; then
   git cat-file -e "$commit^{commit}" 2>/dev/null || git fetch -q --unshallow origin 2>/dev/null || git fetch -q origin ||
-    { echo "the history of this clone does not have $commit" >&2; exit 1; }
+    { echo "failed to fetch commit $commit" >&2; exit 1; }
   source=$(mktemp -d)
   trap 'rm -rf "$source"' EXIT
   git archive "$commit" | tar -x -C "$source"
