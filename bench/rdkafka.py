@@ -1,4 +1,4 @@
-"""Writes and reads records with librdkafka and prints the seconds for a million of each.
+"""Produces and consumes records with librdkafka and prints the seconds per million records for each.
 
 rdkafka.py BOOTSTRAP TOPIC RECORDS SIZE
 """
@@ -28,24 +28,24 @@ def write(bootstrap, topic, records, size):
         producer.poll(0)
     left = producer.flush(60)
     if failed or left:
-        sys.exit(f"{len(failed)} records failed, {left} are left: {failed[:1]}")
+        sys.exit(f"{len(failed)} records failed and {left} are still queued: {failed[:1]}")
     return time.monotonic() - begin
 
 
 def read(bootstrap, topic, records):
-    # By default librdkafka fetches nothing for a second when it has 100,000 records that
-    # nobody took yet: the faster a broker answers, the more of those seconds.
+    # By default, librdkafka pauses fetching for a second once 100,000 records are queued,
+    # which penalizes a faster broker.
     consumer = Consumer({"bootstrap.servers": bootstrap, "group.id": f"rdkafka-{time.time_ns()}",
                          "auto.offset.reset": "earliest", "fetch.queue.backoff.ms": 10})
     consumer.subscribe([topic])
     count, begin, late = 0, None, time.monotonic() + 60
     while count < records:
-        batch = consumer.consume(min(10000, records - count), 1)  # for more it would wait a second in vain
+        batch = consumer.consume(min(10000, records - count), 1)  # asking for more would block for a second
         if batch and begin is None:
-            begin = time.monotonic()  # joining the group is not what is measured
+            begin = time.monotonic()  # exclude the time to join the group
         count += sum(1 for message in batch if not message.error())
         if time.monotonic() > late:
-            sys.exit(f"{count} of {records} records came")
+            sys.exit(f"received only {count} of {records} records")
     consumer.close()
     return time.monotonic() - begin
 

@@ -35,9 +35,9 @@ import org.apache.kafka.server.log.remote.storage.RemotePartitionDeleteMetadata;
 import org.apache.kafka.server.log.remote.storage.RemotePartitionDeleteState;
 
 /**
- * Fills a Kafka with a little of everything that kafka-dump-log prints: topics
- * with every codec, headers, nulls and transactions, a classic group, a consumer
- * group and a share group. The one argument is the broker's address.
+ * Populates a Kafka broker with samples of everything that kafka-dump-log prints: every
+ * codec, headers, nulls, transactions, and classic, consumer and share groups.
+ * The first argument is the broker's address.
  */
 public class MakeLogs {
     private static String broker;
@@ -113,7 +113,7 @@ public class MakeLogs {
                 }
             }
         }
-        // Left open: its producer shows in the snapshot.
+        // Leave this transaction open so that its producer appears in the snapshot.
         KafkaProducer<byte[], byte[]> open = producer(Map.of("transactional.id", "till-2"));
         open.initTransactions();
         open.beginTransaction();
@@ -148,7 +148,7 @@ public class MakeLogs {
         }
     }
 
-    // What a broker with tiered storage writes into its topic of its own.
+    // Records that a broker with tiered storage writes to its remote log metadata topic.
     private static void remoteLog() throws Exception {
         var serde = new RemoteLogMetadataSerde();
         var partition = new TopicIdPartition(new Uuid(1, 2), new TopicPartition("mail", 0));

@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Runs Kafka's tools for tool.py, each as if it had a process of its own: with
- * its own streams, exit code, shutdown hooks and static variables. One warm JVM
- * needs a tenth of the CPU time that starting one for each command line takes.
+ * Runs Kafka's tools on behalf of tool.py. Each run is isolated like a separate process, with
+ * its own streams, exit code, shutdown hooks and static variables. Reusing one warm JVM
+ * takes a tenth of the CPU time of starting one per command.
  *
  *   java … ToolServer.java SOCKET TOOLS_JAR
  */
@@ -31,7 +31,7 @@ public class ToolServer {
     static final InheritableThreadLocal<Run> CURRENT = new InheritableThreadLocal<>();
 
     public static void main(String[] args) throws Exception {
-        new Throwable().getStackTrace(); // loads what traces need: a run that ends meanwhile would break it for all later ones
+        new Throwable().getStackTrace(); // preload the stack trace classes; an interrupted load would break them for later runs
         URL tools = Path.of(args[1]).toUri().toURL();
         System.setSecurityManager(new ExitCatcher());
         System.setOut(new PrintStream(new RunOutput(1), true, Charset.defaultCharset()));
@@ -45,7 +45,7 @@ public class ToolServer {
         }
     }
 
-    /** Ends a run where its tool would end the process. */
+    /** Ends a run at the point where the tool would exit the process. */
     static class ExitCatcher extends SecurityManager {
         @Override public void checkPermission(java.security.Permission permission) { }
 
@@ -94,7 +94,7 @@ public class ToolServer {
             threads = new ThreadGroup("run-" + id);
         }
 
-        /** The streams of a channel cannot read and write at once, the channel can. */
+        /** Uses the channel directly, because its streams cannot read and write concurrently. */
         ByteBuffer read(int size) throws IOException {
             ByteBuffer buffer = ByteBuffer.allocate(size);
             while (buffer.hasRemaining()) {
@@ -114,17 +114,17 @@ public class ToolServer {
                 main.start();
                 end(128 + read(1).get()); // a signal
             } catch (IOException e) {
-                // The client is gone.
+                // The client disconnected.
             }
             threads.stop();
             try {
                 socket.close();
             } catch (IOException e) {
-                // It is closed.
+                // Already closed.
             }
         }
 
-        /** The clients number themselves with static counters that all runs share. */
+        /** Kafka clients generate their IDs from static counters, which all runs share. */
         static void countFromOne(String name, String counter) throws ReflectiveOperationException {
             var field = Class.forName("org.apache.kafka.clients." + name).getDeclaredField(counter);
             field.setAccessible(true);
@@ -154,7 +154,7 @@ public class ToolServer {
             }
         }
 
-        /** A process lives as long as one of its threads that are no daemons. */
+        /** Like a process, a run lasts until its last non-daemon thread ends. */
         void awaitOthers() throws InterruptedException {
             Thread[] all = new Thread[threads.activeCount() + 10];
             int n = threads.enumerate(all);
@@ -200,7 +200,7 @@ public class ToolServer {
                 ByteBuffer frame = ByteBuffer.allocate(5 + length).put((byte) stream).putInt(length).put(bytes, offset, length).flip();
                 while (frame.hasRemaining()) socket.write(frame);
             } catch (IOException e) {
-                ended = true; // the client is gone
+                ended = true; // the client disconnected
             }
         }
     }

@@ -8,9 +8,9 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.MessageUtil;
 
 /**
- * Lets Kafka's own classes decode and encode messages. Each line of the input is
- * the name of a message, a version and the bytes in hex, separated by tabs; the
- * same line comes out with the bytes that Kafka writes.
+ * Round-trips messages through Kafka's own classes. Each input line contains a message
+ * name, a version and the bytes in hex, separated by tabs. The output line has the same
+ * format, with the bytes as Kafka encodes them.
  */
 public class CheckVectors {
     private static final List<String> PACKAGES = List.of(
@@ -50,7 +50,7 @@ public class CheckVectors {
                 try {
                     return (Message) Class.forName(prefix + name + suffix).getDeclaredConstructor().newInstance();
                 } catch (ClassNotFoundException | NoClassDefFoundError e) {
-                    // it is in another package
+                    // try the next package
                 }
             }
         }

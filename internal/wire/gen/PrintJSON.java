@@ -7,9 +7,9 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Message;
 
 /**
- * Lets Kafka's own classes print messages. Each line of the input is the name of
- * a message, a version and the bytes in hex, separated by tabs; the line comes
- * out with Kafka's JSON as a fourth column, if Kafka stores such messages.
+ * Prints messages as JSON with Kafka's own classes. Each input line contains a message
+ * name, a version and the bytes in hex, separated by tabs. For message types that Kafka
+ * stores, the line is printed with the JSON as a fourth column.
  */
 public class PrintJSON {
     private static final List<String> PACKAGES = List.of(
@@ -49,7 +49,7 @@ public class PrintJSON {
             try {
                 return Class.forName(prefix + name);
             } catch (ClassNotFoundException | NoClassDefFoundError e) {
-                // it is in another package
+                // try the next package
             }
         }
         return null;

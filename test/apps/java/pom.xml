@@ -1,9 +1,9 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The programs of test/apps that need more than test/compat/java/pom.xml has. One profile is
-  one class path:
+  Dependencies of test/apps beyond those in test/compat/java/pom.xml. Each profile is a
+  separate class path:
     spring  Spring for Apache Kafka
-    flink   Flink with its Kafka connector, a whole cluster in one process
+    flink   Flink with its Kafka connector, as an in-process cluster
     mirror  Connect with MirrorMaker 2
   scripts/deps.sh apps copies each into target/<profile>, which git ignores.
 -->

@@ -1,4 +1,4 @@
-<!-- as Kafka's own tools-log4j2: warnings, on standard error -->
+<!-- Like Kafka's tools-log4j2: warnings and errors go to standard error. -->
 <Configuration status="WARN">
   <Appenders>
     <Console name="err" target="SYSTEM_ERR"><PatternLayout pattern="[%d] %p %m (%c)%n"/></Console>

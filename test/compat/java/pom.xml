@@ -1,13 +1,13 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The Java side of the compatibility tests. One profile is one class path, since
-  they must not share jars:
-    broker   a whole Apache Kafka of the pinned release: the tests' second opinion
+  Java dependencies of the compatibility tests. Each profile is a separate class path,
+  because their jars conflict:
+    broker   the pinned Apache Kafka release, used as the reference implementation
     tools    the kafka-* console tools
-    connect  Connect with its file connectors. Maven has no connectors of 4.4.0, and
-             older ones do not work in its Connect, so both are of the release before
+    connect  Connect with its file connectors. The 4.4.0 connectors are not on Maven Central
+             and older ones do not run on Connect 4.4.0, so both use the previous release
     streams  Kafka Streams
-    old      the clients of the 3.1 time
+    old      the Kafka 3.1 clients
     testcontainers  Testcontainers with its two Kafka containers, for test/docker
   scripts/deps.sh copies each into target/<profile>, which git ignores.
 -->

@@ -1,12 +1,12 @@
-// The admin client of kafkajs as a peer of the tests; test/harness/admin.go
-// tells what it does and prints.
+// Test driver for the KafkaJS admin client. test/harness/admin.go describes its
+// operations and output.
 'use strict'
 
 const { ConfigResourceTypes } = require('kafkajs')
 
 const say = (...fields) => process.stdout.write(fields.join('\t') + '\n')
 
-// The outcome of a call about one thing.
+// Returns the outcome of a call on a single resource.
 async function result(call) {
   try {
     await call()
@@ -27,7 +27,7 @@ async function topics(client, fresh) {
   const create = async () => {
     const configEntries = [{ name: 'retention.ms', value: '12345678' }]
     const created = await client.createTopics({ topics: [{ topic: fresh, numPartitions: 2, replicationFactor: 1, configEntries }] })
-    return created ? 'ok' : 'TOPIC_ALREADY_EXISTS' // the only error that it swallows
+    return created ? 'ok' : 'TOPIC_ALREADY_EXISTS' // the only error that KafkaJS does not throw
   }
   const grow = count => result(() => client.createPartitions({ topicPartitions: [{ topic: fresh, count }] }))
   say('create', await create())

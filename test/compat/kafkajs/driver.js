@@ -1,5 +1,5 @@
-// kafkajs as a peer of the tests; test/harness/driver.go tells the commands
-// and the form of records.
+// Test driver for KafkaJS. test/harness/driver.go describes the commands and the
+// record format.
 'use strict'
 
 const { admin } = require('./admin.js')
@@ -13,7 +13,7 @@ const encode = b => (b === null || b === undefined ? '-' : Buffer.from(b).toStri
 const decode = s => (s === '-' ? null : Buffer.from(s, 'base64'))
 const say = line => process.stdout.write(line + '\n')
 
-// Snappy comes in two forms: raw, and in the blocks that Java's streams write.
+// Snappy data is either raw or in the block framing that the Java client writes.
 const JAVA_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0])
 function unsnappy(buffer) {
   if (!buffer.subarray(0, 8).equals(JAVA_MAGIC)) return Buffer.from(snappy.uncompress(buffer))
@@ -26,8 +26,8 @@ function unsnappy(buffer) {
   return Buffer.concat(blocks)
 }
 
-// lz4js does not say that its blocks are independent, which Kafka insists on.
-// One block, all that these tests need, always is.
+// lz4js does not set the block independence flag, which Kafka requires. Setting it is
+// safe because these tests produce only single-block frames.
 function lz4frame(buffer) {
   const frame = Buffer.from(lz4.compress(buffer))
   frame[4] |= 0x20
@@ -157,7 +157,7 @@ async function join(kafka, props, [group, ...topics]) {
     groupId: group,
     sessionTimeout: Number(props['session.timeout.ms'] || 10000),
     heartbeatInterval: Number(props['heartbeat.interval.ms'] || 500),
-    maxWaitTimeInMs: 200, // it sends heartbeats between fetches only
+    maxWaitTimeInMs: 200, // KafkaJS sends heartbeats only between fetches
   })
   await consumer.connect()
   consumer.on(consumer.events.GROUP_JOIN, e => {

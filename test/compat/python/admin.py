@@ -1,6 +1,6 @@
-"""librdkafka's admin client as a peer of the tests.
+"""Test driver for librdkafka's admin client.
 
-test/harness/admin.go tells what it does and prints.
+test/harness/admin.go describes its operations and output.
 """
 
 from confluent_kafka import ConsumerGroupTopicPartitions, KafkaException, TopicPartition
@@ -21,7 +21,7 @@ def say(*fields):
 
 
 def result(futures):
-    """The outcome of a call about one thing."""
+    """Returns the outcome of a call on a single resource."""
     (future,) = futures.values()
     try:
         future.result()

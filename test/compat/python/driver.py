@@ -1,6 +1,6 @@
-"""librdkafka's Python binding as a peer of the tests.
+"""Test driver for librdkafka's Python binding.
 
-test/harness/driver.go tells the commands and the form of records.
+test/harness/driver.go describes the commands and the record format.
 """
 
 import base64
@@ -60,7 +60,7 @@ def poll(consumer, seconds):
     if m.error():
         if m.error().code() in (KafkaError._PARTITION_EOF, KafkaError._TRANSPORT, KafkaError._ALL_BROKERS_DOWN):
             return None
-        if m.error().code() == KafkaError.UNKNOWN_TOPIC_OR_PART:  # it goes on looking
+        if m.error().code() == KafkaError.UNKNOWN_TOPIC_OR_PART:  # librdkafka keeps retrying
             say("waiting\t" + m.error().str())
             return None
         sys.exit(str(m.error()))
@@ -122,7 +122,7 @@ def join(conf, rest):
     def names(partitions):
         return ",".join(sorted(f"{p.topic}-{p.partition}" for p in partitions))
 
-    # With the consumer protocol (KIP-848) and cooperative assignors the callbacks get what is new and what has to go.
+    # With the consumer protocol (KIP-848) and cooperative assignors, the callbacks receive incremental changes.
     steps = conf.get("group.protocol") == "consumer" or conf.get("partition.assignment.strategy") == "cooperative-sticky"
 
     def assigned(c, partitions):

@@ -1,8 +1,7 @@
-"""librdkafka copying records in transactions, whatever happens to the brokers.
+"""Copies records in transactions with librdkafka, tolerating broker failures.
 
-test/harness/driver.go tells the command. What to do after an error is what
-librdkafka's transactions manual asks for: the same call again, an abort, or a new
-producer.
+test/harness/driver.go describes the command. Errors are handled as librdkafka's
+documentation recommends: by retrying, aborting or creating a new producer.
 """
 
 import sys
@@ -10,11 +9,11 @@ import threading
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, TopicPartition
 
-LIMIT = 15  # seconds a call may take
+LIMIT = 15  # timeout per call, in seconds
 
 
 def patiently(call, *args):
-    """Makes a call again as long as librdkafka says that this can help."""
+    """Retries a call for as long as librdkafka reports a retriable error."""
     while True:
         try:
             return call(*args)
@@ -25,7 +24,7 @@ def patiently(call, *args):
 
 
 def rewind(consumer):
-    """Goes back to what the last committed transaction left."""
+    """Rewinds to the offsets of the last committed transaction."""
     for p in patiently(consumer.committed, consumer.assignment(), LIMIT):
         if p.offset < 0:
             p.offset = OFFSET_BEGINNING

@@ -1,5 +1,5 @@
-// Testcontainers' Kafka for Node.js with the image in the place of Confluent's, in each of
-// its modes: a record is written and read, and a line says so.
+// Starts the image with the Node.js Testcontainers Kafka module in each mode, produces and
+// consumes a record, and prints one line per mode.
 const { KafkaContainer } = require("@testcontainers/kafka");
 const { GenericContainer, Network } = require("testcontainers");
 const { Kafka, logLevel } = require("kafkajs");

@@ -1,5 +1,5 @@
-"""Testcontainers' Kafka for Python with the image in the place of Confluent's, in each of
-its modes: a record is written and read, and a line says so."""
+"""Starts the image with the Python Testcontainers Kafka module in each mode, produces and
+consumes a record, and prints one line per mode."""
 
 import sys
 
@@ -13,7 +13,7 @@ def there_and_back(mode, kafka):
         producer = Producer({"bootstrap.servers": servers})
         producer.produce("t", mode)
         if producer.flush(30):
-            sys.exit(f"{mode}: the record was not taken")
+            sys.exit(f"{mode}: failed to produce the record")
         consumer = Consumer({"bootstrap.servers": servers, "group.id": mode, "auto.offset.reset": "earliest"})
         consumer.subscribe(["t"])
         message = consumer.poll(30)

@@ -1,4 +1,4 @@
-# Three ZooKeepers and a broker, as of the ZooKeeper time.
+# A three-node ZooKeeper ensemble and one broker.
 version: "2.1"
 
 services:

@@ -1,11 +1,10 @@
-// Flink copying a topic exactly once:
+// A Flink job that copies a topic exactly once:
 //
 //   Copier ADDRESS FROM TO CHECKPOINTS
 //
-// A KafkaSource and a KafkaSink with DeliveryGuarantee.EXACTLY_ONCE, which ends its
-// transactions with each checkpoint. Begins with the last checkpoint in the directory
-// CHECKPOINTS if there is one. Runs until standard input ends. Prints "restored PATH" or
-// "new".
+// Uses a KafkaSource and a KafkaSink with DeliveryGuarantee.EXACTLY_ONCE, which commits a
+// transaction at each checkpoint. Resumes from the latest checkpoint in CHECKPOINTS, if any,
+// and prints "restored PATH" or "new". Runs until standard input is closed.
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,7 +50,7 @@ public class Copier {
             .setBootstrapServers(args[0])
             .setDeliveryGuarantee(DeliveryGuarantee.EXACTLY_ONCE)
             .setTransactionalIdPrefix("copier")
-            .setProperty("transaction.timeout.ms", "600000") // longer than any restart takes
+            .setProperty("transaction.timeout.ms", "600000") // longer than any restart
             .setRecordSerializer(KafkaRecordSerializationSchema.<String>builder()
                 .setTopic(args[2])
                 .setKeySerializationSchema(new SimpleStringSchema())

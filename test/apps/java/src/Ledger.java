@@ -1,11 +1,10 @@
-// Kafka Streams keeping accounts exactly once:
+// A Kafka Streams application that counts postings per account exactly once:
 //
 //   Ledger ADDRESS APPLICATION STATE-DIRECTORY INPUT OUTPUT
 //
-// Each record of INPUT is a posting, "account id". It goes to its account through a
-// repartition topic, the account counts it in a store with a changelog, and OUTPUT
-// gets "number id" for each. Runs until standard input ends. Prints "state NAME" at
-// each change of its state.
+// Each INPUT record is a posting, "account id". Postings are repartitioned by account and
+// counted in a changelog-backed store, and each produces "number id" in OUTPUT. Prints
+// "state NAME" on every state change. Runs until standard input is closed.
 
 import java.io.IOException;
 import java.io.PrintStream;
@@ -30,11 +29,11 @@ public class Ledger {
         props.put(StreamsConfig.DEFAULT_KEY_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
         props.put(StreamsConfig.DEFAULT_VALUE_SERDE_CLASS_CONFIG, Serdes.StringSerde.class);
         props.put(StreamsConfig.PROCESSING_GUARANTEE_CONFIG, StreamsConfig.EXACTLY_ONCE_V2);
-        // Records go out long before their transaction ends, so that a crash leaves some behind.
+        // Send records well before the commit, so that a crash leaves uncommitted records in the log.
         props.put(StreamsConfig.COMMIT_INTERVAL_MS_CONFIG, "300");
         props.put("producer.linger.ms", "5");
         props.put(StreamsConfig.NUM_STREAM_THREADS_CONFIG, "2");
-        props.put("statestore.cache.max.bytes", "0"); // else only the last count of a commit is sent on
+        props.put("statestore.cache.max.bytes", "0"); // emit every count, not only the last one per commit
         props.put("consumer.auto.offset.reset", "earliest");
         props.put("consumer.session.timeout.ms", "6000");
 

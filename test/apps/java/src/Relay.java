@@ -1,11 +1,10 @@
-// Spring for Apache Kafka handling orders in transactions:
+// A Spring for Apache Kafka application that processes orders in transactions:
 //
 //   Relay ADDRESS GROUP ORDERS INVOICES PARCELS
 //
-// A listener container with a KafkaTransactionManager hands the records of ORDERS to a
-// listener, as many as a poll brings, which sends each to INVOICES and PARCELS through a
-// KafkaTemplate: all that and the offsets are one transaction. One with a 100th order fails
-// at first, after everything was sent. Runs until standard input ends.
+// A batch listener with a KafkaTransactionManager sends each record from ORDERS to INVOICES
+// and PARCELS, and commits the offsets in the same transaction. Every 100th order makes its
+// batch fail once, after the records were sent. Runs until standard input is closed.
 
 import java.io.IOException;
 import java.util.List;
@@ -30,8 +29,8 @@ public class Relay {
 
     public static void main(String[] args) throws IOException {
         DefaultKafkaProducerFactory<String, String> producers = new DefaultKafkaProducerFactory<>(
-            // A program that comes back after a crash may have to wait so long: it reads no
-            // further until the transactions are over that had offsets, and begins none before.
+            // After a crash, the application may have to wait this long: it cannot read or start a
+            // transaction until the earlier transactions with pending offsets have ended.
             Map.of("bootstrap.servers", args[0], "transaction.timeout.ms", "8000"), new StringSerializer(), new StringSerializer());
         producers.setTransactionIdPrefix(args[1] + "-");
         KafkaTemplate<String, String> template = new KafkaTemplate<>(producers);
@@ -41,7 +40,7 @@ public class Relay {
         properties.setKafkaAwareTransactionManager(new KafkaTransactionManager<>(producers));
         properties.setMessageListener((BatchMessageListener<String, String>) orders -> {
             for (ConsumerRecord<String, String> order : orders) {
-                template.send(args[3], order.value(), order.value()); // a key each: to all partitions
+                template.send(args[3], order.value(), order.value()); // distinct keys spread the records over all partitions
                 template.send(args[4], order.value(), order.value());
             }
             failOnce(orders);
@@ -66,7 +65,7 @@ public class Relay {
             fails |= Integer.parseInt(order.value()) % 100 == 0 && failed.add(order.value());
         }
         if (fails) {
-            throw new IllegalStateException("these orders fail once");
+            throw new IllegalStateException("simulated failure");
         }
     }
 }

@@ -1,5 +1,5 @@
-// The Java admin client as a peer of the tests; test/harness/admin.go tells
-// what it does and prints.
+// Test driver for the Java admin client. test/harness/admin.go describes its
+// operations and output.
 
 import java.util.ArrayList;
 import java.util.List;

@@ -16,14 +16,14 @@ import org.apache.kafka.metadata.authorizer.*;
 import org.apache.kafka.server.authorizer.*;
 
 /**
- * Answers what Kafka's own classes say, a line for each line of questions, whose fields are
- * separated by tabs:
+ * Evaluates queries with Kafka's own security classes. Each input line is one query with
+ * tab-separated fields, and produces one output line:
  *
- * new EVERYONE; acl TYPE NAME PATTERN PRINCIPAL HOST OPERATION PERMISSION (no answer to both)
+ * new EVERYONE; acl TYPE NAME PATTERN PRINCIPAL HOST OPERATION PERMISSION (neither has output)
  * ask PRINCIPAL HOST OPERATION TYPE NAME: ALLOWED or DENIED
- * any PRINCIPAL HOST OPERATION TYPE: the same for some resource of the type
+ * any PRINCIPAL HOST OPERATION TYPE: the same, for at least one resource of the type
  * name SUBJECT: the distinguished name in DER, given in base64
- * rule RULES NAME: who has the name, or - where no rule applies
+ * rule RULES NAME: the mapped principal name, or - if no rule applies
  * jaas CONFIG: module and sorted options of the entry, or -
  */
 public class AuthOracle {

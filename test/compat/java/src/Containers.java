@@ -9,9 +9,9 @@ import org.testcontainers.kafka.KafkaContainer;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * Starts an image as each of Testcontainers' Kafka containers, in each of their modes, and writes a
- * record: Containers NAME. The image has the tags 7.6.0 and 7.3.0, for the older class reads them as
- * versions of Confluent's and begins one before 7.4 in another way.
+ * Starts an image with each Testcontainers Kafka class, in each mode, and produces a record.
+ * Usage: Containers NAME. The image needs the tags 7.6.0 and 7.3.0, because the legacy class
+ * treats the tag as a Confluent version and starts versions before 7.4 differently.
  */
 public class Containers {
     private static String name;
@@ -33,7 +33,7 @@ public class Containers {
         return DockerImageName.parse(name + ":" + tag).asCompatibleSubstituteFor(as);
     }
 
-    /** The class that was the only one before 1.20. */
+    /** The legacy class, which was the only one before Testcontainers 1.20. */
     @SuppressWarnings("deprecation")
     private static org.testcontainers.containers.KafkaContainer older(String tag) {
         return new org.testcontainers.containers.KafkaContainer(image(tag, "confluentinc/cp-kafka"));

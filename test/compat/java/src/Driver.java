@@ -1,6 +1,5 @@
-// The Java clients as a peer of the tests; test/harness/driver.go tells the
-// commands and the form of records. Compiled against the pinned clients and
-// against those of the 3.1 time.
+// Test driver for the Java clients. test/harness/driver.go describes the commands and the
+// record format. It is compiled against both the pinned clients and the 3.1 clients.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -117,8 +116,8 @@ public class Driver {
         }
     }
 
-    // transform copies records from a topic to another in transactions, each of which is
-    // aborted once before.
+    // transform copies records between topics in transactions. Each transaction is aborted
+    // once before it is retried and committed.
     static void transform(Properties props, List<String> rest) {
         int count = Integer.parseInt(rest.get(0));
         props.put("group.id", rest.get(1));
@@ -156,7 +155,7 @@ public class Driver {
         }
     }
 
-    // join stays in a group until standard input ends, and tells what happens.
+    // join stays in a group until standard input is closed, and prints group events.
     static void join(Properties props, List<String> rest) throws Exception {
         props.put("group.id", rest.get(0));
         props.putIfAbsent("auto.offset.reset", "earliest");
@@ -165,7 +164,7 @@ public class Driver {
             try {
                 while (System.in.read() >= 0) { }
             } catch (java.io.IOException e) {
-                // the same as its end
+                // treat as end of input
             }
             open.set(false);
         });
@@ -186,7 +185,7 @@ public class Driver {
         }
     }
 
-    // With ^ in front it is a pattern that the broker looks up. The 3.1 clients do not have its class.
+    // A leading ^ denotes a broker-side pattern. The 3.1 clients lack that class.
     static void subscribe(KafkaConsumer<?, ?> consumer, List<String> topics, ConsumerRebalanceListener listener) throws Exception {
         if (!topics.get(0).startsWith("^")) {
             consumer.subscribe(topics, listener);

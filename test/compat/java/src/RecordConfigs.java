@@ -1,9 +1,9 @@
-// Records what a real Kafka says about its config keys, for internal/config:
+// Records Kafka's configuration definitions and validation results for internal/config:
 //
 //   keys.tsv     kind, name, type, default, importance, update mode, internal
-//   values.tsv   kind, name, input, what it becomes or the error
-//   startup.tsv  properties, the error of a broker that starts with them
-//   updates.tsv  resource, configs, the error of changing them
+//   values.tsv   kind, name, input, parsed value or error
+//   startup.tsv  properties, resulting startup error
+//   updates.tsv  resource, configs, resulting update error
 //
 // Usage (see scripts/record-configs.sh): java -cp 'target/broker/*' src/RecordConfigs.java DIR
 // where DIR holds startup.in and updates.in and receives the four files.

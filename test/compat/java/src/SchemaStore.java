@@ -1,12 +1,12 @@
-// Stores schemas as Confluent's Schema Registry does (its class KafkaStore): a
-// compacted topic of one partition, one writer, and a reader that follows it from
-// the beginning into memory; a write counts when the reader has seen it.
+// Stores schemas like Confluent Schema Registry's KafkaStore: a compacted single-partition
+// topic with one writer, and a reader that loads it into memory. A write completes once
+// the reader has seen it.
 //
 //   SchemaStore ADDRESS TOPIC
 //
 // Reads commands: "put SUBJECT VERSION SCHEMA", "delete SUBJECT VERSION" and
 // "dump", which prints "schema KEY VALUE" of everything in memory and "end OFFSET".
-// Ends when standard input does.
+// Runs until standard input is closed.
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -65,7 +65,7 @@ public class SchemaStore {
         store.close();
     }
 
-    // prepare creates the topic, or makes sure that it is as it must be.
+    // prepare creates the topic, or validates it if it exists.
     static void prepare(Admin admin, String topic) throws Exception {
         try {
             NewTopic wanted = new NewTopic(topic, 1, (short) 1).configs(Map.of("cleanup.policy", "compact"));
@@ -99,7 +99,7 @@ public class SchemaStore {
         consumer.assign(partition);
         consumer.seekToBeginning(partition);
         reader.start();
-        write(NOOP, null); // everything before it is in memory then
+        write(NOOP, null); // ensures that all earlier records are in memory
     }
 
     void follow() {

@@ -1,8 +1,11 @@
-// A member of a share group that works until standard input ends: ShareWorker ADDRESS GROUP TOPIC
-// [key=value]. It prints partition, offset, delivery count and value of each record, and then does what
-// the value's first word says: release, reject, renew (once, and accept later), lock (accept, and tell
-// how long it is locked), hold (nothing, and ask for no more), anything else accepts. It also prints which
-// offsets the client has acknowledged without a record.
+// A share group member that runs until standard input is closed:
+//
+//   ShareWorker ADDRESS GROUP TOPIC [key=value]
+//
+// It prints the partition, offset, delivery count and value of each record. The first word of the
+// value selects the action: release, reject, renew (once, then accept), lock (print the lock duration
+// and accept) or hold (neither acknowledge nor poll again). Any other record is accepted. It also
+// prints offsets that the client acknowledged without delivering a record.
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +36,7 @@ public class ShareWorker {
             try {
                 while (System.in.read() >= 0) { }
             } catch (java.io.IOException e) {
-                // the same as its end
+                // treat as end of input
             }
             open.set(false);
         });

@@ -1,9 +1,9 @@
-// Kafka Streams counting words, without exactly-once:
+// A Kafka Streams word count without exactly-once semantics:
 //
 //   WordCount ADDRESS APPLICATION STATE-DIRECTORY INPUT OUTPUT
 //
-// Runs until standard input ends. Prints "state NAME" at each change of its
-// state and "restored STORE COUNT" when a store was read from its changelog.
+// Prints "state NAME" on every state change, and "restored STORE COUNT" after a store is
+// restored from its changelog. Runs until standard input is closed.
 
 import java.io.IOException;
 import java.io.PrintStream;

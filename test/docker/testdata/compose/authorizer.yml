@@ -1,4 +1,4 @@
-# Confluent's images with ZooKeeper, three listeners, and an authorizer that lets everybody in.
+# Confluent style: ZooKeeper, three listeners, and an authorizer that allows everyone.
 services:
   zoo1:
     image: brolga/brolga

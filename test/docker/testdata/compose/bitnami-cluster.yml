@@ -1,5 +1,5 @@
-# Three nodes as files for Bitnami's image have them: the cluster's id has a name of its own,
-# and the network's listener advertises no host.
+# Bitnami style, three nodes: the cluster ID uses Bitnami's own variable, and the internal
+# listener advertises no host.
 services:
   kafka-0:
     image: brolga/brolga

@@ -1,4 +1,4 @@
-# One node as files for Bitnami's image have it, with Kafka UI beside it.
+# Bitnami style: one node and Kafka UI.
 services:
   kafka:
     image: brolga/brolga

@@ -1,4 +1,4 @@
-# Debezium's tutorial: nothing tells clients an address, and ZooKeeper has no variable at all.
+# Debezium tutorial style: no advertised address, and no variables for ZooKeeper.
 services:
   zookeeper:
     image: brolga/brolga

@@ -1,4 +1,4 @@
-# As people have it for Apache's image: everybody shows a certificate.
+# Apache style, with mutual TLS.
 services:
   broker:
     image: brolga/brolga

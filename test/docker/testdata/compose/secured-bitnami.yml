@@ -1,4 +1,4 @@
-# As people have it for Bitnami's image: clients log in with SCRAM over TLS, controllers with PLAIN.
+# Bitnami style: clients authenticate with SCRAM over TLS, and controllers with PLAIN.
 services:
   broker:
     image: brolga/brolga

@@ -1,5 +1,4 @@
-# As people have it for Confluent's images of the time of ZooKeeper, with certificates and
-# passwords for everybody.
+# Confluent style with ZooKeeper, TLS and password authentication.
 services:
   zookeeper:
     image: brolga/brolga

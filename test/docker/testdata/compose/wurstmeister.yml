@@ -1,5 +1,5 @@
-# The oldest style: host names instead of listeners, a topic that is made at the start, and
-# the engine's socket, which the image's user may not read.
+# wurstmeister style: host names instead of listeners, a topic created at startup, and a
+# mounted Docker socket that the image's user cannot read.
 version: "2"
 
 services:
