@@ -15,9 +15,9 @@ import (
 // bitnamiCerts are the directories in which Bitnami's image looks for key stores.
 var bitnamiCerts = []string{"/opt/bitnami/kafka/config/certs", "/bitnami/kafka/config/certs"}
 
-// bitnamiSecurity adds the properties for the variables with which Bitnami's image configures
-// TLS and SASL, such as KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the users
-// that a new cluster gets for SCRAM, as arguments of --add-scram.
+// bitnamiSecurity adds the properties for the variables with which Bitnami's image configures TLS and SASL, such as
+// KAFKA_CERTIFICATE_PASSWORD and KAFKA_CLIENT_USERS. It returns the initial SCRAM users of a new cluster, as arguments
+// of --add-scram.
 func bitnamiSecurity(e Environ, p map[string]string, read func(path string) ([]byte, error)) ([]string, error) {
 	b := &bitnami{e, p, read}
 	var secured, logins bool
@@ -45,7 +45,7 @@ type bitnami struct {
 	read  func(path string) ([]byte, error)
 }
 
-// put sets a property unless it is set.
+// put sets a property unless it already has a value.
 func (b *bitnami) put(key, value string) {
 	if b.props[key] == "" && value != "" {
 		b.props[key] = value
@@ -110,23 +110,24 @@ func (b *bitnami) find(name string) (string, []byte, error) {
 		}
 		last = err
 	}
-	return "", nil, fmt.Errorf("A listener has TLS, but there is no %s: mount it in %s (%w)", name, strings.Join(bitnamiCerts, " or "), last)
+	return "", nil, fmt.Errorf("A listener uses TLS, but %s was not found; mount it in %s "+
+		"(%w)", name, strings.Join(bitnamiCerts, " or "), last)
 }
 
 // bitnamiMechanisms are enabled by default.
 var bitnamiMechanisms = []string{auth.Plain, auth.ScramSHA256, auth.ScramSHA512}
 
-// bitnamiUser is somebody who may log in.
+// bitnamiUser is a SASL user and its password.
 type bitnamiUser struct{ name, password string }
 
-// logins adds the users, and the login of this node, to each listener with SASL.
+// logins adds the users and this node's own credentials to each SASL listener.
 func (b *bitnami) logins() ([]string, error) {
 	b.put("sasl.enabled.mechanisms", strings.Join(bitnamiMechanisms, ","))
 	clients, err := b.clients()
 	if err != nil {
 		return nil, err
 	}
-	among := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env.or("KAFKA_INTER_BROKER_PASSWORD", "bitnami")}
+	interBroker := bitnamiUser{b.env.or("KAFKA_INTER_BROKER_USER", "user"), b.env.or("KAFKA_INTER_BROKER_PASSWORD", "bitnami")}
 	control := bitnamiUser{b.env.or("KAFKA_CONTROLLER_USER", "controller_user"), b.env.or("KAFKA_CONTROLLER_PASSWORD", "bitnami")}
 	enabled := config.SplitList(b.props["sasl.enabled.mechanisms"])
 	for _, listener := range saslListeners(b.props) {
@@ -138,7 +139,7 @@ func (b *bitnami) logins() ([]string, error) {
 			b.entry(prefix, mechanism, &control, []bitnamiUser{control})
 		case strings.EqualFold(listener, b.interBroker()):
 			for _, m := range enabled {
-				b.entry(prefix, m, &among, append(slices.Clone(clients), among))
+				b.entry(prefix, m, &interBroker, append(slices.Clone(clients), interBroker))
 			}
 		default:
 			for _, m := range enabled {
@@ -149,16 +150,17 @@ func (b *bitnami) logins() ([]string, error) {
 	var users []string
 	for _, m := range enabled {
 		if m == auth.ScramSHA256 || m == auth.ScramSHA512 {
-			for _, u := range append(slices.Clone(clients), among) {
+			for _, u := range append(slices.Clone(clients), interBroker) {
 				users = append(users, fmt.Sprintf("%s=[name=%s,password=%s]", m, u.name, u.password))
 			}
 		}
 	}
-	slices.Sort(users) // the same user may be in both
+	slices.Sort(users) // the inter-broker user may also be a client user
 	return slices.Compact(users), nil
 }
 
-// interBroker returns the listener between brokers, which Kafka also finds by its protocol.
+// interBroker returns the name of the inter-broker listener. As in Kafka, it defaults to the name of the inter-broker
+// protocol.
 func (b *bitnami) interBroker() string {
 	if name := b.props["inter.broker.listener.name"]; name != "" {
 		return name
@@ -178,7 +180,7 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	names := split(b.env.or("KAFKA_CLIENT_USERS", b.env.or("KAFKA_CLIENT_USER", "user")))
 	passwords := split(b.env.or("KAFKA_CLIENT_PASSWORDS", b.env.or("KAFKA_CLIENT_PASSWORD", "bitnami")))
 	if len(names) != len(passwords) {
-		return nil, fmt.Errorf("KAFKA_CLIENT_USERS names %d users, and KAFKA_CLIENT_PASSWORDS has %d passwords", len(names), len(passwords))
+		return nil, fmt.Errorf("KAFKA_CLIENT_USERS lists %d users, but KAFKA_CLIENT_PASSWORDS has %d passwords", len(names), len(passwords))
 	}
 	users := make([]bitnamiUser, len(names))
 	for i := range names {
@@ -187,10 +189,10 @@ func (b *bitnami) clients() ([]bitnamiUser, error) {
 	return users, nil
 }
 
-// entry adds a JAAS entry: the users of PLAIN, and how this node logs in itself.
+// entry adds a JAAS entry with this node's own credentials and, for PLAIN, the accepted users.
 func (b *bitnami) entry(prefix, mechanism string, own *bitnamiUser, users []bitnamiUser) {
 	if !slices.Contains(bitnamiMechanisms, mechanism) {
-		return // its entry has to be in a variable
+		return // other mechanisms need an explicit JAAS entry
 	}
 	entry := auth.JAAS{Module: auth.ScramModule, Options: map[string]string{}}
 	if own != nil {
@@ -205,7 +207,7 @@ func (b *bitnami) entry(prefix, mechanism string, own *bitnamiUser, users []bitn
 	b.put(prefix+strings.ToLower(mechanism)+".sasl.jaas.config", entry.String())
 }
 
-// newClusterID returns a random id that tools do not take for an option.
+// newClusterID returns a random ID that does not start with a dash, which tools would parse as an option.
 func newClusterID() string {
 	for {
 		var id [16]byte

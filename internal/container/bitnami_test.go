@@ -11,10 +11,10 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// secured returns the properties of a container like Bitnami's.
+// secured returns the properties of a container with Bitnami's variables.
 func secured(t *testing.T, files map[string]string, env ...string) (map[string]string, []string, error) {
 	t.Helper()
-	tr, err := translate(ParseEnviron(env), elsewhere{})
+	tr, err := translate(ParseEnviron(env), fakeHost{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestBitnamiLogins(t *testing.T) {
 	if _, _, err := secured(t, nil,
 		append([]string{"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,INTERNAL:PLAINTEXT",
 			"KAFKA_CLIENT_USERS=alice,bob", "KAFKA_CLIENT_PASSWORDS=a"}, bitnamiNode...)...); err == nil ||
-		!strings.Contains(err.Error(), "names 2 users") {
+		!strings.Contains(err.Error(), "lists 2 users") {
 		t.Errorf("a password is missing: %v", err)
 	}
 }
@@ -105,7 +105,7 @@ func TestBitnamiStores(t *testing.T) {
 				"ssl.keystore.certificate.chain": "c", "ssl.keystore.key": "k", "ssl.truststore.certificates": "t",
 				"ssl.client.auth": "none", "ssl.keystore.type": "PEM",
 			}},
-		// What is configured as in Kafka stays.
+		// Explicit Kafka properties are left unchanged.
 		{nil, append([]string{"KAFKA_CFG_SSL_KEYSTORE_LOCATION=/k"}, env...),
 			map[string]string{"ssl.keystore.location": "/k", "ssl.truststore.location": ""}},
 	} {
@@ -124,7 +124,7 @@ func TestBitnamiStores(t *testing.T) {
 	}
 }
 
-// A tool in the container reaches its broker as the broker reaches others.
+// TestClientOf verifies that a tool in the container connects with the broker's inter-broker settings.
 func TestClientOf(t *testing.T) {
 	p, _, err := secured(t, nil, append([]string{
 		"KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT,CONTROLLER:SASL_PLAINTEXT,INTERNAL:SASL_PLAINTEXT",

@@ -10,22 +10,22 @@ import (
 // entryPoint exists in every container of the image.
 const entryPoint = "/etc/confluent/docker/run"
 
-// Inside reports whether this process is in a container of the image.
+// Inside reports whether this process runs in a container of brolga's image.
 func Inside() bool {
 	_, err := os.Stat(entryPoint)
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// Configuration returns the server's properties for a container with this environment, and the
-// variable from which each one comes, if any.
+// Configuration returns the server's properties for a container with this environment, and the variable that set each
+// property, if any.
 func Configuration(environ []string) (properties, variables map[string]string, err error) {
 	keep := func(string, string) error { return nil }
 	c, err := newContainer(nil, Host{Stdout: io.Discard, Stderr: io.Discard, Environ: environ, Setenv: keep}, nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.kind == Page {
-		return nil, nil, errors.New("it is a console for other clusters and has no broker's configuration")
+	if c.kind == ConsoleOnly {
+		return nil, nil, errors.New("this container runs only the console and has no broker configuration")
 	}
 	if err := check(c.env, c.kind); err != nil {
 		return nil, nil, err
@@ -36,8 +36,8 @@ func Configuration(environ []string) (properties, variables map[string]string, e
 	variables = map[string]string{}
 	for key := range c.properties {
 		v := variableOf(key)
-		if _, mounted := c.fromFile[v]; c.env.has(v) && !mounted && !c.words.filled[v] {
-			variables[key] = c.words.nameOf(v)
+		if _, mounted := c.fromFile[v]; c.env.has(v) && !mounted && !c.translation.filled[v] {
+			variables[key] = c.translation.nameOf(v)
 		}
 	}
 	return c.properties, variables, nil

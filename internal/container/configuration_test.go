@@ -22,8 +22,9 @@ func TestConfigurationNamesVariables(t *testing.T) {
 	}
 }
 
-// Only values from the user's environment have a variable, not those that the image adds.
-func TestConfigurationOfOthers(t *testing.T) {
+// TestConfigurationOmitsImageDefaults verifies that only values from the user's environment are attributed to a variable, not
+// those that the image adds.
+func TestConfigurationOmitsImageDefaults(t *testing.T) {
 	p, variables, err := Configuration([]string{"KAFKA_CFG_NUM_PARTITIONS=3", "KAFKA_LOG_DIRS=" + t.TempDir()})
 	if err != nil || p["num.partitions"] != "3" || variables["num.partitions"] != "KAFKA_CFG_NUM_PARTITIONS" {
 		t.Errorf("%v, %v, %v", p, variables, err)

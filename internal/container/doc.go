@@ -1,18 +1,19 @@
-// Package container makes a container of brolga's image behave like those of Confluent's and
-// Apache's Kafka images, Confluent's ZooKeeper image and Kafka UI. It determines the kind of
-// container and its configuration from the environment, prepares the data directories, and
-// starts the broker, the controller or the console. It also has the small tools that compose
-// files expect in such images: cub, dub, ub and nc.
+// Package container makes brolga's image a drop-in replacement for Confluent's and Apache's Kafka images, Confluent's
+// ZooKeeper image and Kafka UI. It derives the kind of container and its configuration from the environment, prepares
+// the data directories, and starts the broker, the controller or the console. It also implements the utilities that
+// Compose files expect in those images: cub, dub, ub and nc.
 //
-// Invariants. The kind of a container depends on its environment alone; the first matching
-// rule wins (kind.go). The console's variables never become properties of the broker. A
-// formatted data directory is never formatted again. A setting that is not supported, such as
-// Kerberos, stops the container with one sentence.
+// The package contains no Kafka logic; the server, the console and the tools are passed in as functions. Of ZooKeeper's
+// protocol it supports only the four-letter commands ruok, srvr and stat.
 //
-// Concurrency. The start runs on one goroutine, which then runs the server. Beside the server
-// one goroutine creates the requested topics, and one per connection to ZooKeeper's port reads
-// its first bytes.
+// # Invariants
 //
-// It deliberately knows nothing of Kafka's logic and gets the server, the console and the
-// tools as functions. Of ZooKeeper's protocol it supports only the words ruok and srvr.
+// The kind of a container depends only on its environment, and the first matching rule in kind.go wins. The console's
+// variables never become broker properties. A formatted data directory is never formatted again. An unsupported
+// setting, such as Kerberos, stops the container with a one-line error.
+//
+// # Concurrency
+//
+// Startup runs on one goroutine, which then runs the server. One more goroutine creates the requested topics, and one
+// per connection to ZooKeeper's port inspects the connection's first byte.
 package container

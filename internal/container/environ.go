@@ -23,12 +23,12 @@ func ParseEnviron(entries []string) Environ {
 // has reports whether a variable is not empty.
 func (e Environ) has(name string) bool { return e[name] != "" }
 
-// or returns the value of a variable, or otherwise if it is empty.
-func (e Environ) or(name, otherwise string) string {
+// or returns the value of a variable, or fallback if it is empty.
+func (e Environ) or(name, fallback string) string {
 	if v := e[name]; v != "" {
 		return v
 	}
-	return otherwise
+	return fallback
 }
 
 // names returns the names of all variables, sorted.

@@ -27,20 +27,20 @@ const keeperClientPort = "2181"
 // likeZooKeeper matches the usual names of ZooKeeper containers.
 var likeZooKeeper = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^|[-_])(zookeeper|zoo|zk)[-_]?\d*($|[-_.])`) })
 
-// fromZooKeeper determines whether the container replaces ZooKeeper. In some compose files
-// only the service's name shows it.
-func (t *translation) fromZooKeeper(o outside) {
-	meant := t.env.has("ALLOW_ANONYMOUS_LOGIN")
+// fromZooKeeper determines whether the container replaces ZooKeeper. In some Compose files the service name is the only
+// indication.
+func (t *translation) fromZooKeeper(o containerHost) {
+	detected := t.env.has("ALLOW_ANONYMOUS_LOGIN")
 	for name := range t.env {
-		meant = meant || strings.HasPrefix(name, "ZOO_")
+		detected = detected || strings.HasPrefix(name, "ZOO_")
 	}
 	if KindOf(t.env) != Single || t.env.has("ZOOKEEPER_CLIENT_PORT") || configuresBroker(t.env) {
 		return
 	}
-	if !meant && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") {
-		meant = slices.ContainsFunc(o.names(), likeZooKeeper().MatchString)
+	if !detected && !t.defaults && !t.env.has(clusterIDVariable) && !t.env.has("BROLGA_TOPICS") {
+		detected = slices.ContainsFunc(o.names(), likeZooKeeper().MatchString)
 	}
-	if !meant {
+	if !detected {
 		return
 	}
 	if servers := t.env["ZOO_SERVERS"]; servers != "" {
@@ -58,8 +58,8 @@ var zooServer = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:server\.(\d+)=)?([^:;]+(?::\d+){0,2})(?:::(\d+))?(?::(?:participant|observer))?(?:;.*)?$`)
 })
 
-// zooServers converts ZOO_SERVERS into the form of ZOOKEEPER_SERVERS, sorted by id. Entries
-// that it cannot parse stay, so that the error message shows them.
+// zooServers converts ZOO_SERVERS into the form of ZOOKEEPER_SERVERS, sorted by id. Entries that it cannot parse are
+// kept unchanged, so that the error message shows them.
 func zooServers(list string) string {
 	type server struct {
 		id      int
@@ -97,14 +97,15 @@ func newKeeper(args []string, h Host, signals chan os.Signal) (*container, error
 	defer f.Close()
 	p, err := config.Parse(f)
 	if err != nil {
-		return nil, fmt.Errorf("Cannot read %s: %w", args[0], err)
+		return nil, fmt.Errorf("Failed to read %s: %w", args[0], err)
 	}
 	for key := range p {
 		if strings.HasPrefix(key, "server.") {
-			return nil, fmt.Errorf("%s in %s: several servers are started by ZOOKEEPER_SERVERS, each in a container of its own", key, args[0])
+			return nil, fmt.Errorf("Unsupported key %s in %s: to run several servers, start one container for each and set "+
+				"ZOOKEEPER_SERVERS", key, args[0])
 		}
 	}
-	c := &container{Host: h, signals: signals, kind: Keeper, words: &translation{}, env: Environ{
+	c := &container{Host: h, signals: signals, kind: ZooKeeperReplacement, translation: &translation{}, env: Environ{
 		"ZOOKEEPER_CLIENT_PORT": keeperClientPort, clusterIDVariable: ParseEnviron(h.Environ)[clusterIDVariable],
 		"KAFKA_METRICS_LISTENER": "none",
 	}}

@@ -10,13 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// jaasFile finds the file of logins that a Java broker is started with.
+// jaasFile matches the JVM option that names a broker's JAAS file.
 var jaasFile = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`-Djava\.security\.auth\.login\.config=(\S+)`) })
 
-// readJAAS turns the logins in the file that KAFKA_OPTS names into the broker's properties. In
-// such a file a section KafkaServer has the entries of all mechanisms, and one named
-// listener.KafkaServer those of a single listener. The server reads the file itself, but Bitnami's default
-// users must not take the place of its entries.
+// readJAAS converts the JAAS file named in KAFKA_OPTS into broker properties. The section KafkaServer holds the entries
+// for all listeners, and <listener>.KafkaServer those of a single listener. The server also reads the file, but
+// converting it here keeps Bitnami's default users from overriding its entries.
 func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, error)) error {
 	file, err := auth.LoadJAASFile(e["KAFKA_OPTS"], read)
 	if err != nil {
@@ -40,7 +39,7 @@ func readJAAS(e Environ, p map[string]string, read func(path string) ([]byte, er
 	return nil
 }
 
-// saslListeners are the names of listeners with SASL, in lower case.
+// saslListeners returns the lower-case names of the SASL listeners.
 func saslListeners(p map[string]string) []string {
 	var names []string
 	for _, l := range protocolsOf(p) {

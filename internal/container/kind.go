@@ -11,16 +11,16 @@ type Kind string
 
 // The kinds, in the order in which they are checked.
 const (
-	// Keeper replaces ZooKeeper in a compose file: a dedicated controller.
-	Keeper Kind = "controller in the place of ZooKeeper"
-	// KRaft has its roles in KAFKA_PROCESS_ROLES, as in Kafka since 3.3.
-	KRaft Kind = "node with the roles of KAFKA_PROCESS_ROLES"
-	// Kept is a broker configured for ZooKeeper, which a Keeper replaces.
-	Kept Kind = "broker"
+	// ZooKeeperReplacement is a dedicated controller that replaces ZooKeeper in a Compose file.
+	ZooKeeperReplacement Kind = "controller replacing ZooKeeper"
+	// KRaft is a node whose roles are set by KAFKA_PROCESS_ROLES.
+	KRaft Kind = "KRaft node"
+	// ZooKeeperBroker is a broker configured for ZooKeeper. It connects to a ZooKeeperReplacement.
+	ZooKeeperBroker Kind = "broker"
 	// Single is a single node with both roles.
 	Single Kind = "single node"
-	// Page is the web console for other clusters.
-	Page Kind = "console"
+	// ConsoleOnly is the web console for other clusters.
+	ConsoleOnly Kind = "console"
 )
 
 const (
@@ -32,13 +32,13 @@ const (
 func KindOf(e Environ) Kind {
 	switch {
 	case e.has("ZOOKEEPER_CLIENT_PORT"):
-		return Keeper
+		return ZooKeeperReplacement
 	case e.has("KAFKA_PROCESS_ROLES"):
 		return KRaft
 	case e.has(zooKeeperConnect):
-		return Kept
+		return ZooKeeperBroker
 	case namesClusters(e) && !configuresBroker(e):
-		return Page
+		return ConsoleOnly
 	}
 	return Single
 }
@@ -52,8 +52,8 @@ func namesClusters(e Environ) bool {
 	return false
 }
 
-// configuresBroker reports whether any variable is a broker property. The console's own keys
-// do not count: a container that only shows other clusters has them too.
+// configuresBroker reports whether any variable is a broker property. The console's own keys are excluded, because a
+// console-only container also sets them.
 func configuresBroker(e Environ) bool {
 	for name := range propertiesOf(e) {
 		_, _, base := config.SplitListenerPrefix(name)

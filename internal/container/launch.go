@@ -15,9 +15,9 @@ const (
 	topicPause   = time.Second
 )
 
-// launch runs the server or the console, and returns when it has ended.
+// launch runs the server or the console, and returns when it exits.
 func (c *container) launch() error {
-	if c.kind == Page {
+	if c.kind == ConsoleOnly {
 		c.code = c.Console(consoleArguments(c.env), c.Stdout, c.Stderr)
 		return nil
 	}
@@ -27,14 +27,14 @@ func (c *container) launch() error {
 	if err := c.findFile(); err != nil {
 		return err
 	}
-	if !c.prepared { // a script that skipped the step
+	if !c.prepared { // a custom entry point skipped the ensure step
 		if err := c.prepare(); err != nil {
 			return err
 		}
 	}
 	topics, err := parseTopics(c.env)
 	if err != nil {
-		return c.words.withUserNames(err)
+		return c.translation.withUserNames(err)
 	}
 	s := Surroundings{Signals: c.signals}
 	s.Levels, _ = levels(c.env)
@@ -42,53 +42,53 @@ func (c *container) launch() error {
 	defer close(ending)
 	s.Started = func() {
 		c.info(c.ready())
-		if len(topics) > 0 && c.kind != Keeper {
+		if len(topics) > 0 && c.kind != ZooKeeperReplacement {
 			go c.runCreateTopics(topics, ending)
 		}
 	}
-	if c.kind == Keeper {
+	if c.kind == ZooKeeperReplacement {
 		s.Listen = wordsOf(c.properties).listen(strings.TrimLeft(c.env["ZOOKEEPER_CLIENT_PORT"], "0"))
 	}
-	c.say("===> Launching kafka ... ")
+	c.println("===> Launching kafka ... ")
 	c.code = c.Server([]string{c.file}, s, c.Stdout, c.Stderr)
 	return nil
 }
 
-// ready returns the last log line of a start, which people look for.
+// ready returns the final log line of startup.
 func (c *container) ready() string {
-	told := c.properties["advertised.listeners"]
-	if told == "" {
-		told = c.properties["listeners"]
+	advertised := c.properties["advertised.listeners"]
+	if advertised == "" {
+		advertised = c.properties["listeners"]
 	}
-	told = strings.ReplaceAll(told, "://:", "://"+c.hostname+":") // as the server fills it in
+	advertised = strings.ReplaceAll(advertised, "://:", "://"+c.hostname+":") // the server substitutes the host name in the same way
 	switch {
-	case c.kind == Keeper:
-		return "Ready as a " + string(c.kind) + "; brokers find it on port " + c.env["ZOOKEEPER_CLIENT_PORT"]
+	case c.kind == ZooKeeperReplacement:
+		return "Ready as a " + string(c.kind) + "; brokers connect on port " + c.env["ZOOKEEPER_CLIENT_PORT"]
 	case c.properties["process.roles"] == "controller":
-		return "Ready as a " + string(c.kind) + "; brokers find it on " + told
+		return "Ready as a " + string(c.kind) + "; brokers connect to " + advertised
 	}
-	return "Ready as a " + string(c.kind) + "; clients are told to connect to " + told
+	return "Ready as a " + string(c.kind) + "; advertised listeners: " + advertised
 }
 
-// runCreateTopics creates the requested topics and retries each until its time-out. Nobody waits for
-// it: the process ends with the server.
+// runCreateTopics creates the requested topics, retrying each until topicTimeout. The process does not wait for it on
+// exit.
 func (c *container) runCreateTopics(topics []topicRequest, ending <-chan struct{}) {
 	bootstrap, config, err := c.ownClient()
 	if err != nil {
-		fmt.Fprintf(c.Stderr, "The topics that are wished for could not be made: %v\n", err)
+		fmt.Fprintf(c.Stderr, "Failed to create the initial topics: %v\n", err)
 		return
 	}
 	defer os.Remove(config)
 	for _, w := range topics {
 		for begun := time.Now(); ; {
-			var said bytes.Buffer
-			code := c.Tool(&said, &said, w.arguments(bootstrap, config)...)
+			var output bytes.Buffer
+			code := c.Tool(&output, &output, w.arguments(bootstrap, config)...)
 			if code == 0 {
-				c.info("The topic " + w.name + ", which is wished for, is there")
+				c.info("Initial topic " + w.name + " is ready")
 				break
 			}
 			if time.Since(begun) > topicTimeout {
-				fmt.Fprintf(c.Stderr, "The topic %s, which is wished for, could not be made: %s\n", w.name, strings.TrimSpace(said.String()))
+				fmt.Fprintf(c.Stderr, "Failed to create initial topic %s: %s\n", w.name, strings.TrimSpace(output.String()))
 				break
 			}
 			pause := time.NewTimer(topicPause)

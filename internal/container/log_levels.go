@@ -11,7 +11,7 @@ const (
 	loggersVariable   = "KAFKA_LOG4J_LOGGERS"
 )
 
-// newNames maps the loggers of Kafka 3, which compose files use, to those of Kafka 4.
+// newNames maps the loggers of Kafka 3, which Compose files use, to those of Kafka 4.
 var newNames = map[string]string{
 	"kafka.controller":        "org.apache.kafka.controller",
 	"kafka.coordinator.group": "org.apache.kafka.coordinator.group",
@@ -25,17 +25,16 @@ var log4jLevels = map[string]string{
 	"ERROR": "ERROR", "FATAL": "FATAL", "OFF": "FATAL",
 }
 
-// levels returns the log levels from the environment, and the invalid entries. As in
-// Confluent's template, the root's level does not apply to the loggers under kafka, so that
-// the line that scripts wait for always appears.
-func levels(e Environ) (levels map[string]string, strange []string) {
+// levels returns the log levels from the environment, and the invalid entries. As in Confluent's template, the root
+// level does not apply to the loggers under "kafka", so that the line that scripts wait for always appears.
+func levels(e Environ) (levels map[string]string, invalid []string) {
 	levels = map[string]string{}
 	put := func(entry, name, level string) {
 		if known := log4jLevels[strings.ToUpper(strings.TrimSpace(level))]; known != "" && name != "" {
 			levels[name] = known
 			return
 		}
-		strange = append(strange, entry)
+		invalid = append(invalid, entry)
 	}
 	if root := e[rootLevelVariable]; root != "" {
 		levels["kafka"] = "INFO"
@@ -46,7 +45,7 @@ func levels(e Environ) (levels map[string]string, strange []string) {
 		if name, level, ok := strings.Cut(strings.TrimSpace(entry), "="); ok {
 			named[strings.TrimSpace(name)] = level
 		} else if entry = strings.TrimSpace(entry); entry != "" {
-			strange = append(strange, entry)
+			invalid = append(invalid, entry)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(named)) {
@@ -55,5 +54,5 @@ func levels(e Environ) (levels map[string]string, strange []string) {
 			levels[newNames[name]] = level
 		}
 	}
-	return levels, strange
+	return levels, invalid
 }

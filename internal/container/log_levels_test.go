@@ -10,7 +10,7 @@ func TestLevels(t *testing.T) {
 		name    string
 		env     Environ
 		want    map[string]string
-		strange []string
+		invalid []string
 	}{
 		{"none", Environ{}, map[string]string{}, nil},
 		{"of the lab", Environ{loggersVariable: "kafka.controller=INFO,kafka.producer.async.DefaultEventHandler=INFO,state.change.logger=INFO"},
@@ -28,9 +28,9 @@ func TestLevels(t *testing.T) {
 		{"no levels", Environ{rootLevelVariable: "LOUD", loggersVariable: "a,=INFO,b=1"}, map[string]string{"kafka": "INFO"},
 			[]string{rootLevelVariable + "=LOUD", "a", "=INFO", "b=1"}},
 	} {
-		got, strange := levels(c.env)
-		if !reflect.DeepEqual(got, c.want) || !reflect.DeepEqual(strange, c.strange) {
-			t.Errorf("%s: %v and %q, want %v and %q", c.name, got, strange, c.want, c.strange)
+		got, invalid := levels(c.env)
+		if !reflect.DeepEqual(got, c.want) || !reflect.DeepEqual(invalid, c.invalid) {
+			t.Errorf("%s: %v and %q, want %v and %q", c.name, got, invalid, c.want, c.invalid)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// mounts are the mount points from a compose file or a command line.
+// mounts lists the mount points of the container.
 type mounts []string
 
 // readMounts parses mountinfo (proc_pid_mountinfo(5)).
@@ -30,12 +30,11 @@ func readMounts(mountinfo string) mounts {
 	return all
 }
 
-// volume is a directory where another image's data volume is mounted, and the data directory
-// in it.
+// volume is the mount point of another image's data volume, and the data directory within it.
 type volume struct{ mounted, data string }
 
-// brokerVolumes are the volumes of other Kafka images than Confluent's, whose directory is the
-// default. The data directory is that of the image, so that an existing volume can be used.
+// brokerVolumes are the data volumes of Kafka images other than Confluent's, whose directory is the default. Each data
+// directory matches that of the original image, so that an existing volume can be reused.
 var brokerVolumes = []volume{
 	{"/bitnami/kafka", "/bitnami/kafka/data"},
 	{"/bitnami/kafka/data", "/bitnami/kafka/data"},
@@ -57,7 +56,7 @@ var keeperVolumes = []volume{
 	{"/data", "/data/brolga"},
 }
 
-// dir returns the data directory in the first volume that is mounted, or "".
+// dir returns the data directory in the first volume that is mounted, or the default dataDir.
 func (m mounts) dir(volumes []volume) string {
 	for _, v := range volumes {
 		if slices.Contains(m, v.mounted) {
@@ -71,12 +70,12 @@ const (
 	// propertiesFile is where Confluent's image writes the properties. The paths that other images
 	// use are links to it (deploy/image/install.sh).
 	propertiesFile = "/etc/kafka/kafka.properties"
-	// bitnamiFile is a file beside which environment variables set no properties.
+	// bitnamiFile is Bitnami's mounted configuration. If it exists, KAFKA_CFG_ variables are ignored.
 	bitnamiFile = "/bitnami/kafka/config/server.properties"
 )
 
-// mountedFiles are the paths where people mount their own server.properties. The first two
-// exist only if somebody did.
+// mountedFiles are the paths at which users mount their own server.properties. The first two exist only if they are
+// mounted.
 var mountedFiles = []string{
 	"/mnt/shared/config/server.properties",
 	bitnamiFile,
@@ -86,8 +85,8 @@ var mountedFiles = []string{
 	propertiesFile,
 }
 
-// file returns the path of the mounted server.properties, or "". A file at one of the image's
-// own paths only counts if it or its directory is mounted; otherwise this image wrote it.
+// file returns the path of the mounted server.properties, or "". A file at one of the image's own paths is used only if
+// it or its directory is mounted; otherwise this image wrote it.
 func (m mounts) file() (string, error) {
 	for i, path := range mountedFiles {
 		const always = 2
@@ -103,7 +102,7 @@ func (m mounts) file() (string, error) {
 	return "", nil
 }
 
-// writes reports whether the image may write a file, which it must not if the file is mounted.
+// writes reports whether the image may write a file, that is, whether neither the file nor its directory is mounted.
 func (m mounts) writes(path string) bool {
 	return !slices.Contains(m, path) && !slices.Contains(m, filepath.Dir(path))
 }

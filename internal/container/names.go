@@ -7,8 +7,8 @@ import (
 
 const prefix = "KAFKA_"
 
-// withoutEffect are variables for a Java virtual machine and its tools. They are accepted,
-// because many compose files have them.
+// withoutEffect are variables for the JVM and its tools. They are accepted and ignored, because many Compose files set
+// them.
 var withoutEffect = []string{
 	"EXTRA_ARGS",
 	"HEAP_OPTS",
@@ -27,9 +27,8 @@ var withoutEffect = []string{
 	"LOG_DIR",
 }
 
-// notProperties are further variables with the prefix that are not properties. The last lines
-// are Bitnami's: the mode, which the roles already determine, and users and keys for TLS and
-// SASL (bitnami.go).
+// notProperties are other KAFKA_ variables that are not properties. The last entries are Bitnami's: the mode, which the
+// roles already determine, and the TLS and SASL settings handled in bitnami.go.
 var notProperties = []string{
 	"KAFKA_CREATE_TOPICS", "KAFKA_CREATE_TOPICS_SEPARATOR", "KAFKA_CUB_ZK_TIMEOUT", "KAFKA_HOME", "KAFKA_VERSION", loggersVariable,
 	rootLevelVariable,
@@ -39,9 +38,9 @@ var notProperties = []string{
 	"KAFKA_CERTIFICATE_PASSWORD", "KAFKA_TLS_TYPE", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_ZOOKEEPER_PROTOCOL",
 }
 
-// propertyOf returns the broker property for a variable. One underscore becomes a dot, two
-// become an underscore, and three a dash, as in Confluent's and Apache's images. Unlike in
-// Confluent's, A_B_C has two dots.
+// propertyOf returns the broker property for a variable. One underscore becomes a dot, two become an underscore, and
+// three a dash, as in Confluent's and Apache's images. Unlike in Confluent's image, both underscores of A_B_C become
+// dots.
 func propertyOf(variable string) (string, bool) {
 	name, ok := strings.CutPrefix(variable, prefix)
 	if !ok || name == "" || strings.HasPrefix(variable, clustersPrefix) ||
@@ -74,7 +73,7 @@ func ignored(e Environ) []string {
 	return set
 }
 
-// variableOf returns the variable for a property; it is the reverse of propertyOf.
+// variableOf returns the variable for a property; it is the inverse of propertyOf.
 func variableOf(property string) string {
 	return prefix + strings.ToUpper(strings.NewReplacer("-", "___", "_", "__", ".", "_").Replace(property))
 }

@@ -48,8 +48,8 @@ func TestPropertyOf(t *testing.T) {
 	}
 }
 
-// Converting a property to a variable and back results in the same property.
-func TestVariableOfAndBack(t *testing.T) {
+// TestVariableOfRoundTrip verifies that converting a property to a variable and back yields the same property.
+func TestVariableOfRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		property := rapid.StringMatching(`[a-z][a-z0-9]{0,5}([._-][a-z0-9]{1,6}){0,5}`).Draw(t, "property")
 		if ignored(Environ{variableOf(property): "x"}) != nil || property == "version" || property == "create.topics" ||
@@ -66,7 +66,7 @@ func TestVariableOfAndBack(t *testing.T) {
 	})
 }
 
-func TestIgnoredIsTold(t *testing.T) {
+func TestIgnoredVariables(t *testing.T) {
 	got := ignored(Environ{
 		"KAFKA_LOG4J_LOGGERS": "kafka=INFO", "KAFKA_LOG4J_OPTS": "-x", "KAFKA_JMX_PORT": "9999", "KAFKA_HEAP_OPTS": "", "KAFKA_BROKER_ID": "1",
 	})

@@ -19,20 +19,20 @@ import (
 )
 
 const (
-	commandLimit = 30 * time.Second
-	engineLimit  = 2 * time.Second
-	nameLimit    = time.Second
-	// engineNames is the address of Docker's name server. The default network has none.
-	engineNames  = "127.0.0.11"
+	commandTimeout = 30 * time.Second
+	engineTimeout  = 2 * time.Second
+	dnsTimeout     = time.Second
+	// engineDNS is the address of Docker's embedded DNS server, which the default network does not have.
+	engineDNS    = "127.0.0.11"
 	engineSocket = "/var/run/docker.sock"
 )
 
-// surroundings is the actual environment of a container.
-type surroundings struct{ hostname, resolvConf, socket string }
+// dockerHost implements outside for a real container.
+type dockerHost struct{ hostname, resolvConf, socket string }
 
 // address returns the first address of the host name, like `hostname -i`.
-func (a surroundings) address() string {
-	ctx, cancel := context.WithTimeout(context.Background(), nameLimit)
+func (a dockerHost) address() string {
+	ctx, cancel := context.WithTimeout(context.Background(), dnsTimeout)
 	defer cancel()
 	if all, err := net.DefaultResolver.LookupHost(ctx, a.hostname); err == nil && len(all) > 0 {
 		return all[0]
@@ -40,21 +40,21 @@ func (a surroundings) address() string {
 	return a.hostname
 }
 
-// names returns the host name and Docker's name for the container's address. Docker appends
-// the name of the network, and Compose prepends that of the project.
-func (a surroundings) names() []string {
+// names returns the host name and Docker's name for the container's address. Docker appends the network name, and
+// Compose prepends the project name.
+func (a dockerHost) names() []string {
 	names := []string{a.hostname}
 	conf, err := os.ReadFile(a.resolvConf)
 	ip, err2 := netip.ParseAddr(a.address())
-	if err != nil || err2 != nil || !ip.Is4() || !strings.Contains(string(conf), "nameserver "+engineNames) {
+	if err != nil || err2 != nil || !ip.Is4() || !strings.Contains(string(conf), "nameserver "+engineDNS) {
 		return names
 	}
-	conn, err := net.DialTimeout("udp", net.JoinHostPort(engineNames, "53"), nameLimit)
+	conn, err := net.DialTimeout("udp", net.JoinHostPort(engineDNS, "53"), dnsTimeout)
 	if err != nil {
 		return names
 	}
 	defer conn.Close()
-	full, err := askName(conn, ip)
+	full, err := lookupPTR(conn, ip)
 	if err != nil {
 		return names
 	}
@@ -73,9 +73,9 @@ func serviceName(full string) string {
 	return name
 }
 
-// askName asks a name server for the name of an address. The system's resolver would use
-// /etc/hosts, which only has the host name.
-func askName(conn net.Conn, ip netip.Addr) (string, error) {
+// lookupPTR performs a reverse DNS lookup over conn. The system resolver would use /etc/hosts, which contains only the
+// host name.
+func lookupPTR(conn net.Conn, ip netip.Addr) (string, error) {
 	b := slices.Clone(ip.AsSlice())
 	slices.Reverse(b)
 	name, err := dnsmessage.NewName(netip.AddrFrom4([4]byte(b)).String() + ".in-addr.arpa.")
@@ -90,25 +90,25 @@ func askName(conn net.Conn, ip netip.Addr) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	answer := make([]byte, 1<<10)
-	err = conn.SetDeadline(time.Now().Add(nameLimit))
+	response := make([]byte, 1<<10)
+	err = conn.SetDeadline(time.Now().Add(dnsTimeout))
 	if err == nil {
 		_, err = conn.Write(packet)
 	}
 	if err != nil {
 		return "", err
 	}
-	n, err := conn.Read(answer)
+	n, err := conn.Read(response)
 	if err != nil {
 		return "", err
 	}
-	return namedIn(answer[:n])
+	return parsePTR(response[:n])
 }
 
-// namedIn returns the name in a response.
-func namedIn(answer []byte) (string, error) {
+// parsePTR returns the name in the PTR record of a DNS response.
+func parsePTR(response []byte) (string, error) {
 	var m dnsmessage.Message
-	if err := m.Unpack(answer); err != nil {
+	if err := m.Unpack(response); err != nil {
 		return "", err
 	}
 	for _, r := range m.Answers {
@@ -116,12 +116,12 @@ func namedIn(answer []byte) (string, error) {
 			return strings.TrimSuffix(ptr.PTR.String(), "."), nil
 		}
 	}
-	return "", errors.New("the address has no name")
+	return "", errors.New("no PTR record for the address")
 }
 
 // evaluate runs a command in bash, as the images' scripts do.
-func (a surroundings) evaluate(command string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
+func (a dockerHost) evaluate(command string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	out, err := exec.CommandContext(ctx, "bash", "-c", command).Output()
 	var exit *exec.ExitError
@@ -131,13 +131,13 @@ func (a surroundings) evaluate(command string) (string, error) {
 	return string(out), err
 }
 
-// published asks Docker, if its socket is mounted, for the host's port of a container port.
-// Without the socket it returns "".
-func (a surroundings) published(port string) (string, error) {
+// published queries Docker for the host port that a container port is published on. It returns "" if the Docker socket
+// is not mounted.
+func (a dockerHost) published(port string) (string, error) {
 	if _, err := os.Stat(a.socket); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
-	client := http.Client{Timeout: engineLimit, Transport: &http.Transport{
+	client := http.Client{Timeout: engineTimeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", a.socket)
@@ -145,7 +145,7 @@ func (a surroundings) published(port string) (string, error) {
 	}}
 	resp, err := client.Get("http://engine/containers/" + a.hostname + "/json")
 	if err != nil {
-		return "", fmt.Errorf("the engine cannot be asked: %w", errors.Unwrap(err))
+		return "", fmt.Errorf("failed to query the Docker engine: %w", errors.Unwrap(err))
 	}
 	defer resp.Body.Close()
 	var container struct {
@@ -153,9 +153,9 @@ func (a surroundings) published(port string) (string, error) {
 			Ports map[string][]struct{ HostPort string }
 		}
 	}
-	const most = 1 << 20
-	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, most)).Decode(&container); err != nil {
-		return "", fmt.Errorf("the engine's answer cannot be read: %w", err)
+	const limit = 1 << 20
+	if err := json.NewDecoder(http.MaxBytesReader(nil, resp.Body, limit)).Decode(&container); err != nil {
+		return "", fmt.Errorf("failed to decode the Docker engine's response: %w", err)
 	}
 	if at := container.NetworkSettings.Ports[port+"/tcp"]; len(at) > 0 {
 		return at[0].HostPort, nil

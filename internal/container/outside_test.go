@@ -12,9 +12,9 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 )
 
-// If the engine's socket is mounted, the engine is asked for the port on the host.
+// TestPublished verifies that the host port is looked up in Docker if the Docker socket is mounted.
 func TestPublished(t *testing.T) {
-	a := surroundings{hostname: "box", socket: filepath.Join(t.TempDir(), "docker.sock")}
+	a := dockerHost{hostname: "box", socket: filepath.Join(t.TempDir(), "docker.sock")}
 	if port, err := a.published("9092"); port != "" || err != nil {
 		t.Errorf("without a socket: %q, %v", port, err)
 	}
@@ -36,12 +36,12 @@ func TestPublished(t *testing.T) {
 		}
 	}
 	engine.Close()
-	if _, err := (surroundings{socket: t.TempDir()}).published("9092"); err == nil {
+	if _, err := (dockerHost{socket: t.TempDir()}).published("9092"); err == nil {
 		t.Error("a socket that does not answer is no error")
 	}
 }
 
-// ptr is a response of a name server.
+// ptr returns a DNS response with a PTR record.
 func ptr(t testing.TB, question []byte, name string) []byte {
 	var m dnsmessage.Message
 	if err := m.Unpack(question); err != nil {
@@ -52,14 +52,14 @@ func ptr(t testing.TB, question []byte, name string) []byte {
 		Header: dnsmessage.ResourceHeader{Name: m.Questions[0].Name, Type: dnsmessage.TypePTR, Class: dnsmessage.ClassINET},
 		Body:   &dnsmessage.PTRResource{PTR: dnsmessage.MustNewName(name)},
 	}}
-	answer, err := m.Pack()
+	response, err := m.Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer
+	return response
 }
 
-func TestAskName(t *testing.T) {
+func TestLookupPTR(t *testing.T) {
 	here, there := net.Pipe()
 	defer here.Close()
 	go func() {
@@ -70,7 +70,7 @@ func TestAskName(t *testing.T) {
 		}
 		there.Write(ptr(t, question[:n], "lab-zookeeper-1.lab_default."))
 	}()
-	got, err := askName(here, netip.MustParseAddr("172.18.0.3"))
+	got, err := lookupPTR(here, netip.MustParseAddr("172.18.0.3"))
 	if err != nil || got != "lab-zookeeper-1.lab_default" {
 		t.Errorf("%q, %v", got, err)
 	}
@@ -86,8 +86,8 @@ func FuzzNamedIn(f *testing.F) {
 	}
 	f.Add(packet)
 	f.Add(ptr(f, packet, "b.c."))
-	f.Fuzz(func(t *testing.T, answer []byte) {
-		if name, err := namedIn(answer); err == nil && len(name) > 255 {
+	f.Fuzz(func(t *testing.T, response []byte) {
+		if name, err := parsePTR(response); err == nil && len(name) > 255 {
 			t.Errorf("a name of %d bytes", len(name))
 		}
 	})

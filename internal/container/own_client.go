@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// ownClient returns how a tool in the container reaches its broker: the address, and the path of
-// a new file with the client's settings. It uses the listener between brokers, which is reachable
-// from wherever a broker runs, and logs in as the broker does.
+// ownClient returns the bootstrap address and a new client properties file with which a tool in the container can
+// connect to its broker. It uses the inter-broker listener, which is reachable from any broker, and the broker's own
+// credentials.
 func (c *container) ownClient() (bootstrap, file string, err error) {
 	name, bootstrap := ownListener(c.properties)
 	f, err := os.CreateTemp("", "client-*.properties") // readable by its owner only
@@ -23,7 +23,7 @@ func (c *container) ownClient() (bootstrap, file string, err error) {
 	return bootstrap, f.Name(), nil
 }
 
-// ownListener returns the name, in lower case, and the address of the listener between brokers.
+// ownListener returns the lower-case name and the address of the inter-broker listener.
 func ownListener(p map[string]string) (name, address string) {
 	list := p["advertised.listeners"]
 	if list == "" {
@@ -39,9 +39,9 @@ func ownListener(p map[string]string) (name, address string) {
 		if isOneOf(n, p["controller.listener.names"]) {
 			continue
 		}
-		among := strings.EqualFold(n, p["inter.broker.listener.name"]) ||
+		interBroker := strings.EqualFold(n, p["inter.broker.listener.name"]) ||
 			p["inter.broker.listener.name"] == "" && strings.EqualFold(protocols[n], p["security.inter.broker.protocol"])
-		if address == "" || among {
+		if address == "" || interBroker {
 			name, address = n, at
 		}
 	}
@@ -63,7 +63,7 @@ func clientOf(p map[string]string, listener string) map[string]string {
 			client[own] = value
 		}
 	}
-	// The certificate may be for other names than the one by which the broker is reached here.
+	// The certificate may not cover the host name that is used here.
 	client["ssl.endpoint.identification.algorithm"] = ""
 	for _, l := range protocolsOf(p) {
 		if l.name == listener {

@@ -14,19 +14,19 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// prerequisiteUsage is printed after a wrong command line of cub, dub or ub.
+// prerequisiteUsage is printed after an invalid command line for cub, dub or ub.
 const prerequisiteUsage = `USAGE: cub|dub|ub COMMAND
-  ensure NAME…                            each variable is set
-  ensure-atleast-one NAME…                one of the variables is set
+  ensure NAME…                            check that all variables are set
+  ensure-atleast-one NAME…                check that at least one variable is set
   path PATH readable|writable|executable|existence
-  wait HOST PORT SECONDS                  something listens there
-  listeners ADVERTISED                    what to listen on for advertised listeners
-  zk-ready CONNECT SECONDS                a controller answers where ZooKeeper would
-  kafka-ready BROKERS SECONDS -b SERVERS  so many brokers are there, in any order of the words`
+  wait HOST PORT SECONDS                  wait until the port accepts connections
+  listeners ADVERTISED                    derive listeners from advertised listeners
+  zk-ready CONNECT SECONDS                wait for the controller that replaces ZooKeeper
+  kafka-ready BROKERS SECONDS -b SERVERS  wait until this many brokers are available`
 
 var errUsage = errors.New(prerequisiteUsage)
 
-// prerequisite runs cub, dub or ub like the scripts of other images.
+// prerequisite implements the cub, dub and ub scripts of other images.
 func prerequisite(h Host, name string, args []string) int {
 	command := ""
 	if len(args) > 0 {
@@ -50,7 +50,7 @@ func prerequisite(h Host, name string, args []string) int {
 		err = withTimeout(args[1], func(ctx context.Context) error {
 			addresses, err := keeperAddresses(args[0])
 			if err == nil {
-				_, err = askClusterID(ctx, addresses)
+				_, err = fetchClusterID(ctx, addresses)
 			}
 			return err
 		})
@@ -126,14 +126,14 @@ func withTimeout(seconds string, do func(context.Context) error) error {
 	return do(ctx)
 }
 
-// retry retries until try succeeds or the context ends.
+// retry calls try until it succeeds or ctx is done.
 func retry(ctx context.Context, try func() error) error {
 	for {
 		err := try()
 		if err == nil {
 			return nil
 		}
-		pause := time.NewTimer(askPause)
+		pause := time.NewTimer(retryBackoff)
 		select {
 		case <-ctx.Done():
 			pause.Stop()
@@ -145,7 +145,7 @@ func retry(ctx context.Context, try func() error) error {
 
 func waitFor(ctx context.Context, address string) error {
 	return retry(ctx, func() error {
-		c, err := net.DialTimeout("tcp", address, askTimeout)
+		c, err := net.DialTimeout("tcp", address, requestTimeout)
 		if err != nil {
 			return err
 		}
@@ -153,7 +153,7 @@ func waitFor(ctx context.Context, address string) error {
 	})
 }
 
-// kafkaReady parses the arguments of kafka-ready, where options may be anywhere.
+// kafkaReady parses the arguments of kafka-ready, in which options may appear at any position.
 func kafkaReady(args []string) error {
 	var words []string
 	servers := ""
@@ -165,7 +165,7 @@ func kafkaReady(args []string) error {
 		}
 		if !inline {
 			if i++; i == len(args) {
-				return fmt.Errorf("%s needs a value\n%w", name, errUsage)
+				return fmt.Errorf("%s requires a value\n%w", name, errUsage)
 			}
 			value = args[i]
 		}
@@ -174,10 +174,10 @@ func kafkaReady(args []string) error {
 			servers = value
 		case "-s", "--security-protocol", "--security_protocol":
 			if !strings.EqualFold(value, "PLAINTEXT") {
-				return fmt.Errorf("%s %s: only PLAINTEXT is available in this release", name, value)
+				return fmt.Errorf("%s %s: only PLAINTEXT is supported in this release", name, value)
 			}
 		default:
-			return fmt.Errorf("%s is not known here: say with -b where the brokers are\n%w", name, errUsage)
+			return fmt.Errorf("Unsupported option %s; specify the brokers with -b\n%w", name, errUsage)
 		}
 	}
 	if len(words) != 2 || servers == "" {
@@ -186,9 +186,9 @@ func kafkaReady(args []string) error {
 	return withTimeout(words[1], func(ctx context.Context) error { return brokersReady(ctx, words[0], servers) })
 }
 
-// brokersReady waits until a cluster has at least that many brokers.
+// brokersReady waits until a cluster has at least the requested number of brokers.
 func brokersReady(ctx context.Context, want, servers string) error {
-	least, err := strconv.Atoi(want)
+	minBrokers, err := strconv.Atoi(want)
 	addresses, err2 := keeperAddresses(servers)
 	if err != nil || err2 != nil {
 		return errUsage
@@ -198,11 +198,11 @@ func brokersReady(ctx context.Context, want, servers string) error {
 			req := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{}}
 			var resp wire.MetadataResponse
 			const version = 1
-			if err = ask(address, req, version, &resp); err == nil && len(resp.Brokers) >= least {
+			if err = roundTrip(address, req, version, &resp); err == nil && len(resp.Brokers) >= minBrokers {
 				return nil
 			}
 			if err == nil {
-				err = fmt.Errorf("Expected %d brokers but found only %d.", least, len(resp.Brokers))
+				err = fmt.Errorf("Expected %d brokers but found only %d.", minBrokers, len(resp.Brokers))
 			}
 		}
 		return err
@@ -212,17 +212,17 @@ func brokersReady(ctx context.Context, want, servers string) error {
 // netcat implements the part of nc that health checks use: with -z it checks whether a port is
 // open, otherwise it sends the input and prints the response.
 func netcat(h Host, args []string) int {
-	look, patience := false, 10*time.Second
+	scanOnly, timeout := false, 10*time.Second
 	for len(args) > 0 && len(args[0]) > 1 && args[0][0] == '-' {
 		switch args[0] {
 		case "-z", "-vz", "-zv":
-			look = true
+			scanOnly = true
 		case "-w":
 			if len(args) < 2 {
 				break
 			}
 			if n, err := strconv.ParseUint(args[1], 10, 16); err == nil {
-				patience = time.Duration(n) * time.Second
+				timeout = time.Duration(n) * time.Second
 			}
 			args = args[1:]
 		}
@@ -232,9 +232,9 @@ func netcat(h Host, args []string) int {
 		fmt.Fprintln(h.Stderr, "USAGE: nc [-z] [-w seconds] host port")
 		return 1
 	}
-	c, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), patience)
-	if err == nil && !look {
-		err = talk(c, h)
+	c, err := net.DialTimeout("tcp", net.JoinHostPort(args[0], args[1]), timeout)
+	if err == nil && !scanOnly {
+		err = exchange(c, h)
 	}
 	if err != nil {
 		fmt.Fprintln(h.Stderr, err)
@@ -244,10 +244,10 @@ func netcat(h Host, args []string) int {
 	return 0
 }
 
-// talk sends the input and prints the response.
-func talk(c net.Conn, h Host) error {
-	const most = 1 << 20
-	input, err := io.ReadAll(io.LimitReader(h.Stdin, most))
+// exchange sends the input and prints the response.
+func exchange(c net.Conn, h Host) error {
+	const limit = 1 << 20
+	input, err := io.ReadAll(io.LimitReader(h.Stdin, limit))
 	if err == nil {
 		_, err = c.Write(input)
 	}

@@ -18,17 +18,17 @@ const (
 	keeperClients = "CLIENTS"
 )
 
-// place holds what the properties depend on beside the environment.
+// place holds the inputs to the properties that do not come from the environment.
 type place struct {
 	hostname  string
 	dataDir   string // data directory of a broker
-	keeperDir string // data directory of a Keeper
+	keeperDir string // data directory of a ZooKeeperReplacement
 	storedID  int    // node.id in the formatted data directory, 0 if there is none
 }
 
 // properties returns the properties for a container's server.
 func properties(e Environ, kind Kind, at place) (map[string]string, error) {
-	if kind == Keeper {
+	if kind == ZooKeeperReplacement {
 		return keeperProperties(e, at)
 	}
 	p := propertiesOf(e)
@@ -45,8 +45,8 @@ func properties(e Environ, kind Kind, at place) (map[string]string, error) {
 	}
 	delete(p, "zookeeper.connect")
 	switch kind {
-	case Kept:
-		if err := keptProperties(e, p, at); err != nil {
+	case ZooKeeperBroker:
+		if err := zooKeeperBrokerProperties(e, p, at); err != nil {
 			return nil, err
 		}
 	case Single:
@@ -60,8 +60,7 @@ func properties(e Environ, kind Kind, at place) (map[string]string, error) {
 	return p, nil
 }
 
-// internalReplicas are the keys for the replicas of Kafka's internal topics; a single node can
-// only have one.
+// internalReplicas are the replication settings of Kafka's internal topics, which must be 1 on a single node.
 var internalReplicas = []string{
 	"offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr",
 	"share.coordinator.state.topic.replication.factor", "share.coordinator.state.topic.min.isr",
@@ -84,8 +83,8 @@ func singleProperties(p map[string]string) {
 	}
 }
 
-// keptProperties adds the properties of a broker whose controllers replace ZooKeeper.
-func keptProperties(e Environ, p map[string]string, at place) error {
+// zooKeeperBrokerProperties adds the properties of a broker whose controllers replace ZooKeeper.
+func zooKeeperBrokerProperties(e Environ, p map[string]string, at place) error {
 	addresses, err := keeperAddresses(e[zooKeeperConnect])
 	if err != nil {
 		return err
@@ -102,7 +101,7 @@ func keptProperties(e Environ, p map[string]string, at place) error {
 		delete(p, "broker.id")
 	}
 	if p["node.id"] == "" && p["broker.id"] == "" {
-		const first = 1001 // first of the ids that ZooKeeper assigned
+		const first = 1001 // the first broker ID that Kafka generates in ZooKeeper mode
 		p["node.id"] = strconv.Itoa(max(at.storedID, first))
 	}
 	return nil
@@ -116,7 +115,8 @@ func keeperProperties(e Environ, at place) (map[string]string, error) {
 	}
 	client, err := strconv.ParseUint(e["ZOOKEEPER_CLIENT_PORT"], 10, 16)
 	if err != nil || client == 0 || int(client) == self.port {
-		return nil, fmt.Errorf("ZOOKEEPER_CLIENT_PORT=%s is no port, or it is the one for the other servers", e["ZOOKEEPER_CLIENT_PORT"])
+		return nil, fmt.Errorf("Invalid port in ZOOKEEPER_CLIENT_PORT: %s; it must be from 1 to 65535 and differ from the peer "+
+			"port", e["ZOOKEEPER_CLIENT_PORT"])
 	}
 	p := map[string]string{
 		"process.roles":                  "controller",

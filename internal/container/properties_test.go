@@ -14,7 +14,7 @@ import (
 
 var here = place{hostname: "box", dataDir: dataDir, keeperDir: dataDir}
 
-// The lab's broker service.
+// labBroker is the environment of the lab's broker service.
 var labBroker = []string{
 	"KAFKA_ADVERTISED_LISTENERS=LISTENER_DOCKER_INTERNAL://kafka1:19092,LISTENER_DOCKER_EXTERNAL://127.0.0.1:9092",
 	"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=LISTENER_DOCKER_INTERNAL:PLAINTEXT,LISTENER_DOCKER_EXTERNAL:PLAINTEXT",
@@ -108,7 +108,7 @@ func TestProperties(t *testing.T) {
 	}
 }
 
-func TestPropertiesRefused(t *testing.T) {
+func TestPropertiesErrors(t *testing.T) {
 	for _, env := range [][]string{
 		{"ZOOKEEPER_CLIENT_PORT=no"},
 		{"ZOOKEEPER_CLIENT_PORT=2888"},
@@ -139,8 +139,8 @@ func TestListenersOf(t *testing.T) {
 	}
 }
 
-// Properties can be written and parsed again without changes.
-func TestWritePropertiesAndBack(t *testing.T) {
+// TestWritePropertiesRoundTrip verifies that written properties parse back unchanged.
+func TestWritePropertiesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.MapOf(rapid.StringMatching(`[a-z]{1,5}(\.[a-z]{1,5}){0,3}`), rapid.String()).Draw(t, "properties")
 		var text bytes.Buffer

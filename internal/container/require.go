@@ -14,15 +14,15 @@ func missing(variable string) error {
 	return fmt.Errorf("%s is required.\nCommand [/usr/local/bin/dub ensure %s] FAILED !", variable, variable)
 }
 
-// check refuses an invalid environment, in the words of Confluent's image if it has some.
+// check validates the environment. Errors use the wording of Confluent's image where it has one.
 func check(e Environ, kind Kind) error {
-	if kind == Keeper || kind == Page {
+	if kind == ZooKeeperReplacement || kind == ConsoleOnly {
 		return nil
 	}
-	if err := refuseQuotes(e); err != nil {
+	if err := rejectQuotes(e); err != nil {
 		return err
 	}
-	if err := refuseSecurity(e); err != nil {
+	if err := rejectUnsupportedSecurity(e); err != nil {
 		return err
 	}
 	controllerOnly := kind == KRaft && !isBroker(e)
@@ -37,9 +37,9 @@ func check(e Environ, kind Kind) error {
 	return nil
 }
 
-// refuseQuotes refuses quotes around a value. A list in a Compose file and `docker run --env-file`
-// keep them, and what Kafka then says is about anything but the quotes.
-func refuseQuotes(e Environ) error {
+// rejectQuotes rejects quoted values. Environment lists in Compose files and `docker run --env-file` preserve the
+// quotes, and Kafka's resulting error would be misleading.
+func rejectQuotes(e Environ) error {
 	for _, name := range e.names() {
 		key, ok := propertyOf(name)
 		if d, known := config.Broker(key); !ok || !known && name != zooKeeperConnect || d.Sensitive() {
@@ -47,7 +47,7 @@ func refuseQuotes(e Environ) error {
 		}
 		value := strings.TrimSpace(e[name])
 		if n := len(value) - 1; n > 0 && value[0] == value[n] && strings.ContainsRune(`"'`, rune(value[0])) {
-			return fmt.Errorf("%s=%s has quotes in its value: write %s=%s", name, value, name, value[1:n])
+			return fmt.Errorf("%s=%s contains literal quotes; use %s=%s", name, value, name, value[1:n])
 		}
 	}
 	return nil
@@ -61,11 +61,12 @@ func hasRole(e Environ, role string) bool {
 	return slices.ContainsFunc(roles, func(r string) bool { return strings.TrimSpace(r) == role })
 }
 
-// refuseSecurity stops a container whose environment asks for protection in a way that is not
-// supported: without it, the broker would be open although it was meant to be protected.
-func refuseSecurity(e Environ) error {
+// rejectUnsupportedSecurity rejects unsupported security settings. Ignoring them would leave the broker less protected than
+// intended.
+func rejectUnsupportedSecurity(e Environ) error {
 	if protocol := strings.TrimSpace(e["KAFKA_ZOOKEEPER_PROTOCOL"]); protocol != "" && !strings.EqualFold(protocol, "PLAINTEXT") {
-		return errors.New("KAFKA_ZOOKEEPER_PROTOCOL=" + protocol + " is not available: there is no ZooKeeper here, so remove the variable")
+		return errors.New("KAFKA_ZOOKEEPER_PROTOCOL=" + protocol + " is not supported because this image does not use ZooKeeper; remove " +
+			"the variable")
 	}
 	return nil
 }
@@ -73,8 +74,8 @@ func refuseSecurity(e Environ) error {
 // secretsDir is where the images of Confluent and Apache look for stores and their passwords.
 const secretsDir = "/etc/kafka/secrets/"
 
-// readSecrets replaces the names of stores and of the files with their passwords, as both images
-// have them (KAFKA_SSL_KEYSTORE_FILENAME and so on), by the broker's own properties.
+// readSecrets converts the store and password file names that both images use (KAFKA_SSL_KEYSTORE_FILENAME and so on)
+// into broker properties.
 func readSecrets(p map[string]string, read func(path string) ([]byte, error)) error {
 	for name, key := range map[string]string{
 		"ssl.keystore.filename": "ssl.keystore.location", "ssl.truststore.filename": "ssl.truststore.location",

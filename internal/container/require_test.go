@@ -24,12 +24,12 @@ func TestCheck(t *testing.T) {
 		{[]string{"KAFKA_PROCESS_ROLES=controller", "KAFKA_LISTENERS=C://:1"}, ""},
 		{nil, ""},
 		{[]string{`KAFKA_PROCESS_ROLES="broker,controller"`, `KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092"`},
-			`KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092" has quotes in its value: write KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092`},
-		{[]string{"KAFKA_ZOOKEEPER_CONNECT='zoo1:2181'", advertised}, "write KAFKA_ZOOKEEPER_CONNECT=zoo1:2181"},
+			`KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://a:9092" contains literal quotes; use KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092`},
+		{[]string{"KAFKA_ZOOKEEPER_CONNECT='zoo1:2181'", advertised}, "use KAFKA_ZOOKEEPER_CONNECT=zoo1:2181"},
 		{[]string{"KAFKA_BROKER_ID='", `KAFKA_SSL_KEY_PASSWORD="a"`, `KAFKA_HEAP_OPTS="-Xmx1g"`, advertised}, ""},
 		{[]string{"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL", advertised}, ""},
 		{[]string{"KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:1,SASL_SSL://a:2", "KAFKA_SSL_KEYSTORE_FILENAME=a.jks"}, ""},
-		{[]string{advertised, "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL"}, "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL is not available"},
+		{[]string{advertised, "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL"}, "KAFKA_ZOOKEEPER_PROTOCOL=SASL_SSL is not supported"},
 		{[]string{"KAFKA_SECURITY_INTER_BROKER_PROTOCOL=PLAINTEXT", "KAFKA_SSL_CLIENT_AUTH=none", "KAFKA_SSL_KEYSTORE_LOCATION= ",
 			"KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM= "}, ""},
 		{[]string{"ZOOKEEPER_CLIENT_PORT=2181", "KAFKA_OPTS=-Djava.security.auth.login.config=/x"}, ""},
@@ -42,7 +42,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// File names in the environment lead to the corresponding properties of the broker.
+// TestReadSecrets verifies that file names in the environment are converted into broker properties.
 func TestReadSecrets(t *testing.T) {
 	files := map[string]string{"/etc/kafka/secrets/store_creds": "one\n", "/etc/kafka/secrets/key_creds": "two"}
 	read := func(path string) ([]byte, error) {
@@ -71,7 +71,7 @@ func TestReadSecrets(t *testing.T) {
 	}
 }
 
-// As in Java, each entry of a JAAS file applies to its own listener and mechanism.
+// TestReadJAAS verifies that, as in Java, each entry of a JAAS file applies to its own listener and mechanism.
 func TestReadJAAS(t *testing.T) {
 	const plain, scram = "org.apache.kafka.common.security.plain.PlainLoginModule required",
 		"org.apache.kafka.common.security.scram.ScramLoginModule required"

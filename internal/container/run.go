@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Host is the process of a container and the functions that it needs.
+// Host provides a container with its process environment and the programs that it runs.
 type Host struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -22,25 +22,24 @@ type Host struct {
 	Tool func(stdout, stderr io.Writer, args ...string) int
 }
 
-// Surroundings is what a container passes to its server.
+// Surroundings holds the options that a container passes to its server.
 type Surroundings struct {
-	// Listen opens a listener's address. If it is nil, the server does that itself.
+	// Listen opens a listener. If it is nil, the server uses its default.
 	Listen func(address string) (net.Listener, error)
 	// Started is called when the server is ready for clients.
 	Started func()
-	// Signals receives the signals since the start of the container.
+	// Signals buffers the signals received since the container started.
 	Signals chan os.Signal
-	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" is for
-	// all others.
+	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" sets the default.
 	Levels map[string]string
 }
 
 const usage = `USAGE: brolga container COMMAND [arguments]
 
-  run [--image confluent|apache] [NAME=VALUE …]   what an image of Kafka starts
-  configure, ensure, launch                       the three steps of run, one by one
-  zookeeper-server-start zookeeper.properties     a controller in the place of ZooKeeper
-  cub, dub, ub, nc                                small tools of such images`
+  run [--image confluent|apache] [NAME=VALUE …]   run the entry point of a Kafka image
+  configure, ensure, launch                       run a single step of the entry point
+  zookeeper-server-start zookeeper.properties     start a controller that replaces ZooKeeper
+  cub, dub, ub, nc                                utilities found in Kafka images`
 
 // Run is `brolga container`; it returns the exit code.
 func Run(args []string, h Host) int {
@@ -67,8 +66,7 @@ func Run(args []string, h Host) int {
 		fmt.Fprintln(h.Stderr, usage)
 		return 1
 	}
-	// In a container, signals that the first process does not handle are ignored. So handle them
-	// from the very beginning.
+	// The kernel discards signals that PID 1 does not handle, so install the handlers first.
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)

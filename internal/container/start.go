@@ -23,7 +23,7 @@ import (
 // apacheClusterID is the default cluster id of Apache's image.
 const apacheClusterID = "5L6g3nShT-eMCtK--X86sw"
 
-// container is a container during its start.
+// container holds the state of a starting container.
 type container struct {
 	Host
 	env     Environ
@@ -32,15 +32,15 @@ type container struct {
 	signals chan os.Signal
 	code    int // exit code of the server or console
 
-	hostname   string
-	mounts     mounts
-	keeperDir  string            // where a Keeper has its data, "" for a volume
-	fromFile   map[string]string // variable → property of a mounted file that set it
-	prepared   bool
-	words      *translation      // to name the user's own variables in errors
-	properties map[string]string // nil until determined
-	scramUsers []string          // of a new cluster, for kafka-storage format --add-scram
-	file       string            // path of the properties file
+	hostname    string
+	mounts      mounts
+	keeperDir   string            // data directory of a ZooKeeperReplacement; "" selects a mounted volume
+	fromFile    map[string]string // variable → property of a mounted file that set it
+	prepared    bool
+	translation *translation      // maps variables back to the user's names in errors
+	properties  map[string]string // nil until determined
+	scramUsers  []string          // initial users of a new cluster, for kafka-storage format --add-scram
+	file        string            // path of the properties file
 }
 
 // newContainer parses the command line, which may set variables, and the environment.
@@ -51,7 +51,7 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 		args = args[2:]
 	}
 	if len(args) > 0 {
-		c.say("===> Overriding env params with args ...")
+		c.println("===> Overriding env params with args ...")
 	}
 	for _, arg := range args {
 		name, value, ok := strings.Cut(arg, "=")
@@ -75,29 +75,29 @@ func newContainer(args []string, h Host, signals chan os.Signal) (*container, er
 	if err := c.readMounted(mounted); err != nil {
 		return nil, err
 	}
-	return c, c.translate(surroundings{c.hostname, "/etc/resolv.conf", engineSocket})
+	return c, c.translate(dockerHost{c.hostname, "/etc/resolv.conf", engineSocket})
 }
 
 // system provides the values for config providers.
 var system = config.Sources{Env: os.LookupEnv, File: os.ReadFile}
 
 // translate converts the variables of other images into Confluent's.
-func (c *container) translate(o outside) error {
+func (c *container) translate(o containerHost) error {
 	id := c.env[clusterIDVariable]
 	t, err := translate(c.env, o)
 	if err != nil {
 		return err
 	}
 	maps.Copy(t.written, c.fromFile)
-	c.words, c.env, c.kind = t, t.env, KindOf(t.env)
-	if c.env[clusterIDVariable] != id { // where the server reads it
+	c.translation, c.env, c.kind = t, t.env, KindOf(t.env)
+	if c.env[clusterIDVariable] != id { // the server reads it from the process environment
 		return c.Setenv(clusterIDVariable, c.env[clusterIDVariable])
 	}
 	return nil
 }
 
-// readMounted uses the properties of a mounted file for variables that are not set. Beside
-// Bitnami's file variables set no properties.
+// readMounted uses the properties of a mounted file for variables that are not set. If the file is Bitnami's,
+// KAFKA_CFG_ variables are ignored.
 func (c *container) readMounted(path string) error {
 	if path == "" {
 		return nil
@@ -109,7 +109,7 @@ func (c *container) readMounted(path string) error {
 	defer f.Close()
 	props, err := config.Parse(f)
 	if err != nil {
-		return fmt.Errorf("Cannot read %s: %w", path, err)
+		return fmt.Errorf("Failed to read %s: %w", path, err)
 	}
 	if path == bitnamiFile {
 		maps.DeleteFunc(c.env, func(name, _ string) bool { return strings.HasPrefix(name, bitnamiPrefix) })
@@ -126,46 +126,46 @@ func (c *container) readMounted(path string) error {
 	return nil
 }
 
-// run does all steps, like the entry points of the images.
+// run performs all steps, like the entry points of the original images.
 func (c *container) run() error {
-	c.say("===> User")
-	c.say(whoami())
-	c.say("===> Configuring ...")
+	c.println("===> User")
+	c.println(whoami())
+	c.println("===> Configuring ...")
 	if err := c.configure(); err != nil {
 		return err
 	}
-	if c.kind != Page {
-		c.say("===> Running preflight checks ... ")
+	if c.kind != ConsoleOnly {
+		c.println("===> Running preflight checks ... ")
 		if err := c.prepare(); err != nil {
 			return err
 		}
 	}
-	c.say("===> Launching ... ")
+	c.println("===> Launching ... ")
 	return c.launch()
 }
 
 // configure checks the environment and writes the properties.
 func (c *container) configure() error {
 	if err := check(c.env, c.kind); err != nil {
-		return c.words.withUserNames(err)
+		return c.translation.withUserNames(err)
 	}
 	if c.kind == KRaft {
-		c.say("Running in KRaft mode...")
+		c.println("Running in KRaft mode...")
 	}
-	c.say("This container is a " + string(c.kind) + ".")
-	for _, note := range c.words.notes {
+	c.println("This container is a " + string(c.kind) + ".")
+	for _, note := range c.translation.notes {
 		c.info(note)
 	}
-	if voters := "KAFKA_CONTROLLER_QUORUM_VOTERS"; c.kind == Kept && c.env.has(voters) {
-		c.log("WARN", "Ignoring "+c.words.nameOf(voters)+", because "+zooKeeperConnect+" is set and KAFKA_PROCESS_ROLES is not")
+	if voters := "KAFKA_CONTROLLER_QUORUM_VOTERS"; c.kind == ZooKeeperBroker && c.env.has(voters) {
+		c.log("WARN", "Ignoring "+c.translation.nameOf(voters)+" because "+zooKeeperConnect+" is set and KAFKA_PROCESS_ROLES is not")
 	}
 	if without := ignored(c.env); without != nil {
-		c.info("Accepted without effect, because there is no Java virtual machine: " + strings.Join(without, ", "))
+		c.info("Ignoring JVM settings because brolga does not run on the JVM: " + strings.Join(without, ", "))
 	}
-	if _, strange := levels(c.env); strange != nil {
-		c.info("These name no level of a logger: " + strings.Join(strange, ", "))
+	if _, invalid := levels(c.env); invalid != nil {
+		c.info("Ignoring invalid log level settings: " + strings.Join(invalid, ", "))
 	}
-	if c.kind == Page {
+	if c.kind == ConsoleOnly {
 		return nil
 	}
 	if err := c.readProperties(); err != nil {
@@ -177,28 +177,28 @@ func (c *container) configure() error {
 	}
 	c.file = propertiesFile
 	err := errors.ErrUnsupported
-	if c.kind != Keeper && c.mounts.writes(c.file) {
+	if c.kind != ZooKeeperReplacement && c.mounts.writes(c.file) {
 		err = os.WriteFile(c.file, text.Bytes(), 0o600)
 	}
-	if err != nil { // somebody's own file, another user, or a read-only container
+	if err != nil { // the file is mounted, owned by another user, or on a read-only file system
 		c.file = c.otherFile()
 		err = os.WriteFile(c.file, text.Bytes(), 0o600)
 	}
 	return err
 }
 
-// otherFile returns where the properties are if propertiesFile is not writable. Where the
-// container replaces ZooKeeper, a broker may run in it too.
+// otherFile returns the path of the properties if propertiesFile is not writable. A ZooKeeperReplacement uses a different name,
+// because a broker may run in the same container.
 func (c *container) otherFile() string {
 	name := filepath.Base(propertiesFile)
-	if c.kind == Keeper {
+	if c.kind == ZooKeeperReplacement {
 		name = "controller.properties"
 	}
 	return filepath.Join(os.TempDir(), name)
 }
 
-// findFile finds the properties that another process may have written, when the steps of run
-// are called one by one.
+// findFile locates the properties file that an earlier process wrote when the steps of run are invoked separately, and
+// creates it if there is none.
 func (c *container) findFile() error {
 	if c.file != "" {
 		return nil
@@ -212,7 +212,7 @@ func (c *container) findFile() error {
 	return c.configure()
 }
 
-// readProperties determines the properties, once.
+// readProperties computes the properties on first use.
 func (c *container) readProperties() error {
 	if c.properties != nil {
 		return nil
@@ -237,19 +237,19 @@ func (c *container) readProperties() error {
 	if err := errors.Join(readSecrets(p, os.ReadFile), readJAAS(c.env, p, os.ReadFile)); err != nil {
 		return err
 	}
-	if c.words.bitnami {
+	if c.translation.bitnami {
 		if c.scramUsers, err = bitnamiSecurity(c.env, p, os.ReadFile); err != nil {
 			return err
 		}
 	}
 	if _, err := config.LoadFrom(maps.Clone(p), nil, system); err != nil {
-		return c.words.withUserNames(err)
+		return c.translation.withUserNames(err)
 	}
 	resolved, err := config.Properties(p).Resolve(system)
 	if err != nil {
 		return err
 	}
-	for _, key := range []string{"log.dirs", "log.dir"} { // they are prepared before the server reads the rest
+	for _, key := range []string{"log.dirs", "log.dir"} { // prepare needs the resolved paths before the server starts
 		if _, set := p[key]; set {
 			p[key] = resolved[key]
 		}
@@ -265,13 +265,13 @@ func (c *container) prepare() error {
 		return err
 	}
 	for _, dir := range dirsOf(c.properties) {
-		c.say("===> Check if " + dir + " is writable ...")
+		c.println("===> Check if " + dir + " is writable ...")
 		if err := writable(dir); err != nil {
 			return fmt.Errorf("%w\nCommand [/usr/local/bin/dub path %s writable] FAILED !", err, dir)
 		}
 	}
 	if _, err := parseTopics(c.env); err != nil {
-		return c.words.withUserNames(err)
+		return c.translation.withUserNames(err)
 	}
 	s, err := readStored(c.properties)
 	if err != nil {
@@ -281,11 +281,11 @@ func (c *container) prepare() error {
 	if err != nil || s.every || id == "" {
 		return err
 	}
-	c.say("===> Using provided cluster id " + id + " ...")
+	c.println("===> Using provided cluster id " + id + " ...")
 	return c.format(id)
 }
 
-// clusterID returns the cluster id for formatting; "" if the server generates it.
+// clusterID returns the cluster ID to format with, or "" if the server generates one.
 func (c *container) clusterID(s stored) (string, error) {
 	wanted := strings.TrimSpace(c.env[clusterIDVariable])
 	switch {
@@ -295,10 +295,10 @@ func (c *container) clusterID(s stored) (string, error) {
 		return s.clusterID, nil
 	case wanted != "":
 		return wanted, nil
-	case c.kind == Keeper && strings.Contains(c.properties["controller.quorum.voters"], ","):
+	case c.kind == ZooKeeperReplacement && strings.Contains(c.properties["controller.quorum.voters"], ","):
 		return agreedClusterID(c.properties["controller.quorum.voters"]), nil
-	case c.kind == Kept:
-		return c.keptClusterID()
+	case c.kind == ZooKeeperBroker:
+		return c.controllerClusterID()
 	case c.kind == KRaft && c.apache:
 		return apacheClusterID, nil
 	}
@@ -312,25 +312,25 @@ func (c *container) clusterID(s stored) (string, error) {
 		}
 		return "", nil
 	}
-	return "", missing(c.words.nameOf(clusterIDVariable))
+	return "", missing(c.translation.nameOf(clusterIDVariable))
 }
 
-// keptClusterID asks the controllers that replace ZooKeeper.
-func (c *container) keptClusterID() (string, error) {
+// controllerClusterID fetches the cluster ID from the controllers that replace ZooKeeper.
+func (c *container) controllerClusterID() (string, error) {
 	addresses, err := keeperAddresses(c.env[zooKeeperConnect])
 	if err != nil {
 		return "", err
 	}
 	seconds, err := strconv.ParseUint(c.env.or("KAFKA_CUB_ZK_TIMEOUT", "40"), 10, 16)
 	if err != nil {
-		return "", fmt.Errorf("KAFKA_CUB_ZK_TIMEOUT=%s is no number of seconds", c.env["KAFKA_CUB_ZK_TIMEOUT"])
+		return "", fmt.Errorf("Invalid number of seconds in KAFKA_CUB_ZK_TIMEOUT: %s", c.env["KAFKA_CUB_ZK_TIMEOUT"])
 	}
-	c.say("===> Check if Zookeeper is healthy ...")
+	c.println("===> Check if Zookeeper is healthy ...")
 	ctx, cancel := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer cancel()
 	ctx, cancel = context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
 	defer cancel()
-	return askClusterID(ctx, addresses)
+	return fetchClusterID(ctx, addresses)
 }
 
 // format runs kafka-storage format.
@@ -357,7 +357,7 @@ func (c *container) format(id string) error {
 // writable checks that this user may create files in a directory, or may create the directory. It writes nothing, so it
 // also passes on a full disk.
 func writable(dir string) error {
-	err := unix.Access(dir+"/.", unix.W_OK|unix.X_OK) // the suffix fails for a file
+	err := unix.Access(dir+"/.", unix.W_OK|unix.X_OK) // the "/." suffix makes the check fail for a regular file
 	if parent := filepath.Dir(dir); errors.Is(err, os.ErrNotExist) && parent != dir {
 		return writable(parent)
 	}
@@ -367,7 +367,7 @@ func writable(dir string) error {
 	return nil
 }
 
-// whoami returns the output of id.
+// whoami returns the user and group in the format of id(1).
 func whoami() string {
 	text := fmt.Sprintf("uid=%d", os.Getuid())
 	if u, err := user.Current(); err == nil {
@@ -376,10 +376,10 @@ func whoami() string {
 	return text + fmt.Sprintf(" gid=%d", os.Getgid())
 }
 
-// say prints a line like the images' scripts.
-func (c *container) say(text string) { fmt.Fprintln(c.Stdout, text) }
+// println prints a plain line, as the scripts of the original images do.
+func (c *container) println(text string) { fmt.Fprintln(c.Stdout, text) }
 
-// info prints a line like the server.
+// info prints an INFO line in the server's log format.
 func (c *container) info(text string) { c.log("INFO", text) }
 
 func (c *container) log(level, text string) {

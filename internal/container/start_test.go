@@ -63,17 +63,18 @@ func TestRunSingle(t *testing.T) {
 		t.Fatalf("%d: %q\n%s", code, b.calls, b.stderr.String())
 	}
 	for _, line := range []string{"===> Overriding env params with args ...\n===> User\nuid=", "===> Configuring ...\n",
-		"INFO Accepted without effect", ": KAFKA_JMX_PORT (brolga.container)\n", "INFO These name no level of a logger: x (brolga.container)\n",
+		"INFO Ignoring JVM settings", ": KAFKA_JMX_PORT (brolga.container)\n",
+		"INFO Ignoring invalid log level settings: x (brolga.container)\n",
 		"===> Running preflight checks ... \n===> Check if " + data + " is writable ...\n", "===> Launching ... \n===> Launching kafka ... \n",
-		"INFO Ready as a single node; clients are told to connect to PLAINTEXT://127.0.0.1:9092"} {
+		"INFO Ready as a single node; advertised listeners: PLAINTEXT://127.0.0.1:9092"} {
 		if !strings.Contains(b.stdout.String(), line) {
 			t.Errorf("%q is not in\n%s", line, b.stdout.String())
 		}
 	}
 }
 
-// Nodes of a cluster with several controllers are formatted once, with the given cluster id.
-// Data of another cluster is an error.
+// TestRunFormats verifies that the nodes of a multi-controller cluster are formatted once with the given cluster ID,
+// and that data of another cluster is an error.
 func TestRunFormats(t *testing.T) {
 	data := t.TempDir()
 	env := []string{"KAFKA_LOG_DIRS=" + data, "KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1",
@@ -108,7 +109,7 @@ func TestRunFormats(t *testing.T) {
 	}
 }
 
-func TestRunRefuses(t *testing.T) {
+func TestRunErrors(t *testing.T) {
 	for _, args := range [][]string{
 		nil, {"walk"}, {"run", "x"}, {"run", "KAFKA_OPTS=-Djava.security.auth.login.config=/none"},
 		{"run", "KAFKA_SSL_KEY_CREDENTIALS=none"}, {"run", "BROLGA_TOPICS=a:b", "KAFKA_LOG_DIRS=" + t.TempDir()},
@@ -135,7 +136,7 @@ func TestReadMounted(t *testing.T) {
 	}
 }
 
-// Data is stored where a volume for the image's data is mounted.
+// TestVolumes verifies that data is stored in whichever known volume is mounted.
 func TestVolumes(t *testing.T) {
 	mountinfo := filepath.Join(t.TempDir(), "mountinfo")
 	const lines = "36 35 98:0 /mnt1 /var/lib/zookeeper/data rw,noatime master:1 - ext3 /dev/root rw\n" +

@@ -28,8 +28,8 @@ func readStored(p map[string]string) (s stored, err error) {
 		case errors.Is(err, logdir.ErrNotFormatted):
 			s.every = false
 			if holds, _ := logdir.HoldsLogs(vfs.OS, dir); holds { // the server reports a directory that cannot be read
-				return s, fmt.Errorf("The data directory %s holds logs, but its meta.properties is missing: "+
-					"restore that file, or start with an empty directory", dir)
+				return s, fmt.Errorf("The data directory %s contains logs, but its meta.properties is missing; restore that file or start with "+
+					"an empty directory", dir)
 			}
 		case err != nil:
 			return s, err

@@ -14,9 +14,9 @@ type topicRequest struct {
 	policy               string // cleanup.policy, "" for the default
 }
 
-// parseTopics parses BROLGA_TOPICS, `name[:partitions[:replicas[:policy]]],…`, or the equivalent
-// KAFKA_CREATE_TOPICS of other images. There, each character of KAFKA_CREATE_TOPICS_SEPARATOR,
-// which bash would interpret, replaces the comma.
+// parseTopics parses BROLGA_TOPICS, `name[:partitions[:replicas[:policy]]],…`, or the equivalent KAFKA_CREATE_TOPICS of
+// other images. For the latter, every character in KAFKA_CREATE_TOPICS_SEPARATOR, after expanding bash escapes,
+// separates entries.
 func parseTopics(e Environ) ([]topicRequest, error) {
 	variable, separators := "BROLGA_TOPICS", ","
 	if !e.has(variable) {
@@ -30,8 +30,8 @@ func parseTopics(e Environ) ([]topicRequest, error) {
 		}
 		w, ok := parseTopic(entry)
 		if !ok {
-			return nil, fmt.Errorf("%s has an entry %s; each is name:partitions:replicas:policy, of which only the name "+
-				"is needed, and the policy is delete, compact or both with a plus between them",
+			return nil, fmt.Errorf("%s has an invalid entry %s: expected name[:partitions[:replicas[:policy]]], where policy is delete, "+
+				"compact or compact+delete",
 				variable, entry)
 		}
 		all = append(all, w)
@@ -43,10 +43,10 @@ func parseTopic(entry string) (topicRequest, bool) {
 	fields := strings.Split(entry, ":")
 	w := topicRequest{name: fields[0], partitions: 1, replicas: 1}
 	ok := w.name != "" && len(fields) <= 4
-	number := func(i, most int, into *int) {
+	number := func(i, limit int, into *int) {
 		if len(fields) > i && ok {
 			n, err := strconv.Atoi(fields[i])
-			ok = err == nil && n >= 1 && n <= most
+			ok = err == nil && n >= 1 && n <= limit
 			*into = n
 		}
 	}
@@ -60,8 +60,7 @@ func parseTopic(entry string) (topicRequest, bool) {
 	return w, ok
 }
 
-// arguments returns the kafka-topics arguments that create the topic. config is a file with the
-// settings of the client.
+// arguments returns the kafka-topics arguments that create the topic. config is the client properties file.
 func (w topicRequest) arguments(bootstrap, config string) []string {
 	args := []string{"kafka-topics", "--bootstrap-server", bootstrap, "--command-config", config,
 		"--create", "--if-not-exists", "--topic", w.name,

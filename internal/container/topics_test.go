@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWishes(t *testing.T) {
+func TestParseTopics(t *testing.T) {
 	got, err := parseTopics(Environ{
 		"BROLGA_TOPICS": "orders:6:1:compact, plain ,logs:3:2:compact+delete,", "KAFKA_CREATE_TOPICS": "other:1:1",
 	})
@@ -21,7 +21,7 @@ func TestWishes(t *testing.T) {
 		t.Errorf("none: %v, %v", got, err)
 	}
 	for _, entry := range []string{":1:1", "a:0", "a:x", "a:1:0", "a:1:1:squash", "a:1:1:compact:more", "a:1:99999"} {
-		if got, err := parseTopics(Environ{"BROLGA_TOPICS": entry}); err == nil || !strings.Contains(err.Error(), "an entry "+entry+";") {
+		if got, err := parseTopics(Environ{"BROLGA_TOPICS": entry}); err == nil || !strings.Contains(err.Error(), "entry "+entry+":") {
 			t.Errorf("%s: %v, %v", entry, got, err)
 		}
 	}

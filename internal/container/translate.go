@@ -12,36 +12,35 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// outside provides facts about the container's environment.
-type outside interface {
-	// address returns the container's own address, for its network and its host.
+// containerHost provides facts about the container's environment.
+type containerHost interface {
+	// address returns the container's address, which is reachable from its network and its host.
 	address() string
 	// names returns the container's names in its network and its host name.
 	names() []string
 	// evaluate runs a shell command and returns its output.
 	evaluate(command string) (string, error)
-	// published returns the host's port for a port of the container.
+	// published returns the host port that a container port is published on.
 	published(port string) (string, error)
 }
 
-// translation converts the variables of other images into Confluent's, which everything after
-// it uses. It remembers the original variables, so that error messages can name them.
+// translation converts the variables of other images into Confluent's, which all later steps use. It remembers the
+// original variables, so that error messages can name them.
 type translation struct {
 	env     Environ
-	written map[string]string // variable → the one that was set from it
+	written map[string]string // variable → the original variable that set it
 	filled  map[string]bool   // variables that have an image's default value
 	bitnami bool
 	// defaults is set if the image needs no configured listeners. controller is the controller's
 	// listener in that case.
 	defaults   bool
 	controller string
-	notes      []string // for the log
+	notes      []string // messages to log
 }
 
-// translate supports the images of Bitnami, Debezium, wurstmeister, spotify and Landoop, and those
-// of ZooKeeper.
-// If a variable of Confluent's image is set, it wins.
-func translate(e Environ, o outside) (*translation, error) {
+// translate converts the variables of the Bitnami, Debezium, wurstmeister, Spotify, Landoop and ZooKeeper images.
+// Variables of Confluent's image take precedence.
+func translate(e Environ, o containerHost) (*translation, error) {
 	t := &translation{env: maps.Clone(e), written: map[string]string{}, filled: map[string]bool{}}
 	t.noteLowerCase()
 	t.fromBitnami()
@@ -56,14 +55,14 @@ func translate(e Environ, o outside) (*translation, error) {
 	return t, nil
 }
 
-// noteLowerCase tells of variables that would be properties if they were written in upper case.
-// No image reads them otherwise.
+// noteLowerCase adds a note for each variable that would be a property if it were in upper case. No image reads such
+// variables.
 func (t *translation) noteLowerCase() {
 	for _, name := range t.env.names() {
 		upper := strings.ToUpper(name)
 		key, ok := propertyOf(upper)
 		if _, known := config.Broker(key); ok && known && upper != name {
-			t.notes = append(t.notes, name+" has no effect, because the names of variables are in upper case: "+upper)
+			t.notes = append(t.notes, name+" has no effect because variable names must be upper case: "+upper)
 		}
 	}
 }
@@ -114,7 +113,7 @@ func (t *translation) fromBitnami() {
 		switch {
 		case strings.HasPrefix(name, bitnamiPrefix):
 			t.bitnami = true
-			// Bitnami's image has no way to write an underscore, except in these names of listeners.
+			// Bitnami's image cannot express an underscore in a key, except in these listener names.
 			rest := strings.NewReplacer("_SASL_SSL_", "_SASL__SSL_", "_SASL_PLAINTEXT_",
 				"_SASL__PLAINTEXT_").Replace(strings.TrimPrefix(name, bitnamiPrefix))
 			t.rename(name, prefix+rest)
@@ -140,7 +139,7 @@ var commandVariables = []struct{ command, variable string }{
 
 // fromCommands runs the commands of wurstmeister's and Bitnami's images.
 // _{NAME_OF_THE_COMMAND} in other variables is replaced by the output.
-func (t *translation) fromCommands(o outside) error {
+func (t *translation) fromCommands(o containerHost) error {
 	for _, c := range commandVariables {
 		command := t.env[c.command]
 		if command == "" {
@@ -149,9 +148,9 @@ func (t *translation) fromCommands(o outside) error {
 		value, err := o.evaluate(command)
 		if value = strings.TrimSpace(value); err != nil || value == "" {
 			if err == nil {
-				err = fmt.Errorf("it printed nothing")
+				err = fmt.Errorf("no output")
 			}
-			return fmt.Errorf("%s=%s gives no value: %w", c.command, command, err)
+			return fmt.Errorf("Failed to evaluate %s=%s: %w", c.command, command, err)
 		}
 		for name, text := range t.env {
 			t.env[name] = strings.ReplaceAll(text, "_{"+c.command+"}", value)
@@ -162,11 +161,11 @@ func (t *translation) fromCommands(o outside) error {
 	return nil
 }
 
-// unprefixed maps the variables of the images of Debezium, spotify and Landoop to Confluent's.
-// Variables that are not telling are too common to identify such an image.
+// unprefixed maps the variables of the Debezium, Spotify and Landoop images to Confluent's. Only distinctive variables
+// identify such an image; the other names are too common.
 var unprefixed = []struct {
 	variable, is string
-	telling      bool
+	distinctive  bool
 }{
 	{"ZOOKEEPER_CONNECT", zooKeeperConnect, true},
 	{"NODE_ID", "KAFKA_BROKER_ID", true},
@@ -191,17 +190,17 @@ const landoopHost = "ADV_HOST"
 
 // fromUnprefixed converts the variables of images whose variables have no prefix.
 func (t *translation) fromUnprefixed() {
-	meant := false
+	detected := false
 	if t.env.has(landoopHost) {
-		t.notes = append(t.notes, "This image is the broker and its console only: "+
-			"the Schema Registry, Connect and the REST proxy, which an image with "+landoopHost+" has beside them, need containers of their own")
+		t.notes = append(t.notes, "This image contains only the broker and the console. Schema Registry, Kafka Connect and the REST proxy, "+
+			"which images that use "+landoopHost+" include, must run in separate containers")
 	}
 	for _, d := range unprefixed {
-		if meant = meant || d.telling && t.env.has(d.variable); meant && d.is != "" {
+		if detected = detected || d.distinctive && t.env.has(d.variable); detected && d.is != "" {
 			t.rename(d.variable, d.is)
 		}
 	}
-	if !meant {
+	if !detected {
 		return
 	}
 	if !t.env.has("KAFKA_NODE_ID") {
@@ -234,13 +233,13 @@ func (t *translation) portOf(variable string) (string, error) {
 		return "", nil
 	}
 	if n, err := strconv.ParseUint(text, 10, 16); err != nil || n == 0 {
-		return "", fmt.Errorf("%s=%s is no port", t.nameOf(variable), text)
+		return "", fmt.Errorf("Invalid port in %s: %s", t.nameOf(variable), text)
 	}
 	return text, nil
 }
 
-// withUserNames replaces properties and Confluent's variables in an error by the variables in
-// the user's file. Properties of a mounted file keep their names.
+// withUserNames replaces properties and Confluent's variables in an error with the variable names that the user set.
+// Properties of a mounted file keep their names.
 func (t *translation) withUserNames(err error) error {
 	return errors.New(names().ReplaceAllStringFunc(err.Error(), func(name string) string {
 		if strings.ToUpper(name) == name {
@@ -253,8 +252,7 @@ func (t *translation) withUserNames(err error) error {
 	}))
 }
 
-// names matches variables and properties. A property with a single word could be plain
-// English.
+// names matches variable and property names. Single-word properties are excluded, because they could be ordinary words.
 var names = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\bKAFKA_[A-Z0-9_]+\b|\b[a-z][a-z0-9]*(\.[a-z0-9]+)+\b`)
 })

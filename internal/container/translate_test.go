@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// elsewhere is a container in a network.
-type elsewhere struct{ known []string }
+// fakeHost is a fake container in a network.
+type fakeHost struct{ known []string }
 
-func (elsewhere) address() string                         { return "172.18.0.3" }
-func (e elsewhere) names() []string                       { return e.known }
-func (elsewhere) evaluate(command string) (string, error) { return surroundings{}.evaluate(command) }
-func (elsewhere) published(string) (string, error)        { return "", nil }
+func (fakeHost) address() string                         { return "172.18.0.3" }
+func (e fakeHost) names() []string                       { return e.known }
+func (fakeHost) evaluate(command string) (string, error) { return dockerHost{}.evaluate(command) }
+func (fakeHost) published(string) (string, error)        { return "", nil }
 
-// The variables of each image have the same effect as there.
+// TestTranslate verifies that each image's variables have the same effect as in the original image.
 func TestTranslate(t *testing.T) {
 	for _, c := range []struct {
 		what string
@@ -34,17 +34,17 @@ func TestTranslate(t *testing.T) {
 			listeners=PLAINTEXT://:9092
 			advertised.listeners=PLAINTEXT://172.18.0.3:9092`},
 		{"Bitnami with ZooKeeper", []string{"KAFKA_BROKER_ID=1", "KAFKA_CFG_ZOOKEEPER_CONNECT=zookeeper:2181", "ALLOW_PLAINTEXT_LISTENER=yes"},
-			Kept, `
+			ZooKeeperBroker, `
 			broker.id=1
 			advertised.listeners=PLAINTEXT://172.18.0.3:9092
 			controller.quorum.bootstrap.servers=zookeeper:2181`},
-		{"Debezium's tutorial", []string{"ZOOKEEPER_CONNECT=zookeeper:2181"}, Kept, `
+		{"Debezium's tutorial", []string{"ZOOKEEPER_CONNECT=zookeeper:2181"}, ZooKeeperBroker, `
 			broker.id=1
 			offsets.topic.replication.factor=1
 			listeners=PLAINTEXT://:9092
 			advertised.listeners=PLAINTEXT://172.18.0.3:9092`},
 		{"Debezium with everything", []string{"ZOOKEEPER_CONNECT=z:2181", "BROKER_ID=3", "ADVERTISED_HOST_NAME=my.host",
-			"ADVERTISED_PORT=19092", "PORT=9092", "HOST_NAME=x"}, Kept, `
+			"ADVERTISED_PORT=19092", "PORT=9092", "HOST_NAME=x"}, ZooKeeperBroker, `
 			broker.id=3
 			advertised.listeners=PLAINTEXT://my.host:19092`},
 		{"Debezium's KRaft", []string{"CLUSTER_ID=5Yr1SIgYQz-b-dgRabWx4g", "NODE_ID=2",
@@ -75,32 +75,32 @@ func TestTranslate(t *testing.T) {
 			num.partitions=
 			listeners=PLAINTEXT://0.0.0.0:9092`},
 		{"wurstmeister's", []string{"KAFKA_ADVERTISED_HOST_NAME=localhost", "KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181",
-			"KAFKA_PORT=tcp://10.0.0.1:9092"}, Kept, `
+			"KAFKA_PORT=tcp://10.0.0.1:9092"}, ZooKeeperBroker, `
 			listeners=PLAINTEXT://:9092
 			advertised.listeners=PLAINTEXT://localhost:9092`},
 		{"wurstmeister's commands", []string{"HOSTNAME_COMMAND=echo a.example", "PORT_COMMAND=echo 1234",
 			"BROKER_ID_COMMAND=echo kafka-7 | cut -d- -f2", "KAFKA_ZOOKEEPER_CONNECT=z",
 			"KAFKA_LISTENERS=INSIDE://:9092,OUTSIDE://:9094",
 			"KAFKA_ADVERTISED_LISTENERS=INSIDE://:9092,OUTSIDE://_{HOSTNAME_COMMAND}:_{PORT_COMMAND}",
-			"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT", "KAFKA_INTER_BROKER_LISTENER_NAME=INSIDE"}, Kept, `
+			"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT", "KAFKA_INTER_BROKER_LISTENER_NAME=INSIDE"}, ZooKeeperBroker, `
 			broker.id=7
 			advertised.listeners=INSIDE://:9092,OUTSIDE://a.example:1234`},
 		{"wurstmeister's two protocols", []string{"KAFKA_ZOOKEEPER_CONNECT=z",
 			"KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT", "KAFKA_ADVERTISED_PROTOCOL_NAME=OUTSIDE",
-			"KAFKA_PROTOCOL_NAME=INSIDE", "KAFKA_ADVERTISED_PORT=9094", "KAFKA_ADVERTISED_HOST_NAME=h"}, Kept, `
+			"KAFKA_PROTOCOL_NAME=INSIDE", "KAFKA_ADVERTISED_PORT=9094", "KAFKA_ADVERTISED_HOST_NAME=h"}, ZooKeeperBroker, `
 			listeners=OUTSIDE://:9094,INSIDE://:9092
 			advertised.listeners=OUTSIDE://h:9094,INSIDE://:9092
 			inter.broker.listener.name=INSIDE`},
 		{"ZooKeeper's image", []string{"ZOO_MY_ID=2",
-			"ZOO_SERVERS=server.2=0.0.0.0:2888:3888;2181 server.1=zoo1:2888:3888;2181 server.3=zoo3:2888:3888;2181"}, Keeper, `
+			"ZOO_SERVERS=server.2=0.0.0.0:2888:3888;2181 server.1=zoo1:2888:3888;2181 server.3=zoo3:2888:3888;2181"}, ZooKeeperReplacement, `
 			node.id=3002
 			controller.quorum.voters=3001@zoo1:2888,3002@box:2888,3003@zoo3:2888
 			listeners=CONTROLLER://0.0.0.0:2888,CLIENTS://0.0.0.0:2181`},
 		{"Bitnami's ZooKeepers", []string{"ZOO_SERVER_ID=1", "ALLOW_ANONYMOUS_LOGIN=yes", "ZOO_SERVERS=0.0.0.0:2888:3888,zoo2:2888:3888::2"},
-			Keeper, `
+			ZooKeeperReplacement, `
 			controller.quorum.voters=3001@box:2888,3002@zoo2:2888`},
 	} {
-		tr, err := translate(ParseEnviron(c.env), elsewhere{})
+		tr, err := translate(ParseEnviron(c.env), fakeHost{})
 		if err != nil {
 			t.Errorf("%s: %v", c.what, err)
 			continue
@@ -119,23 +119,24 @@ func TestTranslate(t *testing.T) {
 	}
 }
 
-// Only a service named like ZooKeeper is treated as one, not a broker with such a name.
+// TestZooKeeperByName verifies that a service with a ZooKeeper-like name is treated as ZooKeeper, unless it is
+// configured as a broker.
 func TestZooKeeperByName(t *testing.T) {
 	for _, c := range []struct {
 		names []string
 		env   []string
 		want  Kind
 	}{
-		{[]string{"4734252553c5", "zookeeper-1"}, nil, Keeper},
-		{[]string{"zoo1"}, []string{"PATH=/bin", "KAFKA_HEAP_OPTS=-Xmx1g"}, Keeper},
-		{[]string{"my-zk"}, nil, Keeper},
+		{[]string{"4734252553c5", "zookeeper-1"}, nil, ZooKeeperReplacement},
+		{[]string{"zoo1"}, []string{"PATH=/bin", "KAFKA_HEAP_OPTS=-Xmx1g"}, ZooKeeperReplacement},
+		{[]string{"my-zk"}, nil, ZooKeeperReplacement},
 		{[]string{"kafka-1"}, nil, Single},
 		{[]string{"zoology"}, nil, Single},
 		{[]string{"zookeeper"}, []string{"KAFKA_BROKER_ID=1"}, Single},
-		{[]string{"zookeeper"}, []string{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1"}, Page},
+		{[]string{"zookeeper"}, []string{"KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS=k:1"}, ConsoleOnly},
 		{[]string{"zookeeper"}, []string{"BROLGA_TOPICS=a"}, Single},
 	} {
-		tr, err := translate(ParseEnviron(c.env), elsewhere{c.names})
+		tr, err := translate(ParseEnviron(c.env), fakeHost{c.names})
 		if err != nil || KindOf(tr.env) != c.want {
 			t.Errorf("%v with %v is a %s, want a %s (%v)", c.names, c.env, KindOf(tr.env), c.want, err)
 		}
@@ -151,9 +152,9 @@ func TestZooKeeperByName(t *testing.T) {
 	}
 }
 
-// An error names the variable or key that the user has set.
-func TestInTheirWords(t *testing.T) {
-	tr, err := translate(ParseEnviron([]string{"KAFKA_CFG_NUM_PARTITIONS=x", "ADVERTISED_HOST_NAME=h", "KAFKA_LOG_DIRS=/x"}), elsewhere{})
+// TestErrorsUseOriginalVariableNames verifies that an error names the variable or key that the user set.
+func TestErrorsUseOriginalVariableNames(t *testing.T) {
+	tr, err := translate(ParseEnviron([]string{"KAFKA_CFG_NUM_PARTITIONS=x", "ADVERTISED_HOST_NAME=h", "KAFKA_LOG_DIRS=/x"}), fakeHost{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,16 +172,16 @@ func TestInTheirWords(t *testing.T) {
 		{"HOSTNAME_COMMAND=no-such-command"}, {"PORT_COMMAND=true"}, {"ADVERTISED_HOST_NAME=h", "ADVERTISED_PORT=many"},
 	} {
 		name, _, _ := strings.Cut(env[len(env)-1], "=")
-		if _, err := translate(ParseEnviron(env), elsewhere{}); err == nil || !strings.HasPrefix(err.Error(), name+"=") {
+		if _, err := translate(ParseEnviron(env), fakeHost{}); err == nil || !strings.Contains(err.Error(), " "+name) {
 			t.Errorf("%v: %v", env, err)
 		}
 	}
 }
 
-// A variable in lower case has no effect in any image. That is said.
+// TestLowerCaseVariables verifies that a lower-case variable is ignored and reported.
 func TestLowerCaseVariables(t *testing.T) {
 	tr, err := translate(ParseEnviron([]string{"kafka_advertised_listeners=PLAINTEXT://a:9092", "Kafka_Broker_Id=7",
-		"kafka_home=/opt", "KAFKA_NUM_PARTITIONS=2"}), elsewhere{})
+		"kafka_home=/opt", "KAFKA_NUM_PARTITIONS=2"}), fakeHost{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,10 +11,9 @@ import (
 )
 
 const (
-	// keeperBase is added to a ZooKeeper's id, because the brokers in the same file use small
-	// numbers.
+	// keeperBase is added to a ZooKeeper server ID to avoid collisions with the broker IDs in the same Compose file.
 	keeperBase = 3000
-	// peerPort is the default port between ZooKeepers.
+	// peerPort is ZooKeeper's default peer port.
 	peerPort = 2888
 )
 
@@ -25,13 +24,13 @@ type keeper struct {
 	port int
 }
 
-// keepers parses ZOOKEEPER_SERVERS, `host:peerPort:electionPort;…`. Without it the container
-// is the only one. 0.0.0.0 stands for the container itself.
+// keepers parses ZOOKEEPER_SERVERS, `host:peerPort:electionPort;…`. If it is not set, this container is the only
+// server. 0.0.0.0 stands for the container itself.
 func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) {
 	id := 1
 	if text := e["ZOOKEEPER_SERVER_ID"]; text != "" {
 		if id, err = strconv.Atoi(text); err != nil || id < 1 || id > 255 {
-			return self, nil, fmt.Errorf("ZOOKEEPER_SERVER_ID=%s is no number from 1 to 255", text)
+			return self, nil, fmt.Errorf("Invalid ZOOKEEPER_SERVER_ID %s: expected a number from 1 to 255", text)
 		}
 	}
 	list := e.or("ZOOKEEPER_SERVERS", "")
@@ -50,7 +49,8 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 			k.port, err = strconv.Atoi(port)
 		}
 		if host == "" || err != nil || k.port < 1 || k.port > 65535 {
-			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an entry %s; each is host:peerPort:electionPort, and semicolons separate them",
+			return self, nil, fmt.Errorf("ZOOKEEPER_SERVERS has an invalid entry %s: expected host:peerPort:electionPort entries separated by "+
+				"semicolons",
 				entry)
 		}
 		if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
@@ -59,7 +59,7 @@ func keepers(e Environ, hostname string) (self keeper, all []keeper, err error) 
 		all = append(all, k)
 	}
 	if id > len(all) {
-		return self, nil, fmt.Errorf("ZOOKEEPER_SERVER_ID=%d, but ZOOKEEPER_SERVERS names only %d", id, len(all))
+		return self, nil, fmt.Errorf("ZOOKEEPER_SERVER_ID is %d, but ZOOKEEPER_SERVERS lists only %d server(s)", id, len(all))
 	}
 	return all[id-1], all, nil
 }
@@ -96,12 +96,12 @@ func keeperAddresses(connect string) ([]string, error) {
 			host, port = entry, "2181"
 		}
 		if host == "" || strings.ContainsAny(host, " :") {
-			return nil, fmt.Errorf("KAFKA_ZOOKEEPER_CONNECT=%s is no list of host:port", connect)
+			return nil, fmt.Errorf("Invalid KAFKA_ZOOKEEPER_CONNECT %s: expected a list of host:port", connect)
 		}
 		all = append(all, net.JoinHostPort(host, port))
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("KAFKA_ZOOKEEPER_CONNECT=%s is no list of host:port", connect)
+		return nil, fmt.Errorf("Invalid KAFKA_ZOOKEEPER_CONNECT %s: expected a list of host:port", connect)
 	}
 	return all, nil
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Time limits.
+// Timeouts for starting and stopping a broker.
 const (
-	startPatience = 60 * time.Second
-	stopPatience  = 30 * time.Second
+	startTimeout = 60 * time.Second
+	stopTimeout  = 30 * time.Second
 )
 
 // readyLine is part of the line that a node prints when it is ready.
@@ -36,7 +36,7 @@ type broker struct {
 	spawn   func(*exec.Cmd) error
 	notify  func(b *broker, what string)
 
-	// changing is held by whoever changes the broker's process.
+	// changing serializes operations on the broker's process.
 	changing sync.Mutex
 
 	mu    sync.Mutex
@@ -44,7 +44,7 @@ type broker struct {
 	since time.Time
 	cmd   *exec.Cmd     // nil while there is no process
 	ready chan struct{} // closed when the process is ready
-	ended chan struct{} // closed when the process has ended
+	ended chan struct{} // closed when the process has exited
 	// last is the last line that the process wrote to standard error.
 	last string
 }
@@ -63,7 +63,7 @@ func (b *broker) setLocked(s view.LabState) {
 	b.state, b.since = s, b.now()
 }
 
-// begin starts the process of a broker that is ready only when others run too.
+// begin starts the process without waiting, for a broker that cannot become ready until others run.
 func (b *broker) begin() error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
@@ -75,7 +75,7 @@ func (b *broker) launch() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.cmd != nil {
-		return fmt.Errorf("Broker %d is %s already", b.id, b.state)
+		return fmt.Errorf("Broker %d is already %s", b.id, b.state)
 	}
 	return b.runLocked()
 }
@@ -90,15 +90,15 @@ func (b *broker) start(ctx context.Context) error {
 	b.mu.Lock()
 	ready, ended := b.ready, b.ended
 	b.mu.Unlock()
-	late := time.NewTimer(startPatience)
+	late := time.NewTimer(startTimeout)
 	defer late.Stop()
 	select {
 	case <-ready:
 		return nil
 	case <-ended:
-		return fmt.Errorf("Broker %d has ended: %s", b.id, b.lastWords())
+		return fmt.Errorf("Broker %d exited: %s", b.id, b.lastError())
 	case <-late.C:
-		return fmt.Errorf("Broker %d is not ready after %s; its log is %s", b.id, startPatience, filepath.Join(b.dir, "server.log"))
+		return fmt.Errorf("Broker %d is not ready after %s; see %s", b.id, startTimeout, filepath.Join(b.dir, "server.log"))
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -113,34 +113,33 @@ func (b *broker) runLocked() error {
 	cmd := exec.Command(b.program, "server", filepath.Join(b.dir, "server.properties"))
 	out, outW := io.Pipe()
 	cmd.Stdout = io.MultiWriter(log, outW)
-	words := &lastLine{}
-	cmd.Stderr = io.MultiWriter(log, words)
+	stderr := &lastLine{}
+	cmd.Stderr = io.MultiWriter(log, stderr)
 	if err := b.spawn(cmd); err != nil {
 		log.Close()
-		return fmt.Errorf("Broker %d cannot be started: %w", b.id, err)
+		return fmt.Errorf("Failed to start broker %d: %w", b.id, err)
 	}
 	b.cmd, b.ready, b.ended, b.last = cmd, make(chan struct{}), make(chan struct{}), ""
 	b.setLocked(view.LabStarting)
 	go b.runReader(out, cmd)
-	go b.runWaiter(cmd, b.ended, words, outW, log)
+	go b.runWaiter(cmd, b.ended, stderr, outW, log)
 	return nil
 }
 
-// runReader looks for the line that says that the process is ready, and then discards the
-// rest.
+// runReader scans the output for readyLine and then discards the rest.
 func (b *broker) runReader(out io.Reader, cmd *exec.Cmd) {
 	lines := bufio.NewScanner(out)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
 		if strings.Contains(lines.Text(), readyLine) {
-			b.served(cmd)
+			b.markReady(cmd)
 			break
 		}
 	}
-	_, _ = io.Copy(io.Discard, out) // ends with the process
+	_, _ = io.Copy(io.Discard, out) // returns when the process exits
 }
 
-func (b *broker) served(cmd *exec.Cmd) {
+func (b *broker) markReady(cmd *exec.Cmd) {
 	b.mu.Lock()
 	isCurrent := b.cmd == cmd && b.state == view.LabStarting
 	if isCurrent {
@@ -153,35 +152,35 @@ func (b *broker) served(cmd *exec.Cmd) {
 	}
 }
 
-// runWaiter handles the end of the process.
-func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, words *lastLine, out *io.PipeWriter, log *os.File) {
+// runWaiter waits for the process to exit and updates the broker's state.
+func (b *broker) runWaiter(cmd *exec.Cmd, ended chan struct{}, stderr *lastLine, out *io.PipeWriter, log *os.File) {
 	err := cmd.Wait()
 	out.Close()
 	log.Close()
 	b.mu.Lock()
 	wanted := b.state == view.LabStopping
-	b.cmd, b.last = nil, words.String()
+	b.cmd, b.last = nil, stderr.String()
 	b.setLocked(view.LabStopped)
 	b.mu.Unlock()
 	close(ended)
 	switch {
 	case wanted || err == nil:
-		b.notify(b, "has stopped")
+		b.notify(b, "stopped")
 	default:
-		b.notify(b, fmt.Sprintf("has ended: %v %s", err, b.lastWords()))
+		b.notify(b, fmt.Sprintf("exited: %v %s", err, b.lastError()))
 	}
 }
 
-func (b *broker) lastWords() string {
+func (b *broker) lastError() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.last == "" {
-		return "its log is " + filepath.Join(b.dir, "server.log")
+		return "see " + filepath.Join(b.dir, "server.log")
 	}
 	return b.last
 }
 
-// stop sends a signal that ends the process, and waits for the end.
+// stop sends a terminating signal and waits for the process to exit.
 func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	b.changing.Lock()
 	defer b.changing.Unlock()
@@ -192,20 +191,20 @@ func (b *broker) stop(ctx context.Context, signal syscall.Signal) error {
 	}
 	process, ended := b.cmd.Process, b.ended
 	if b.state == view.LabPaused && signal != syscall.SIGKILL {
-		_ = process.Signal(syscall.SIGCONT) // a frozen process reacts to no other signal
+		_ = process.Signal(syscall.SIGCONT) // a stopped process cannot handle SIGTERM
 	}
 	b.setLocked(view.LabStopping)
 	b.mu.Unlock()
 	if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("Broker %d cannot be stopped: %w", b.id, err)
+		return fmt.Errorf("Failed to stop broker %d: %w", b.id, err)
 	}
-	late := time.NewTimer(stopPatience)
+	late := time.NewTimer(stopTimeout)
 	defer late.Stop()
 	select {
 	case <-ended:
 		return nil
 	case <-late.C:
-		return fmt.Errorf("Broker %d has not ended within %s; kill it", b.id, stopPatience)
+		return fmt.Errorf("Broker %d did not stop within %s; use `brolga lab kill`", b.id, stopTimeout)
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -221,7 +220,7 @@ func (b *broker) freeze(from, to view.LabState, signal syscall.Signal) error {
 		return fmt.Errorf("Broker %d is %s, not %s", b.id, b.state, from)
 	}
 	if err := b.cmd.Process.Signal(signal); err != nil {
-		return fmt.Errorf("Broker %d cannot be reached: %w", b.id, err)
+		return fmt.Errorf("Failed to signal broker %d: %w", b.id, err)
 	}
 	b.setLocked(to)
 	return nil
@@ -236,10 +235,10 @@ type lastLine struct {
 func (l *lastLine) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	const most = 4 << 10
+	const limit = 4 << 10
 	lines := strings.Split(strings.TrimSpace(string(p)), "\n")
 	l.text = lines[len(lines)-1]
-	l.text = l.text[:min(most, len(l.text))]
+	l.text = l.text[:min(limit, len(l.text))]
 	return len(p), nil
 }
 

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/version"
 )
 
-// serveConsole serves the console from the lab's own process, so that it can stop every
-// broker. stop is nil if no console was requested.
+// serveConsole serves the console from the lab's own process, so that it keeps running when brokers are stopped. stop
+// is nil if no console was requested.
 func serveConsole(l *Lab) (stop func(), err error) {
 	if l.o.Console == console.Off {
 		return nil, nil
@@ -26,15 +26,15 @@ func serveConsole(l *Lab) (stop func(), err error) {
 		administrator.Properties = l.o.clientProperties()
 		own.CollectAs = &administrator
 	}
-	delete(own.Properties, "sasl.mechanism") // people may use any
-	console.LetPeopleLogIn(&own)             // the properties are the administrator's
+	delete(own.Properties, "sasl.mechanism") // users may log in with any mechanism
+	console.LetPeopleLogIn(&own)             // do not share the administrator's credentials
 	if l.o.secured != nil {
 		own.Authorizer, own.Mechanisms = secure.Authorizer(), secure.Mechanisms()
 	}
 	o := console.Options{Log: l.o.Log, Now: time.Now, Lab: l, HistoryDir: l.o.Dir, Clusters: []console.ClusterOptions{own}}
 	if l.o.secured != nil {
 		if o.TLS, err = console.CertificateFile(l.o.secured.Certificate(1)); err != nil {
-			return nil, fmt.Errorf("its certificate: %w", err)
+			return nil, fmt.Errorf("failed to load the certificate: %w", err)
 		}
 	}
 	server, _, err := console.Listen(l.o.Console, o)

@@ -15,13 +15,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// request is sent by another `brolga lab` process. An empty verb only asks for the state.
+// request is sent by another `brolga lab` process. An empty verb only queries the state.
 type request struct {
 	Verb   view.LabVerb `json:"verb,omitempty"`
 	Broker int32        `json:"broker,omitempty"`
 }
 
-// reply is the response.
+// reply is the response to a request.
 type reply struct {
 	Error   string           `json:"error,omitempty"`
 	Brokers []view.LabBroker `json:"brokers"`
@@ -42,14 +42,14 @@ func listenControl(dir string, l *Lab) (*control, error) {
 	path := socketPath(dir)
 	if conn, err := net.Dial("unix", path); err == nil {
 		conn.Close()
-		return nil, fmt.Errorf("A lab is running in %s already: `brolga lab status` shows it", dir)
+		return nil, fmt.Errorf("A lab is already running in %s; see `brolga lab status`", dir)
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	listener, err := net.Listen("unix", path)
 	if err != nil {
-		return nil, fmt.Errorf("The control socket of the lab: %w", err)
+		return nil, fmt.Errorf("Failed to open the lab's control socket: %w", err)
 	}
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, errors.Join(err, listener.Close())
@@ -73,7 +73,7 @@ func (c *control) runAccept(ctx context.Context) {
 	}
 }
 
-// runConn answers one request.
+// runConn handles one request.
 func (c *control) runConn(ctx context.Context, conn net.Conn) {
 	defer c.serving.Done()
 	defer conn.Close()
@@ -83,16 +83,16 @@ func (c *control) runConn(ctx context.Context, conn net.Conn) {
 		return
 	}
 	var r request
-	answer := reply{Console: c.lab.o.Console}
+	resp := reply{Console: c.lab.o.Console}
 	if err := json.Unmarshal(line, &r); err != nil {
-		answer.Error = "That is no request to a lab"
+		resp.Error = "Malformed control request"
 	} else if r.Verb != "" {
 		if err := c.lab.Control(ctx, r.Broker, r.Verb); err != nil {
-			answer.Error = err.Error()
+			resp.Error = err.Error()
 		}
 	}
-	answer.Brokers = c.lab.Brokers()
-	_ = json.NewEncoder(conn).Encode(answer) // the client may be gone
+	resp.Brokers = c.lab.Brokers()
+	_ = json.NewEncoder(conn).Encode(resp) // the client may have disconnected
 }
 
 func (c *control) close() {
@@ -102,22 +102,22 @@ func (c *control) close() {
 	_ = os.Remove(c.path) // the listener has usually removed it already
 }
 
-// ask sends a request to the running lab in a directory.
-func ask(dir string, r request) (reply, error) {
+// send sends a request to the running lab in a directory.
+func send(dir string, r request) (reply, error) {
 	conn, err := net.Dial("unix", socketPath(dir))
 	if err != nil {
-		return reply{}, fmt.Errorf("No lab is running in %s: `brolga lab` starts one", dir)
+		return reply{}, fmt.Errorf("No lab is running in %s; start one with `brolga lab`", dir)
 	}
 	defer conn.Close()
 	if err := json.NewEncoder(conn).Encode(r); err != nil {
 		return reply{}, err
 	}
-	var answer reply
-	if err := json.NewDecoder(conn).Decode(&answer); err != nil {
-		return reply{}, errors.New("The lab went away before it answered")
+	var resp reply
+	if err := json.NewDecoder(conn).Decode(&resp); err != nil {
+		return reply{}, errors.New("The lab closed the connection without responding")
 	}
-	if answer.Error != "" {
-		return answer, errors.New(answer.Error)
+	if resp.Error != "" {
+		return resp, errors.New(resp.Error)
 	}
-	return answer, nil
+	return resp, nil
 }

@@ -1,16 +1,18 @@
-// Package lab is `brolga lab`: a cluster of several nodes on one machine, started with one
-// command, to learn with and to break. Each broker is a process with its own configuration
-// file, data directory and log.
+// Package lab implements `brolga lab`, which starts a multi-node cluster on one machine for learning and for
+// experimenting with failures. Each broker is a process with its own configuration file, data directory and log.
 //
-// Invariants. A broker has one process at a time: it is started again only after the previous
-// one has ended. Only processes that this lab has started are signalled. When the lab ends,
-// its brokers end too: it stops them in order or, if the lab was killed, the kernel ends them
-// (on Linux).
+// The package does not speak the Kafka protocol: a broker is ready when it logs its startup message. The console runs
+// in the lab's own process, so that it keeps working when brokers are stopped.
 //
-// Concurrency. Each broker has a mutex for its state, and one caller at a time changes its
-// process. There is one goroutine that waits for each process, one that copies its output, and
-// one for each connection to the control socket.
+// # Invariants
 //
-// It does not know Kafka: a broker is ready when its log says so. The console runs in the
-// lab's own process, so that it works whichever brokers are stopped.
+// A broker has at most one process, and is restarted only after the previous process has exited. Only processes that
+// this lab started are signaled. Brokers do not outlive the lab: it stops them gracefully, and on Linux the kernel
+// terminates them if the lab is killed.
+//
+// # Concurrency
+//
+// Each broker has a mutex for its state and another that serializes operations on its process. Each process has one
+// goroutine that waits for it and one that reads its output. Each connection to the control socket has its own
+// goroutine.
 package lab

@@ -78,14 +78,14 @@ func (l *Lab) prepare() error {
 		}
 		format := exec.Command(l.o.Program, "kafka-storage", "format", "--cluster-id", id, "--config", file, "--ignore-formatted")
 		if out, err := format.CombinedOutput(); err != nil {
-			return fmt.Errorf("The directory of broker %d cannot be formatted: %s", b.id, out)
+			return fmt.Errorf("Failed to format the data directory of broker %d: %s", b.id, out)
 		}
 	}
 	return l.checkPorts()
 }
 
-// freePorts returns ports of localhost that nobody uses, for the metrics that the console reads. If
-// somebody takes one before the broker does, the broker works without metrics.
+// freePorts returns n unused local ports for the brokers' metrics listeners. If another process takes one first, that
+// broker runs without metrics.
 func freePorts(n int) ([]int, error) {
 	ports := make([]int, n)
 	for i := range ports {
@@ -93,7 +93,7 @@ func freePorts(n int) ([]int, error) {
 		if err != nil {
 			return nil, err
 		}
-		defer listener.Close() // not before all are found, so that they differ
+		defer listener.Close() // keep it open until all are found, so that the ports are distinct
 		ports[i] = listener.Addr().(*net.TCPAddr).Port
 	}
 	return ports, nil
@@ -105,7 +105,7 @@ func (l *Lab) checkPorts() error {
 		for _, port := range []int{l.o.Port + i, l.o.ControllerPort + i} {
 			listener, err := net.Listen("tcp", fmt.Sprintf("localhost:%d", port))
 			if err != nil {
-				return fmt.Errorf("Port %d is taken: stop what listens there, or choose others with --port and --controller-port", port)
+				return fmt.Errorf("Port %d is already in use; free it, or choose other ports with --port and --controller-port", port)
 			}
 			listener.Close()
 		}
@@ -155,16 +155,16 @@ func (l *Lab) Brokers() []view.LabBroker {
 	return all
 }
 
-// Control starts, stops or freezes a broker, and returns when that is done. A broker that has to wait
-// for others is left starting.
+// Control starts, stops, pauses or resumes a broker, and waits for the result. If a started broker cannot form a quorum
+// yet, Control returns while it is still starting.
 func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	if id < 1 || int(id) > len(l.brokers) {
-		return fmt.Errorf("This lab has brokers 1 to %d, and no broker %d", len(l.brokers), id)
+		return fmt.Errorf("This lab has brokers 1 to %d; there is no broker %d", len(l.brokers), id)
 	}
 	b := l.brokers[id-1]
 	switch verb {
 	case view.LabStart:
-		if !l.electsWith(id) {
+		if !l.hasQuorumWith(id) {
 			return b.begin()
 		}
 		return b.start(ctx)
@@ -177,11 +177,11 @@ func (l *Lab) Control(ctx context.Context, id int32, verb view.LabVerb) error {
 	case view.LabResume:
 		return b.freeze(view.LabPaused, view.LabRunning, syscall.SIGCONT)
 	}
-	return fmt.Errorf("A broker cannot be told to %s", verb)
+	return fmt.Errorf("Unknown broker command: %s", verb)
 }
 
-// electsWith reports whether enough controllers run to elect a leader once this broker runs too.
-func (l *Lab) electsWith(id int32) bool {
+// hasQuorumWith reports whether a majority of the controllers is running once the given broker has started.
+func (l *Lab) hasQuorumWith(id int32) bool {
 	running := 0
 	for _, b := range l.brokers[:l.o.voters()] {
 		if s := b.view().State; b.id == id || s == view.LabRunning || s == view.LabStarting {
@@ -191,7 +191,7 @@ func (l *Lab) electsWith(id int32) bool {
 	return running > l.o.voters()/2
 }
 
-// Command returns the command line that does the same as Control.
+// Command returns the command line that is equivalent to Control.
 func (l *Lab) Command(id int32, verb view.LabVerb) string {
 	return fmt.Sprintf("brolga lab %s %d", verb, id)
 }

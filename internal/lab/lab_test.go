@@ -69,11 +69,11 @@ func portsInARow(t *testing.T, n int) int {
 	return 0
 }
 
-// testLab opens a lab with three fake brokers. said contains its output.
+// testLab opens a lab with three fake brokers. The returned function returns its output.
 func testLab(t *testing.T) (*Lab, func() string) {
 	t.Helper()
 	var mu sync.Mutex
-	var said bytes.Buffer
+	var output bytes.Buffer
 	o := defaults()
 	o.Dir, o.Program, o.Console = t.TempDir(), os.Args[0], "none"
 	o.Port = portsInARow(t, 6)
@@ -81,7 +81,7 @@ func testLab(t *testing.T) (*Lab, func() string) {
 	l, err := Open(o, func(id int32, what string) {
 		mu.Lock()
 		defer mu.Unlock()
-		fmt.Fprintf(&said, "%d %s\n", id, what)
+		fmt.Fprintf(&output, "%d %s\n", id, what)
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func testLab(t *testing.T) (*Lab, func() string) {
 	return l, func() string {
 		mu.Lock()
 		defer mu.Unlock()
-		return said.String()
+		return output.String()
 	}
 }
 
@@ -107,7 +107,7 @@ func states(l *Lab) string {
 }
 
 func TestBrokersAreStoppedKilledFrozenAndStarted(t *testing.T) {
-	l, said := testLab(t)
+	l, output := testLab(t)
 	ctx := context.Background()
 	if err := l.StartAll(ctx); err != nil {
 		t.Fatal(err)
@@ -133,13 +133,13 @@ func TestBrokersAreStoppedKilledFrozenAndStarted(t *testing.T) {
 			t.Fatalf("after %s %d: %s, want %s", step.verb, step.id, got, step.want)
 		}
 	}
-	if !strings.Contains(said(), "2 has stopped") {
-		t.Errorf("said %q", said())
+	if !strings.Contains(output(), "2 stopped") {
+		t.Errorf("said %q", output())
 	}
 }
 
-// TestFirstOfStoppedBrokers: a broker that has no quorum alone is left starting. Nobody waits for it.
-func TestFirstOfStoppedBrokers(t *testing.T) {
+// TestStartWithoutQuorumDoesNotWait verifies that starting a broker that cannot form a quorum returns without waiting.
+func TestStartWithoutQuorumDoesNotWait(t *testing.T) {
 	l, _ := testLab(t)
 	if err := os.WriteFile(filepath.Join(l.o.brokerDir(1), "waits"), nil, 0o644); err != nil {
 		t.Fatal(err)
@@ -154,7 +154,7 @@ func TestFirstOfStoppedBrokers(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeDoneIsSaid(t *testing.T) {
+func TestInvalidCommandsAreRejected(t *testing.T) {
 	l, _ := testLab(t)
 	ctx := context.Background()
 	for _, c := range []struct {
@@ -164,9 +164,9 @@ func TestWhatCannotBeDoneIsSaid(t *testing.T) {
 	}{
 		{view.LabStop, 1, "Broker 1 is not running"},
 		{view.LabPause, 1, "Broker 1 is stopped, not running"},
-		{view.LabStart, 4, "This lab has brokers 1 to 3, and no broker 4"},
-		{view.LabStart, 0, "This lab has brokers 1 to 3, and no broker 0"},
-		{"dance", 1, "A broker cannot be told to dance"},
+		{view.LabStart, 4, "This lab has brokers 1 to 3; there is no broker 4"},
+		{view.LabStart, 0, "This lab has brokers 1 to 3; there is no broker 0"},
+		{"dance", 1, "Unknown broker command: dance"},
 	} {
 		if err := l.Control(ctx, c.id, c.verb); err == nil || err.Error() != c.want {
 			t.Errorf("%s %d: %v, want %s", c.verb, c.id, err, c.want)
@@ -174,18 +174,18 @@ func TestWhatCannotBeDoneIsSaid(t *testing.T) {
 	}
 }
 
-func TestABrokerThatEndsAtOnceSaysWhy(t *testing.T) {
+func TestEarlyExitReportsCause(t *testing.T) {
 	l, _ := testLab(t)
 	if err := os.WriteFile(filepath.Join(l.o.brokerDir(2), "broken"), []byte("The disk is full\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	err := l.StartAll(context.Background())
-	if err == nil || !strings.Contains(err.Error(), "Broker 2 has ended: The disk is full") {
+	if err == nil || !strings.Contains(err.Error(), "Broker 2 exited: The disk is full") {
 		t.Fatal(err)
 	}
 }
 
-func TestTheControlSocket(t *testing.T) {
+func TestControlSocket(t *testing.T) {
 	l, _ := testLab(t)
 	if err := l.StartAll(context.Background()); err != nil {
 		t.Fatal(err)
@@ -194,11 +194,11 @@ func TestTheControlSocket(t *testing.T) {
 	if err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatalf("%v %v", info, err)
 	}
-	answer, err := ask(l.o.Dir, request{Verb: view.LabKill, Broker: 3})
-	if err != nil || answer.Brokers[2].State != view.LabStopped {
-		t.Fatalf("%+v %v", answer, err)
+	resp, err := send(l.o.Dir, request{Verb: view.LabKill, Broker: 3})
+	if err != nil || resp.Brokers[2].State != view.LabStopped {
+		t.Fatalf("%+v %v", resp, err)
 	}
-	if _, err := ask(l.o.Dir, request{Verb: view.LabKill, Broker: 3}); err == nil || err.Error() != "Broker 3 is not running" {
+	if _, err := send(l.o.Dir, request{Verb: view.LabKill, Broker: 3}); err == nil || err.Error() != "Broker 3 is not running" {
 		t.Fatal(err)
 	}
 	if _, err := Open(l.o, nil); err == nil || !strings.Contains(err.Error(), "running in") {
@@ -218,7 +218,7 @@ func TestNoLabIsRunning(t *testing.T) {
 	}
 }
 
-func TestATakenPortIsTold(t *testing.T) {
+func TestPortInUseIsReported(t *testing.T) {
 	taken, err := net.Listen("tcp", "localhost:0")
 	if err != nil {
 		t.Fatal(err)
@@ -226,12 +226,12 @@ func TestATakenPortIsTold(t *testing.T) {
 	defer taken.Close()
 	o := defaults()
 	o.Dir, o.Program, o.Brokers, o.Port = t.TempDir(), os.Args[0], 1, taken.Addr().(*net.TCPAddr).Port
-	if _, err := Open(o, nil); err == nil || !strings.Contains(err.Error(), "is taken") {
+	if _, err := Open(o, nil); err == nil || !strings.Contains(err.Error(), "is already in use") {
 		t.Fatal(err)
 	}
 }
 
-func TestTheFileOfABroker(t *testing.T) {
+func TestBrokerProperties(t *testing.T) {
 	o := defaults()
 	o.Dir, o.Brokers = "/lab", 4
 	got := string(o.properties(2))
@@ -264,8 +264,9 @@ func TestOptionsAreChecked(t *testing.T) {
 	}
 }
 
-// A secured lab has no plain listener, and its files are accepted by a server.
-func TestTheFileOfASecuredBroker(t *testing.T) {
+// TestSecuredBrokerProperties verifies that a secured lab has no plaintext listener and that the server accepts its
+// files.
+func TestSecuredBrokerProperties(t *testing.T) {
 	o := defaults()
 	o.Dir = t.TempDir()
 	var err error

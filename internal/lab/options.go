@@ -26,35 +26,35 @@ const maxBrokers = 15
 type Options struct {
 	// Dir contains <id>/server.properties, <id>/data, <id>/server.log and the control socket.
 	Dir string
-	// Brokers is the number of brokers, 1 to 15; their ids count from 1.
+	// Brokers is the number of brokers, 1 to 15; their IDs start at 1.
 	Brokers int
-	// Port is the port of the first broker; the others follow.
+	// Port is the port of the first broker; the others use consecutive ports.
 	Port int
-	// ControllerPort is the port of the first controller; the others follow.
+	// ControllerPort is the port of the first controller; the others use consecutive ports.
 	ControllerPort int
 	// Console is the console's address, http://host:port, or none.
 	Console string
-	// Secure gives the lab certificates, logins and rights.
+	// Secure enables TLS, authentication and authorization.
 	Secure bool
 	// Program is the binary that is started as `Program server …`.
 	Program string
 	Log     *slog.Logger
 
 	secured      *secure.Directory // nil without Secure
-	metricsPorts []int             // of the brokers; chosen at each start
+	metricsPorts []int             // one per broker; chosen at each start
 }
 
 func defaults() Options {
 	return Options{Dir: defaultDir, Brokers: defaultBrokers, Port: defaultPort, ControllerPort: defaultControllerPort, Console: defaultConsole}
 }
 
-// check returns an error, one sentence, for invalid options.
+// check validates the options and creates the lab's directory.
 func (o *Options) check() error {
 	switch {
 	case o.Brokers < 1 || o.Brokers > maxBrokers:
-		return fmt.Errorf("A lab has 1 to %d brokers, not %d", maxBrokers, o.Brokers)
+		return fmt.Errorf("The number of brokers must be from 1 to %d, not %d", maxBrokers, o.Brokers)
 	case o.Port < 1 || o.Port+o.Brokers > 1<<16 || o.ControllerPort < 1 || o.ControllerPort+o.Brokers > 1<<16:
-		return errors.New("The ports of a lab lie between 1 and 65535")
+		return errors.New("Ports must be in the range 1 to 65535")
 	}
 	abs, err := filepath.Abs(o.Dir)
 	if err != nil {
@@ -64,14 +64,14 @@ func (o *Options) check() error {
 	return os.MkdirAll(abs, 0o755)
 }
 
-// voters returns how many brokers are controllers too: with three, one can fail, and more
-// would only cost.
+// voters returns the number of brokers that are also controllers. Three tolerate one failure, which is enough for a
+// lab.
 func (o *Options) voters() int {
-	const most = 3
-	if o.Brokers < most {
+	const limit = 3
+	if o.Brokers < limit {
 		return 1
 	}
-	return most
+	return limit
 }
 
 func (o *Options) brokerDir(id int32) string {

@@ -12,13 +12,13 @@ import (
 	"strings"
 )
 
-// properties returns the properties file of a broker, with Kafka's own keys, so that it can be
-// read, changed and used without the lab.
+// properties returns the properties file of a broker. It uses standard keys, so that it can be read, changed and used
+// without the lab.
 func (o *Options) properties(id int32) []byte {
 	port, controllerPort := o.Port+int(id)-1, o.ControllerPort+int(id)-1
 	isVoter := int(id) <= o.voters()
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# Broker %d of a lab of %d; written anew at each start of the lab.\n", id, o.Brokers)
+	fmt.Fprintf(&b, "# Broker %d of a lab of %d; regenerated each time the lab starts.\n", id, o.Brokers)
 	line := func(key, format string, args ...any) { fmt.Fprintf(&b, key+"="+format+"\n", args...) }
 	clients, protocols := "PLAINTEXT", "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"
 	if o.secured != nil {
@@ -57,25 +57,26 @@ func (o *Options) properties(id int32) []byte {
 }
 
 // checkBrokerCount compares the number of brokers with that of the previous lab in the directory. It is an error if the
-// controllers would change, because a configuration cannot change a quorum.
+// controllers would change, because the quorum cannot be changed through the configuration.
 func (o *Options) checkBrokerCount() error {
 	b, err := os.ReadFile(filepath.Join(o.brokerDir(1), "server.properties"))
 	if err != nil {
-		return nil // a new lab; any other problem shows when the file is written
+		return nil // a new lab; other errors surface when the file is written
 	}
 	var previous Options
 	if _, err := fmt.Sscanf(string(b), "# Broker 1 of a lab of %d;", &previous.Brokers); err != nil || previous.Brokers == o.Brokers {
 		return nil
 	}
 	if _, err := os.Stat(filepath.Join(o.brokerDir(1), "data", "__cluster_metadata-0")); err != nil {
-		return nil // it never ran
+		return nil // the lab was never started
 	}
 	if previous.voters() != o.voters() {
-		return fmt.Errorf("%s holds a lab of %d broker(s) with %d controller(s), and a lab of %d has %d. The controllers of a cluster cannot be "+
-			"changed by its configuration. Continue with --brokers %[2]d, start a second lab with --dir, or delete the directory to start over",
+		return fmt.Errorf("%s contains a lab of %d broker(s) with %d controller(s), but a lab of %d needs %d. The controllers of an "+
+			"existing cluster cannot be changed through its configuration. Continue with --brokers %[2]d, start a second lab with --dir, "+
+			"or delete the directory to start over",
 			o.Dir, previous.Brokers, previous.voters(), o.Brokers, o.voters())
 	}
-	o.Log.Info("The number of brokers has changed. Existing partitions stay on their brokers: move them with kafka-reassign-partitions",
+	o.Log.Info("The number of brokers has changed. Existing partitions stay on their brokers; move them with kafka-reassign-partitions",
 		"was", previous.Brokers, "now", o.Brokers)
 	return nil
 }

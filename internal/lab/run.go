@@ -25,30 +25,33 @@ func Run(args []string, stdout, stderr io.Writer) int {
 	o := defaults()
 	root := &cobra.Command{
 		Use:   "lab",
-		Short: "A cluster of several brokers on this machine, to learn with and to break",
-		Long: `Starts a cluster of several brokers on this machine, each a process of its own,
-and the web console. It runs until Ctrl-C; the data stays for the next time.
-From a second terminal its brokers can be stopped, killed, frozen and started.`,
+		Short: "Run a local multi-broker cluster for learning and failure testing",
+		Long: `Starts a cluster on this machine, with one process per broker, and the web console.
+It runs until you press Ctrl-C, and keeps its data for the next run.
+You can stop, kill, pause and start brokers from a second terminal.`,
 		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 		RunE: func(*cobra.Command, []string) error { return runLab(o, stdout) },
 	}
-	root.PersistentFlags().StringVar(&o.Dir, "dir", o.Dir, "directory of the lab")
-	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "how many brokers")
+	root.PersistentFlags().StringVar(&o.Dir, "dir", o.Dir, "directory for the lab's configuration and data")
+	root.Flags().IntVar(&o.Brokers, "brokers", o.Brokers, "number of brokers")
 	root.Flags().IntVar(&o.Port, "port", o.Port, "port of the first broker")
 	root.Flags().IntVar(&o.ControllerPort, "controller-port", o.ControllerPort, "port of the first controller")
 	root.Flags().StringVar(&o.Console, "console", o.Console, "address of the web console, or none")
-	root.Flags().BoolVar(&o.Secure, "secure", false, "with encryption, logins and rights; client files are in the lab's directory")
+	root.Flags().BoolVar(&o.Secure, "secure", false, "enable TLS, authentication and ACLs; client files are written to the lab's "+
+		"directory")
 	for _, v := range []struct {
 		verb view.LabVerb
 		does string
 	}{
-		{view.LabStop, "Stop a broker in order (SIGTERM)"}, {view.LabKill, "Kill a broker (SIGKILL)"}, {view.LabStart, "Start a broker again"},
-		{view.LabPause, "Freeze a broker (SIGSTOP)"}, {view.LabResume, "Let a frozen broker go on (SIGCONT)"},
+		{view.LabStop, "Stop a broker gracefully " +
+			"(SIGTERM)"}, {view.LabKill, "Kill a broker (SIGKILL)"}, {view.LabStart, "Start a stopped " +
+			"broker"},
+		{view.LabPause, "Pause a broker (SIGSTOP)"}, {view.LabResume, "Resume a paused broker (SIGCONT)"},
 	} {
 		root.AddCommand(&cobra.Command{Use: string(v.verb) + " BROKER", Short: v.does, Args: cobra.ExactArgs(1),
 			RunE: func(_ *cobra.Command, args []string) error { return sendVerb(o.Dir, v.verb, args[0], stdout) }})
 	}
-	root.AddCommand(&cobra.Command{Use: "status", Short: "Show the brokers", Args: cobra.NoArgs,
+	root.AddCommand(&cobra.Command{Use: "status", Short: "Show the state of the brokers", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error { return sendVerb(o.Dir, "", "0", stdout) }})
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetArgs(args)
@@ -65,17 +68,17 @@ From a second terminal its brokers can be stopped, killed, frozen and started.`,
 func sendVerb(dir string, verb view.LabVerb, broker string, stdout io.Writer) error {
 	id, err := strconv.ParseInt(broker, 10, 32)
 	if err != nil {
-		return fmt.Errorf("%s is no broker: brokers of a lab are 1, 2, 3, …", broker)
+		return fmt.Errorf("Invalid broker ID %s: expected a number such as 1, 2 or 3", broker)
 	}
 	dir, err = filepath.Abs(dir)
 	if err != nil {
 		return err
 	}
-	answer, err := ask(dir, request{Verb: verb, Broker: int32(id)})
+	resp, err := send(dir, request{Verb: verb, Broker: int32(id)})
 	if err != nil {
 		return err
 	}
-	printStatus(stdout, answer.Brokers)
+	printStatus(stdout, resp.Brokers)
 	return nil
 }
 
@@ -90,9 +93,9 @@ func printStatus(w io.Writer, brokers []view.LabBroker) {
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", b.ID, b.State, b.Address, pid)
 	}
-	_ = table.Flush() // the terminal may be gone
+	_ = table.Flush() // the terminal may be closed
 	if slices.ContainsFunc(brokers, func(b view.LabBroker) bool { return b.State == view.LabStarting }) {
-		fmt.Fprintln(w, "A broker that is starting may wait for others: more than half of them must run.")
+		fmt.Fprintln(w, "A starting broker waits until a majority of the controllers is running.")
 	}
 }
 
@@ -107,10 +110,10 @@ func runLab(o Options, stdout io.Writer) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	defer signal.Stop(signals)
-	say := func(broker int32, what string) {
+	notify := func(broker int32, what string) {
 		fmt.Fprintf(stdout, "%s  broker %d %s\n", time.Now().Format(time.TimeOnly), broker, what)
 	}
-	l, err := Open(o, say)
+	l, err := Open(o, notify)
 	if err != nil {
 		return err
 	}
@@ -131,9 +134,9 @@ func runLab(o Options, stdout io.Writer) error {
 	}
 	page, err := serveConsole(l)
 	if err != nil {
-		fmt.Fprintln(stdout, "The console is not served:", err)
+		fmt.Fprintln(stdout, "Failed to start the console:", err)
 	}
-	greet(stdout, l, page != nil)
+	printWelcome(stdout, l, page != nil)
 	<-signals
 	fmt.Fprintln(stdout, "\nStopping the brokers …")
 	if page != nil {
@@ -142,8 +145,8 @@ func runLab(o Options, stdout io.Writer) error {
 	return l.Close()
 }
 
-// greet prints what runs and what to try.
-func greet(w io.Writer, l *Lab, console bool) {
+// printWelcome prints the lab's endpoints and some commands to try.
+func printWelcome(w io.Writer, l *Lab, console bool) {
 	fmt.Fprintln(w)
 	printStatus(w, l.Brokers())
 	fmt.Fprintf(w, "\nBootstrap servers   %s\n", strings.Join(l.o.bootstrap(), ","))
@@ -151,7 +154,7 @@ func greet(w io.Writer, l *Lab, console bool) {
 		fmt.Fprintf(w, "Web console         %s\n", l.o.Console)
 	}
 	if console && l.o.secured != nil {
-		fmt.Fprintf(w, "                    as %s, with the password in client.properties below\n", secure.AdminUser)
+		fmt.Fprintf(w, "                    log in as %s with the password from client.properties below\n", secure.AdminUser)
 	}
 	at := l.o.bootstrap()[0]
 	if l.o.secured != nil {
@@ -163,7 +166,7 @@ func greet(w io.Writer, l *Lab, console bool) {
 Try in a second terminal:
   brolga topics --bootstrap-server %[1]s --create --topic testreplicated --partitions 2 --replication-factor %[2]d
   brolga topics --bootstrap-server %[1]s --describe --topic testreplicated
-  brolga lab stop 2        and describe it again; then: brolga lab start 2
-Ctrl-C stops everything; the data stays in %[3]s
+  brolga lab stop 2        # describe the topic again, then run: brolga lab start 2
+Ctrl-C stops everything; the data is kept in %[3]s
 `, at, min(3, l.o.Brokers), l.o.Dir)
 }

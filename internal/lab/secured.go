@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/secure"
 )
 
-// secure creates what a secured lab needs, and renews its certificates.
+// secure creates the certificates and credentials of a secured lab, or renews its certificates.
 func (o *Options) secure() (*secure.Directory, error) {
 	var ports []int
 	for i := range o.Brokers {
@@ -19,8 +19,7 @@ func (o *Options) secure() (*secure.Directory, error) {
 	return secure.Make(secure.Options{Dir: filepath.Join(o.Dir, "secure"), Hosts: []string{"localhost"}, Ports: ports, Now: time.Now()})
 }
 
-// writeProperties writes a broker's file. Only the owner may read it, as there may be logins in
-// it.
+// writeProperties writes a broker's file. Only the owner may read it, because it may contain passwords.
 func (o *Options) writeProperties(file string, id int32) error {
 	const mode = 0o600
 	if err := os.Chmod(file, mode); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -29,7 +28,7 @@ func (o *Options) writeProperties(file string, id int32) error {
 	return os.WriteFile(file, o.properties(id), mode)
 }
 
-// clientProperties returns how the console connects, or nil without security.
+// clientProperties returns the console's client settings, or nil if the lab is not secured.
 func (o *Options) clientProperties() map[string]string {
 	if o.secured == nil {
 		return nil

@@ -5,9 +5,8 @@ import (
 	"runtime"
 )
 
-// spawner starts processes from one thread that lives as long as the lab. On Linux the kernel
-// ends a child when the thread that started it ends, so that brokers do not outlive a killed
-// lab.
+// spawner starts processes from one thread that lives as long as the lab. On Linux the kernel signals a child when the
+// thread that started it exits, so that brokers do not outlive a killed lab.
 type spawner struct {
 	requests chan spawnRequest
 	done     chan struct{}
@@ -26,7 +25,7 @@ func newSpawner() *spawner {
 
 func (s *spawner) run() {
 	defer close(s.done)
-	runtime.LockOSThread() // never unlocked: the thread ends with this goroutine
+	runtime.LockOSThread() // never unlocked, so the thread exits with this goroutine
 	for r := range s.requests {
 		endWithParent(r.cmd)
 		r.result <- r.cmd.Start()

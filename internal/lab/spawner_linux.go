@@ -5,9 +5,8 @@ import (
 	"syscall"
 )
 
-// endWithParent makes the kernel end the process together with the thread that starts it. It
-// also makes sure that Ctrl-C at the terminal reaches only the lab, which stops its brokers
-// itself.
+// endWithParent makes the kernel terminate the process when the thread that started it exits. It also ensures that
+// Ctrl-C reaches only the lab, which stops its brokers itself.
 func endWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM, Setpgid: true}
 }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// endWithParent makes sure that Ctrl-C at the terminal reaches only the lab. These kernels
-// cannot end a process with its parent.
+// endWithParent ensures that Ctrl-C reaches only the lab. These systems cannot terminate a process when its parent
+// exits.
 func endWithParent(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }

@@ -10,35 +10,35 @@ import (
 )
 
 const (
-	// auditQueue limits the events that wait for the disk. Others are counted and lost, for no client
-	// waits for this file.
+	// auditQueue is the maximum number of events waiting to be written. Further events are dropped and counted, so that
+	// clients never wait for this file.
 	auditQueue = 10_000
-	// auditBatch is about how many bytes are written at once.
+	// auditBatch is the approximate number of bytes per write.
 	auditBatch = 64 << 10
-	// auditLook is how often the file is looked for, in case it was renamed.
-	auditLook = time.Second
+	// auditCheckInterval is the interval between checks whether the file was rotated.
+	auditCheckInterval = time.Second
 )
 
-// AuditFile writes logins, refusals and changes to audit.log.file, a line of JSON each. nil is for
-// nodes without one.
+// AuditFile writes authentications, denials and changes to audit.log.file as JSON lines. A nil *AuditFile is valid and
+// stands for a node without an audit file.
 type AuditFile struct {
 	path    string
-	log     *slog.Logger // of the server, which is told if the file cannot be written
+	log     *slog.Logger // the server log, for reporting write errors
 	events  *slog.Logger
 	repeats *repeats
 
-	file   *os.File
-	looked time.Time
-	queue  chan []byte
-	lost   atomic.Int64
-	stop   chan struct{}
-	done   sync.WaitGroup
+	file      *os.File
+	lastCheck time.Time
+	queue     chan []byte
+	lost      atomic.Int64
+	stop      chan struct{}
+	done      sync.WaitGroup
 }
 
 // OpenAuditFile opens or creates the file at path for appending. Every event carries the node id.
 // Later write errors are reported to log.
 func OpenAuditFile(path string, node int32, log *slog.Logger) (*AuditFile, error) {
-	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), looked: time.Now()}
+	f := &AuditFile{path: path, log: log, queue: make(chan []byte, auditQueue), stop: make(chan struct{}), lastCheck: time.Now()}
 	if err := f.open(); err != nil {
 		return nil, err
 	}
@@ -66,20 +66,20 @@ func (f *AuditFile) Logger() *slog.Logger {
 	return f.events
 }
 
-// open opens the file. Only its owner may read who is refused what.
+// open opens the file. It is readable only by its owner, because it reveals principals and their denied requests.
 func (f *AuditFile) open() error {
 	file, err := os.OpenFile(f.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
 	if f.file != nil {
-		_ = f.file.Close() // everything is written
+		_ = f.file.Close() // writes are unbuffered, so nothing is lost
 	}
 	f.file = file
 	return nil
 }
 
-// Write queues a line, and never waits.
+// Write queues a line without blocking.
 func (f *AuditFile) Write(line []byte) (int, error) {
 	select {
 	case f.queue <- bytes.Clone(line):
@@ -89,7 +89,7 @@ func (f *AuditFile) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// run writes what is queued until close.
+// run writes queued lines until Close.
 func (f *AuditFile) run() {
 	for {
 		select {
@@ -104,20 +104,20 @@ func (f *AuditFile) run() {
 	}
 }
 
-// write writes a line together with those that wait behind it.
+// write writes a line together with any lines queued behind it.
 func (f *AuditFile) write(batch []byte) {
 	count := int64(1)
 	for len(f.queue) > 0 && len(batch) < auditBatch {
 		batch = append(batch, <-f.queue...)
 		count++
 	}
-	if now := time.Now(); now.Sub(f.looked) >= auditLook {
-		f.looked = now
-		f.follow()
+	if now := time.Now(); now.Sub(f.lastCheck) >= auditCheckInterval {
+		f.lastCheck = now
+		f.reopenIfRotated()
 	}
 	_, err := f.file.Write(batch)
 	if err != nil {
-		f.log.Warn("Events are missing in the audit file: it cannot be written", "file", f.path, "err", err)
+		f.log.Warn("Failed to write to the audit file; events were dropped", "file", f.path, "err", err)
 		f.lost.Add(count)
 		return
 	}
@@ -126,8 +126,8 @@ func (f *AuditFile) write(batch []byte) {
 	}
 }
 
-// follow opens the file anew if it was renamed or deleted, as programs do that keep logs short.
-func (f *AuditFile) follow() {
+// reopenIfRotated reopens the file if it was renamed or deleted, for example by log rotation.
+func (f *AuditFile) reopenIfRotated() {
 	at, err := os.Stat(f.path)
 	if err == nil {
 		if open, err := f.file.Stat(); err == nil && os.SameFile(at, open) {
@@ -135,7 +135,7 @@ func (f *AuditFile) follow() {
 		}
 	}
 	if err := f.open(); err != nil {
-		f.log.Warn("The audit file was renamed, and cannot be made again: events go to the old one", "file", f.path, "err", err)
+		f.log.Warn("Failed to reopen the rotated audit file; still writing to the old file", "file", f.path, "err", err)
 	}
 }
 
@@ -147,5 +147,5 @@ func (f *AuditFile) Close() {
 	f.repeats.end()
 	close(f.stop)
 	f.done.Wait()
-	_ = f.file.Close() // its errors would have been those of the writes
+	_ = f.file.Close() // write errors have already been reported
 }

@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// TestAuditFileIsFull: events that nobody can write in time are counted, and nobody waits for them.
-// A file that was renamed is followed by a new one.
+// TestAuditFileIsFull verifies that events are dropped and counted instead of blocking when the queue is full, and that
+// a renamed file is replaced by a new one.
 func TestAuditFileIsFull(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.json")
 	f, err := OpenAuditFile(path, 1, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	close(f.stop) // as if the disk was hanging
+	close(f.stop) // simulate a hung disk
 	f.done.Wait()
 	for i := range auditQueue + 3 {
 		f.events.Info("login", "principal", i)
@@ -28,7 +28,7 @@ func TestAuditFileIsFull(t *testing.T) {
 	if err := os.Rename(path, path+".1"); err != nil {
 		t.Fatal(err)
 	}
-	f.looked = time.Time{}
+	f.lastCheck = time.Time{}
 	for len(f.queue) > 0 {
 		f.write(<-f.queue)
 	}

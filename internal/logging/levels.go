@@ -10,8 +10,7 @@ import (
 // Root is the logger whose level applies to all loggers without a level of their own.
 const Root = "root"
 
-// Logger names: those of Kafka's classes with the same task, so that people can use the names
-// they know.
+// Logger names match the corresponding Kafka classes, so that operators can use the names they know.
 const (
 	API        = "kafka.server.KafkaApis"
 	Server     = "kafka.network.SocketServer"
@@ -40,17 +39,16 @@ func levelName(l slog.Level) string {
 	return l.String()
 }
 
-// Levels holds the loggers of this process and their levels, which can be changed at run time
-// (BROKER_LOGGER configs, KIP-412). Changes are lost when the process ends. It implements
-// api.Loggers.
+// Levels holds the loggers of this process and their levels, which can be changed at run time (BROKER_LOGGER configs,
+// KIP-412). Changes are lost when the process exits. It implements api.Loggers.
 type Levels struct {
-	mu      sync.Mutex
-	own     map[string]slog.Level     // explicitly set levels; always includes root
-	inForce map[string]*slog.LevelVar // the current level of every logger
+	mu        sync.Mutex
+	own       map[string]slog.Level     // explicitly set levels; always includes root
+	effective map[string]*slog.LevelVar // the current level of every logger
 }
 
 func newLevels(root slog.Level) *Levels {
-	l := &Levels{own: map[string]slog.Level{Root: root}, inForce: map[string]*slog.LevelVar{}}
+	l := &Levels{own: map[string]slog.Level{Root: root}, effective: map[string]*slog.LevelVar{}}
 	for _, name := range []string{Root, defaultLogger, API, Server, Replica,
 		Controller, Group, Txn, Share, Quorum, Logs, Authorizer} {
 		l.level(name)
@@ -62,11 +60,11 @@ func newLevels(root slog.Level) *Levels {
 func (l *Levels) level(name string) *slog.LevelVar {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	v := l.inForce[name]
+	v := l.effective[name]
 	if v == nil {
 		v = new(slog.LevelVar)
 		v.Set(l.resolveLocked(name))
-		l.inForce[name] = v
+		l.effective[name] = v
 	}
 	return v
 }
@@ -86,7 +84,7 @@ func (l *Levels) resolveLocked(name string) slog.Level {
 }
 
 func (l *Levels) applyLocked() {
-	for name, v := range l.inForce {
+	for name, v := range l.effective {
 		v.Set(l.resolveLocked(name))
 	}
 }
@@ -95,8 +93,8 @@ func (l *Levels) applyLocked() {
 func (l *Levels) Levels() map[string]string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	levels := make(map[string]string, len(l.inForce))
-	for name, v := range l.inForce {
+	levels := make(map[string]string, len(l.effective))
+	for name, v := range l.effective {
 		levels[name] = levelName(v.Level())
 	}
 	return levels
@@ -106,7 +104,7 @@ func (l *Levels) Levels() map[string]string {
 func (l *Levels) Set(name, level string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if v, ok := logLevels[level]; ok && l.inForce[name] != nil {
+	if v, ok := logLevels[level]; ok && l.effective[name] != nil {
 		l.own[name] = v
 		l.applyLocked()
 	}

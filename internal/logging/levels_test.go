@@ -48,9 +48,8 @@ func TestLoggerLevelsAreInherited(t *testing.T) {
 	}
 }
 
-// TestLevelsAtTheStart: loggers start with the configured levels, or with that of the root
-// logger.
-func TestLevelsAtTheStart(t *testing.T) {
+// TestInitialLevels verifies that loggers start with the configured levels, or with that of the root logger.
+func TestInitialLevels(t *testing.T) {
 	all := newLevels(slog.LevelInfo)
 	all.start(map[string]string{"root": "ERROR", "kafka": "INFO", Controller: "TRACE", "state.change.logger": "WARN"})
 	got := all.Levels()

@@ -13,7 +13,8 @@ type Options struct {
 	Levels map[string]string
 }
 
-// New returns a logger that writes to w. Each line is one call of w.Write, and the calls do not overlap.
+// New returns a logger that writes to w. Each line is written with a single call to w.Write, and the calls are
+// serialized.
 func New(w io.Writer, o Options) *slog.Logger {
 	var format slog.Handler = newLogHandler(w)
 	if o.JSON {

@@ -10,18 +10,17 @@ import (
 )
 
 const (
-	// repeatsShown is how often the same line is written within repeatsWindow; further ones are
-	// only counted.
+	// repeatsShown is the number of times that a line is written within repeatsWindow. Further repeats are only
+	// counted.
 	repeatsShown  = 5
 	repeatsWindow = time.Minute
-	// maxRepeats limits the remembered lines. All others are written.
+	// maxRepeats limits the number of tracked lines. Untracked lines are always written.
 	maxRepeats = 4096
 )
 
-// repeatHandler keeps a repeated line from filling the log: after the first ones it only
-// counts, and writes the number once a minute. Two lines are the same if they differ only in
-// their time, so nothing is missing that the log does not already contain. DEBUG and TRACE
-// lines are always written.
+// repeatHandler keeps a repeated line from flooding the log. After the first few occurrences it only counts the line,
+// and logs the count once a minute. Lines are equal only if they differ in nothing but their time, so no information is
+// lost. DEBUG and TRACE lines are always written.
 type repeatHandler struct {
 	slog.Handler
 	lines *repeats
@@ -31,7 +30,8 @@ type repeatHandler struct {
 // repeats holds the lines of the current window, shared by all derived handlers.
 type repeats struct {
 	seed maphash.Seed
-	// field has the number of repeats, for logs that programs read; "" for the message.
+	// field is the attribute for the repeat count in machine-readable logs. If it is empty, the count is part of the
+	// message.
 	field string
 
 	mu    sync.Mutex
@@ -40,7 +40,7 @@ type repeats struct {
 	armed bool // a timer will end the window
 }
 
-// repeated is one line.
+// repeated tracks the occurrences of one line.
 type repeated struct {
 	shown   int
 	counted int
@@ -101,7 +101,7 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.armed && r.Time.Sub(l.began) >= repeatsWindow {
-		clear(l.seen) // nothing was counted, or there would be a timer
+		clear(l.seen) // no counts are pending, or a timer would be armed
 		l.began = r.Time
 	}
 	line := l.seen[sum]
@@ -130,22 +130,22 @@ func (l *repeats) shouldWrite(h *repeatHandler, r slog.Record) bool {
 func (l *repeats) end() {
 	l.mu.Lock()
 	now := time.Now()
-	var told []repeated
+	var pending []repeated
 	for sum, line := range l.seen {
 		if line.counted == 0 {
 			delete(l.seen, sum)
 			continue
 		}
-		told = append(told, *line)
+		pending = append(pending, *line)
 		line.counted = 0
 	}
 	l.began = now
-	if l.armed = len(told) > 0; l.armed {
+	if l.armed = len(pending) > 0; l.armed {
 		time.AfterFunc(repeatsWindow, l.end)
 	}
 	l.mu.Unlock()
-	for _, line := range told {
-		text := fmt.Sprintf("… %d more like this in the last minute: %s", line.counted, line.last.Message)
+	for _, line := range pending {
+		text := fmt.Sprintf("Repeated %d more time(s) in the last minute: %s", line.counted, line.last.Message)
 		if l.field != "" {
 			text = line.last.Message
 		}

@@ -53,7 +53,7 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 				time.Sleep(repeatsWindow)
 				synctest.Wait()
 				if got := out.String(); strings.Count(got, "\n") != 1 ||
-					!strings.Contains(got, "… 995 more like this in the last minute: a leader is away") || !strings.Contains(got, Replica) {
+					!strings.Contains(got, "Repeated 995 more time(s) in the last minute: a leader is away") || !strings.Contains(got, Replica) {
 					t.Fatalf("after a minute: %s", got)
 				}
 				if form == "json" {
@@ -66,7 +66,7 @@ func TestRepeatedLinesAreCounted(t *testing.T) {
 				log.Warn("a leader is away", "broker", 2)
 				time.Sleep(2 * repeatsWindow)
 				synctest.Wait()
-				if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "… 1 more") {
+				if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "Repeated 1 more") {
 					t.Fatalf("a line that goes on: %s", got)
 				}
 				out.Reset()
@@ -95,7 +95,7 @@ func TestDifferentLinesAreAllWritten(t *testing.T) {
 	}
 }
 
-func TestWhatWasCountedIsToldAtTheEnd(t *testing.T) {
+func TestFlushWritesPendingCounts(t *testing.T) {
 	var out bytes.Buffer
 	log := New(&out, Options{})
 	for range repeatsShown + 5 {
@@ -103,7 +103,7 @@ func TestWhatWasCountedIsToldAtTheEnd(t *testing.T) {
 	}
 	out.Reset()
 	Flush(log)
-	if !strings.Contains(out.String(), "… 5 more like this in the last minute: again") {
+	if !strings.Contains(out.String(), "Repeated 5 more time(s) in the last minute: again") {
 		t.Fatalf("got %q", out.String())
 	}
 }

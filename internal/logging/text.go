@@ -15,8 +15,8 @@ import (
 // parentheses.
 const LoggerKey = "logger"
 
-// AuditKey is the attribute with the fields of an event. Only JSON logs write it: the message
-// already says the same in the words of Kafka's authorizer, which people have tools for.
+// AuditKey is the attribute with the fields of an audit event. Only JSON logs include it; in text logs the message has
+// the same information in the format of Kafka's authorizer, which existing tools parse.
 const AuditKey = "audit"
 
 // defaultLogger is used for records without a logger name.
@@ -40,7 +40,7 @@ func newLogHandler(w io.Writer) *logHandler {
 	return &logHandler{out: &lockedWriter{w: w}, logger: defaultLogger}
 }
 
-// Enabled implements slog.Handler: levels are levelHandler's.
+// Enabled implements slog.Handler. Filtering by level is done by levelHandler.
 func (h *logHandler) Enabled(context.Context, slog.Level) bool { return true }
 
 // WithGroup implements slog.Handler. Groups are flattened: the fixed keys of
@@ -108,7 +108,7 @@ func appendAttr(b *bytes.Buffer, a slog.Attr) {
 	b.WriteString(s)
 }
 
-// maxLogText limits a message or a value, which may come from the network.
+// maxLogText limits the length of a message or value, which may come from the network.
 const maxLogText = 1024
 
 // printable escapes control characters and truncates long text, so that nothing a client sends

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestLogLineHasKafkasForm(t *testing.T) {
+func TestLogLineMatchesKafkaFormat(t *testing.T) {
 	var out bytes.Buffer
 	h := newLogHandler(&out)
 	r := slog.NewRecord(time.Date(2022, 9, 1, 10, 0, 0, 123_000_000, time.UTC), slog.LevelInfo, "[KafkaServer id=1] started", 0)

@@ -2,7 +2,7 @@ package metrics
 
 import "sync/atomic"
 
-// Counter counts upwards. The zero value is ready.
+// Counter is a monotonic counter. The zero value is ready to use.
 type Counter struct{ n atomic.Int64 }
 
 // Inc adds one.
@@ -14,11 +14,10 @@ func (c *Counter) Add(n int64) { c.n.Add(n) }
 // Value returns the count.
 func (c *Counter) Value() int64 { return c.n.Load() }
 
-// Source is a function that returns a room's numbers for a scrape. The zero value returns
-// nothing.
+// Source holds a function that returns a component's values at scrape time. The zero value reports nothing.
 type Source[T any] struct{ fn atomic.Pointer[func() T] }
 
-// Set sets the function, which must not block; a later one replaces it.
+// Set sets the function, which must not block. It replaces any previous function.
 func (s *Source[T]) Set(fn func() T) { s.fn.Store(&fn) }
 
 // call calls the function; ok is false if there is none.

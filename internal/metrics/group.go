@@ -1,9 +1,9 @@
 package metrics
 
-// Group has the metrics of the group coordinator.
+// Group holds the metrics of the group coordinator.
 type Group struct {
 	Rebalances    Counter // completed
-	OffsetCommits Counter // partitions
+	OffsetCommits Counter // counted per partition
 	ExpiredGroups Counter
 	Counts        Source[GroupCounts]
 }
@@ -11,13 +11,13 @@ type Group struct {
 // GroupCounts describes the groups that this broker coordinates.
 type GroupCounts struct {
 	Groups, Offsets                                              int // classic groups, all offsets
-	Empty, PreparingRebalance, CompletingRebalance, Stable, Dead int // of Groups, by state
+	Empty, PreparingRebalance, CompletingRebalance, Stable, Dead int // classic groups by state
 	Consumer                                                     ConsumerGroupCounts
 	Share                                                        int // share groups
-	Members                                                      int // of all groups
+	Members                                                      int // members of all groups
 }
 
-// ConsumerGroupCounts has the groups with the consumer protocol by state.
+// ConsumerGroupCounts counts the groups that use the consumer protocol, by state.
 type ConsumerGroupCounts struct{ Empty, Assigning, Reconciling, Stable int }
 
 // Add adds the counts of other groups.
@@ -47,21 +47,21 @@ func (g *Group) collect(out *emitter) {
 		return
 	}
 	const manager = "kafka_coordinator_group_groupmetadatamanager_"
-	out.gauge(manager+"numgroups", "Classic groups of this coordinator.", c.Groups)
-	out.gauge(manager+"numoffsets", "Committed offsets of this coordinator.", c.Offsets)
+	out.gauge(manager+"numgroups", "Classic groups managed by this coordinator.", c.Groups)
+	out.gauge(manager+"numoffsets", "Committed offsets stored by this coordinator.", c.Offsets)
 	out.gauge(manager+"numgroupsempty", "Groups without members.", c.Empty)
 	out.gauge(manager+"numgroupspreparingrebalance", "Groups waiting for members to join.", c.PreparingRebalance)
 	out.gauge(manager+"numgroupscompletingrebalance", "Groups waiting for the leader's assignment.", c.CompletingRebalance)
-	out.gauge(manager+"numgroupsstable", "Groups at rest.", c.Stable)
+	out.gauge(manager+"numgroupsstable", "Groups in the Stable state.", c.Stable)
 	out.gauge(manager+"numgroupsdead", "Groups being removed.", c.Dead)
 	protocols := out.desc(coordinator+"group_count", "Groups by protocol.", "protocol")
 	out.value(protocols, float64(c.Groups), "classic")
 	out.value(protocols, float64(c.Consumer.Empty+c.Consumer.Assigning+c.Consumer.Reconciling+c.Consumer.Stable), "consumer")
 	out.value(protocols, float64(c.Share), "share")
-	states := out.desc(coordinator+"consumer_group_count", "Groups with the consumer protocol by state.", "state")
+	states := out.desc(coordinator+"consumer_group_count", "Groups that use the consumer protocol, by state.", "state")
 	out.value(states, float64(c.Consumer.Empty), "Empty")
 	out.value(states, float64(c.Consumer.Assigning), "Assigning")
 	out.value(states, float64(c.Consumer.Reconciling), "Reconciling")
 	out.value(states, float64(c.Consumer.Stable), "Stable")
-	out.gauge("brolga_group_members", "Members of all groups of this coordinator.", c.Members)
+	out.gauge("brolga_group_members", "Members of all groups managed by this coordinator.", c.Members)
 }

@@ -15,21 +15,21 @@ const (
 	buckets    = octaves * subBuckets
 )
 
-// windowLength is how long an observation counts for quantiles at least. It counts for at most
-// twice as long, plus the time between two scrapes.
+// windowLength is the minimum time for which an observation contributes to the quantiles. The maximum is twice that,
+// plus the scrape interval.
 const windowLength = time.Minute
 
-// Histogram records durations. The zero value is ready to use. It replaces Kafka's decaying
-// histograms: count and sum are over all time, quantiles over the last minutes.
+// Histogram records durations. The zero value is ready to use. It replaces Kafka's decaying histograms: count and sum
+// are cumulative, and quantiles cover the last one to two minutes.
 type Histogram struct {
 	sumMicros atomic.Int64
 	count     atomic.Int64
 	current   [buckets]atomic.Uint32
 
 	mu       sync.Mutex
-	previous [buckets]uint32 // values of current at the last turn
-	seen     [buckets]uint32 // values of current at the turn before
-	turned   time.Time       // time of the last turn
+	previous [buckets]uint32 // values of current at the last rotation
+	seen     [buckets]uint32 // values of current at the rotation before that
+	rotated  time.Time       // time of the last rotation
 }
 
 // Observe records one duration.
@@ -43,7 +43,7 @@ func (h *Histogram) ObserveN(d time.Duration, n int64) {
 	h.current[bucketOf(uint64(micros))].Add(uint32(n))
 }
 
-// Count is the number of durations recorded.
+// Count returns the number of recorded durations.
 func (h *Histogram) Count() int64 { return h.count.Load() }
 
 // Sum returns the sum of all durations, each in whole microseconds.
@@ -77,7 +77,7 @@ type snapshot struct {
 // quantiles are those of Kafka's histograms.
 var quantiles = [...]float64{0.50, 0.75, 0.95, 0.98, 0.99, 0.999}
 
-// snapshot returns the numbers, and turns the window when it is old enough.
+// snapshot returns the current values, and rotates the window if it has expired.
 func (h *Histogram) snapshot(now time.Time) snapshot {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -95,16 +95,16 @@ func (h *Histogram) snapshot(now time.Time) snapshot {
 	for _, q := range quantiles {
 		s.quantiles[q] = quantile(&window, total, q) / 1000
 	}
-	h.turnLocked(now)
+	h.rotateLocked(now)
 	return s
 }
 
-// turnLocked drops observations older than one window, once per window.
-func (h *Histogram) turnLocked(now time.Time) {
-	if now.Sub(h.turned) < windowLength {
+// rotateLocked drops observations older than one window, once per window.
+func (h *Histogram) rotateLocked(now time.Time) {
+	if now.Sub(h.rotated) < windowLength {
 		return
 	}
-	h.turned = now
+	h.rotated = now
 	h.seen = h.previous
 	for i := range h.previous {
 		h.previous[i] = h.current[i].Load()

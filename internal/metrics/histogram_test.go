@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestBucketsJoin(t *testing.T) {
+func TestBucketsAreContiguous(t *testing.T) {
 	last := -1
 	for micros := uint64(0); micros < 1<<20; micros++ {
 		b := bucketOf(micros)
@@ -26,8 +26,8 @@ func TestBucketsJoin(t *testing.T) {
 	}
 }
 
-// A quantile is at least the exact one, and exceeds it by at most a quarter.
-func TestQuantilesAreNear(t *testing.T) {
+// TestQuantileErrorIsBounded verifies that a quantile is at least the exact value and exceeds it by at most 25%.
+func TestQuantileErrorIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		micros := rapid.SliceOfN(rapid.Int64Range(0, 10_000_000), 1, 300).Draw(t, "micros")
 		var h Histogram
@@ -49,7 +49,7 @@ func TestQuantilesAreNear(t *testing.T) {
 	})
 }
 
-func TestWindowForgets(t *testing.T) {
+func TestWindowExpires(t *testing.T) {
 	var h Histogram
 	at := func(seconds int64) float64 { return h.snapshot(time.Unix(1_000_000+seconds, 0)).quantiles[0.99] }
 	h.Observe(time.Second)

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Log has the metrics of the data directories.
+// Log holds the metrics of the data directories.
 type Log struct {
 	Flush           Histogram
 	UncleanRecovery Counter // logs that had to be recovered at start
@@ -36,11 +36,11 @@ type LogCounts struct {
 	Logs, Segments     int
 	Bytes              int64
 	OfflineDirectories int
-	Directories        map[string]bool // by path: offline
+	Directories        map[string]bool // by path; true if offline
 	Cleaner            CleanerCounts
 }
 
-// CleanerCounts describes what the log cleaner has done.
+// CleanerCounts describes the activity of the log cleaner.
 type CleanerCounts struct {
 	SinceLastRunMs          int64 // negative if it never ran
 	MaxDirtyRatio           float64
@@ -50,8 +50,10 @@ type CleanerCounts struct {
 }
 
 func (l *Log) collect(out *emitter, now time.Time) {
-	out.histogram("kafka_log_logflushstats_logflushrateandtimems", "Milliseconds of a flush to disk.", "", "", l.Flush.snapshot(now))
-	out.plainCounter("brolga_log_unclean_recoveries_total", "Logs that had to be recovered at start.", &l.UncleanRecovery)
+	out.histogram("kafka_log_logflushstats_logflushrateandtimems", "Time in milliseconds to flush a log to "+
+		"disk.", "", "", l.Flush.snapshot(now))
+	out.plainCounter("brolga_log_unclean_recoveries_total", "Logs that were recovered at startup after an unclean "+
+		"shutdown.", &l.UncleanRecovery)
 	if dirs, ok := l.Space.call(); ok {
 		collectSpace(out, dirs)
 	}
@@ -71,7 +73,7 @@ func (l *Log) collect(out *emitter, now time.Time) {
 	c.Cleaner.collect(out)
 	out.gauge("brolga_log_count", "Logs on this broker.", c.Logs)
 	out.gauge("brolga_log_segments", "Segments of all logs.", c.Segments)
-	out.gauge("brolga_log_bytes", "Bytes of all logs.", int(c.Bytes))
+	out.gauge("brolga_log_bytes", "Total size of all logs in bytes.", int(c.Bytes))
 	if each, ok := l.Each.call(); ok {
 		collectLogs(out, each)
 	}
@@ -96,22 +98,23 @@ func collectSpace(out *emitter, dirs []DirSpace) {
 
 func (c *CleanerCounts) collect(out *emitter) {
 	const manager, cleaner = "kafka_log_logcleanermanager_", "kafka_log_logcleaner_"
-	uncleanable := out.desc(manager+"uncleanable_partitions_count", "Partitions that compaction has set aside.", "logDirectory")
+	uncleanable := out.desc(manager+"uncleanable_partitions_count", "Partitions that the log cleaner has marked as "+
+		"uncleanable.", "logDirectory")
 	for path, n := range c.UncleanableByDirectory {
 		out.value(uncleanable, float64(n), path)
 	}
 	if c.SinceLastRunMs >= 0 {
-		out.gauge(manager+"time_since_last_run_ms", "Milliseconds since a cleaner looked for work.", int(c.SinceLastRunMs))
+		out.gauge(manager+"time_since_last_run_ms", "Time in milliseconds since the log cleaner last ran.", int(c.SinceLastRunMs))
 	}
-	out.value(out.desc(manager+"max_dirty_percent", "Part of the dirtiest log that is not compacted."), 100*c.MaxDirtyRatio)
+	out.value(out.desc(manager+"max_dirty_percent", "Dirty percentage of the dirtiest log."), 100*c.MaxDirtyRatio)
 	recopied := 0.0
 	if c.ReadBytes > 0 {
 		recopied = 100 * float64(c.WrittenBytes) / float64(c.ReadBytes)
 	}
-	out.value(out.desc(cleaner+"cleaner_recopy_percent", "Bytes written of a hundred read."), recopied)
-	out.counter(out.desc("brolga_log_cleaner_compactions_total", "Compactions of a log."), c.Compactions)
-	out.counter(out.desc("brolga_log_cleaner_read_bytes_total", "Bytes that compaction has read."), c.ReadBytes)
-	out.counter(out.desc("brolga_log_cleaner_written_bytes_total", "Bytes that compaction has written."), c.WrittenBytes)
+	out.value(out.desc(cleaner+"cleaner_recopy_percent", "Bytes written by the log cleaner as a percentage of bytes read."), recopied)
+	out.counter(out.desc("brolga_log_cleaner_compactions_total", "Log compactions."), c.Compactions)
+	out.counter(out.desc("brolga_log_cleaner_read_bytes_total", "Bytes read by the log cleaner."), c.ReadBytes)
+	out.counter(out.desc("brolga_log_cleaner_written_bytes_total", "Bytes written by the log cleaner."), c.WrittenBytes)
 }
 
 // collectLogs reports every log by topic and partition.
@@ -120,8 +123,8 @@ func collectLogs(out *emitter, each iter.Seq[OneLog]) {
 		d := out.desc("kafka_log_log_"+name, help, "topic", "partition")
 		return func(v float64, l *OneLog, number string) { out.value(d, v, l.Topic, number) }
 	}
-	size, segments := desc("size", "Bytes of the log."), desc("numlogsegments", "Segments of the log.")
-	start, end := desc("logstartoffset", "First offset of the log."), desc("logendoffset", "Offset of the next record.")
+	size, segments := desc("size", "Size of the log in bytes."), desc("numlogsegments", "Number of segments in the log.")
+	start, end := desc("logstartoffset", "Log start offset."), desc("logendoffset", "Log end offset.")
 	for l := range each {
 		number := strconv.Itoa(int(l.Partition))
 		size(float64(l.Bytes), &l, number)

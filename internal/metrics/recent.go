@@ -6,33 +6,33 @@ import (
 	"time"
 )
 
-// recentSpan is how long an observation counts at least: Kafka's metrics cover one to two
-// samples of 30 s (metrics.num.samples, metrics.sample.window.ms).
+// recentSpan is the length of a sample window. As in Kafka, metrics cover one to two windows of 30 s
+// (metrics.num.samples, metrics.sample.window.ms).
 const recentSpan = 30 * time.Second
 
-// sample summarises a span of time.
+// sample summarizes the observations in one window.
 type sample struct {
-	count, sum, most float64
+	count, sum, max float64
 }
 
 func (s *sample) add(v float64) {
-	if s.count == 0 || v > s.most {
-		s.most = v
+	if s.count == 0 || v > s.max {
+		s.max = v
 	}
 	s.count++
 	s.sum += v
 }
 
-// samples are the current span and the previous one.
+// samples holds the current and the previous window.
 type samples struct {
 	mu          sync.Mutex
-	began       time.Time // of the current span
+	began       time.Time // start of the current window
 	now, before sample
-	beforeEmpty bool // there was no previous span
+	beforeEmpty bool // there is no previous window
 }
 
-// turnLocked starts the next span when it is due.
-func (s *samples) turnLocked(now time.Time) {
+// rotateLocked starts the next window when it is due.
+func (s *samples) rotateLocked(now time.Time) {
 	switch passed := now.Sub(s.began); {
 	case s.began.IsZero():
 		s.began, s.beforeEmpty = now, true
@@ -46,12 +46,12 @@ func (s *samples) turnLocked(now time.Time) {
 func (s *samples) add(now time.Time, v float64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.turnLocked(now)
+	s.rotateLocked(now)
 	s.now.add(v)
 }
 
-// Recent has the average and the maximum of the durations in the last 30 to 60 seconds. The
-// zero value is ready to use.
+// Recent tracks the average and the maximum of the durations in the last 30 to 60 seconds. The zero value is ready to
+// use.
 type Recent struct{ samples samples }
 
 // Observe records a duration that ended now.
@@ -64,14 +64,14 @@ func (r *Recent) averageAndMax(now time.Time) (average, longest float64) {
 	s := &r.samples
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.turnLocked(now)
+	s.rotateLocked(now)
 	count := s.now.count + s.before.count
 	if count == 0 {
 		return math.NaN(), math.NaN()
 	}
-	longest = s.now.most
-	if s.now.count == 0 || s.before.count > 0 && s.before.most > longest {
-		longest = s.before.most
+	longest = s.now.max
+	if s.now.count == 0 || s.before.count > 0 && s.before.max > longest {
+		longest = s.before.max
 	}
 	return (s.now.sum + s.before.sum) / count, longest
 }
@@ -86,7 +86,7 @@ func (r *Rate) perSecond(now time.Time) float64 {
 	s := &r.samples
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.turnLocked(now)
+	s.rotateLocked(now)
 	passed := now.Sub(s.began)
 	if !s.beforeEmpty {
 		passed += recentSpan

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 )
 
-// Registry has the metrics of a node, with a field for each room.
+// Registry holds the metrics of a node, with one field per component.
 type Registry struct {
 	Topics     Topics
 	Requests   Requests
@@ -38,7 +38,7 @@ func (r *Registry) Gatherer() prometheus.Gatherer {
 	r.once.Do(func() {
 		r.prom = prometheus.NewRegistry()
 		r.prom.MustRegister(
-			roomCollector{r: r},
+			collector{r: r},
 			collectors.NewGoCollector(),
 			collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		)
@@ -46,8 +46,8 @@ func (r *Registry) Gatherer() prometheus.Gatherer {
 	return r.prom
 }
 
-// Only returns some of the metrics, and takes no time for the others. It returns nil if a name is not one
-// of this node's rooms, or there is none: then all have to be gathered.
+// Only returns a gatherer for just the named metrics, which skips computing the others. It returns nil if names is
+// empty or contains a runtime or process metric; the caller must then use Gatherer.
 func (r *Registry) Only(names []string) prometheus.Gatherer {
 	foreign := func(name string) bool {
 		return !strings.HasPrefix(name, "kafka_") && !strings.HasPrefix(name, "brolga_")
@@ -56,26 +56,26 @@ func (r *Registry) Only(names []string) prometheus.Gatherer {
 		return nil
 	}
 	some := prometheus.NewRegistry()
-	some.MustRegister(roomCollector{r, names})
+	some.MustRegister(collector{r, names})
 	return some
 }
 
-// roomCollector turns the registry's numbers into metrics at scrape.
-type roomCollector struct {
+// collector converts the registry's values into Prometheus metrics at scrape time.
+type collector struct {
 	r    *Registry
-	only []string // names of the metrics that are wanted; nil: all
+	only []string // names of the requested metrics; nil for all
 }
 
 // Describe sends nothing, because the series depend on topics and requests.
-func (roomCollector) Describe(chan<- *prometheus.Desc) {}
+func (collector) Describe(chan<- *prometheus.Desc) {}
 
-// Collect reports everything once.
-func (c roomCollector) Collect(ch chan<- prometheus.Metric) {
+// Collect implements prometheus.Collector.
+func (c collector) Collect(ch chan<- prometheus.Metric) {
 	out := &emitter{ch, c.only}
 	now := c.r.now()
 	c.r.Topics.collect(out)
 	c.r.Requests.collect(out, now)
-	if c.only != nil && !slices.ContainsFunc(c.only, isLookedUp) {
+	if c.only != nil && !slices.ContainsFunc(c.only, isComputedAtScrape) {
 		return
 	}
 	c.r.Replica.collect(out)
@@ -87,9 +87,9 @@ func (c roomCollector) Collect(ch chan<- prometheus.Metric) {
 	c.r.Server.collect(out)
 }
 
-// isLookedUp reports whether a metric is not counted as requests come, but looked up in the rooms, which
-// takes long with many partitions.
-func isLookedUp(name string) bool {
+// isComputedAtScrape reports whether a metric is computed at scrape time instead of being counted per request. Computing it is
+// slow with many partitions.
+func isComputedAtScrape(name string) bool {
 	return !strings.HasPrefix(name, "kafka_server_brokertopicmetrics_") && !strings.HasPrefix(name, "kafka_network_requestmetrics_")
 }
 
@@ -99,7 +99,7 @@ type emitter struct {
 	only []string
 }
 
-// desc returns nil if nobody wants the metric.
+// desc returns the descriptor of a metric, or nil if the metric was not requested.
 func (e *emitter) desc(name, help string, labels ...string) *prometheus.Desc {
 	if e.only != nil && !slices.Contains(e.only, name) {
 		return nil

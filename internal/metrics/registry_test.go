@@ -68,7 +68,7 @@ func has(t *testing.T, lines []string, want ...string) {
 
 func fixed() time.Time { return time.Unix(1_700_000_000, 0) }
 
-// The names are those in jmx_exporter's example rules for Kafka.
+// TestNames verifies that the names match jmx_exporter's example rules for Kafka.
 func TestNames(t *testing.T) {
 	r := metrics.New(fixed)
 	r.Topics.Get("mailbox").MessagesIn.Add(3)
@@ -160,8 +160,8 @@ func TestSumSurvivesADeletedTopic(t *testing.T) {
 	has(t, scrape(t, r), `kafka_server_brokertopicmetrics_bytesin_total 16`, `kafka_server_brokertopicmetrics_bytesin_total{topic="a"} 1`)
 }
 
-// Two nodes in one process do not share metrics.
-func TestRegistriesAreApart(t *testing.T) {
+// TestRegistriesAreIndependent verifies that two nodes in one process do not share metrics.
+func TestRegistriesAreIndependent(t *testing.T) {
 	one, two := metrics.New(fixed), metrics.New(fixed)
 	one.Replica.IsrExpands.Inc()
 	has(t, scrape(t, one), `kafka_server_replicamanager_isrexpands_total 1`)

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Replica has the metrics of the partitions on this broker (ReplicaManager).
+// Replica holds the metrics of the partitions on this broker (ReplicaManager).
 type Replica struct {
 	IsrShrinks       Counter
 	IsrExpands       Counter
@@ -13,7 +13,7 @@ type Replica struct {
 	// CommittedTruncations counts followers whose log was truncated below their high watermark,
 	// which only an unclean election may cause.
 	CommittedTruncations Counter
-	// SalvagedLogs counts logs with damage in synced data that continued with what was left.
+	// SalvagedLogs counts logs that had corruption in synced data and continued with the remaining records.
 	SalvagedLogs Counter
 	// Corruptions counts the corrupt segments that were found, and the logs that were too corrupt to open.
 	Corruptions Counter
@@ -35,12 +35,12 @@ type LedPartition struct {
 type ReplicaCounts struct {
 	Partitions      int // replicas on this broker
 	Leaders         int // led by this broker
-	UnderReplicated int // led, with fewer replicas in sync than assigned
-	UnderMinISR     int // led, with fewer replicas in sync than min.insync.replicas
-	AtMinISR        int // led, with exactly as many
+	UnderReplicated int // led partitions with fewer in-sync replicas than assigned replicas
+	UnderMinISR     int // led partitions with fewer in-sync replicas than min.insync.replicas
+	AtMinISR        int // led partitions with exactly min.insync.replicas in-sync replicas
 	Offline         int // in failed log directories
 	Corrupt         int // with a corrupt log
-	Reassigning     int // led, being reassigned
+	Reassigning     int // led partitions that are being reassigned
 	WaitingProduces int // produce requests that wait for replicas
 	WaitingFetches  int // fetch requests that wait for data
 	FetchSessions   int
@@ -49,12 +49,12 @@ type ReplicaCounts struct {
 
 func (r *Replica) collect(out *emitter) {
 	const prefix = "kafka_server_replicamanager_"
-	out.plainCounter(prefix+"isrshrinks_total", "Times a replica left an ISR.", &r.IsrShrinks)
-	out.plainCounter(prefix+"isrexpands_total", "Times a replica joined an ISR.", &r.IsrExpands)
-	out.plainCounter(prefix+"failedisrupdates_total", "Changes of an ISR that the controller refused.", &r.FailedIsrUpdates)
-	out.plainCounter("brolga_replica_committedtruncations_total", "Times a follower had to give up committed records.",
+	out.plainCounter(prefix+"isrshrinks_total", "ISR shrinks.", &r.IsrShrinks)
+	out.plainCounter(prefix+"isrexpands_total", "ISR expansions.", &r.IsrExpands)
+	out.plainCounter(prefix+"failedisrupdates_total", "ISR updates that the controller rejected.", &r.FailedIsrUpdates)
+	out.plainCounter("brolga_replica_committedtruncations_total", "Times a follower truncated committed records.",
 		&r.CommittedTruncations)
-	out.plainCounter("brolga_replica_salvagedlogs_total", "Damaged logs that went on with what was left of them.", &r.SalvagedLogs)
+	out.plainCounter("brolga_replica_salvagedlogs_total", "Corrupt logs that were recovered with partial data.", &r.SalvagedLogs)
 	out.plainCounter("brolga_replica_corruptions_total", "Corrupt log segments that were found.", &r.Corruptions)
 	out.plainCounter("brolga_replica_rebuilds_total", "Replicas whose log was replaced by a new copy from the leader.", &r.Rebuilds)
 	c, ok := r.Counts.call()
@@ -64,13 +64,15 @@ func (r *Replica) collect(out *emitter) {
 	out.gauge("brolga_replica_corrupt_replicas", "Replicas with a corrupt log that has not been repaired.", c.Corrupt)
 	out.gauge(prefix+"partitioncount", "Replicas on this broker.", c.Partitions)
 	out.gauge(prefix+"leadercount", "Partitions this broker leads.", c.Leaders)
-	out.gauge(prefix+"underreplicatedpartitions", "Led partitions with replicas out of sync.", c.UnderReplicated)
-	out.gauge(prefix+"underminisrpartitioncount", "Led partitions below min.insync.replicas.", c.UnderMinISR)
-	out.gauge(prefix+"atminisrpartitioncount", "Led partitions at min.insync.replicas.", c.AtMinISR)
+	out.gauge(prefix+"underreplicatedpartitions", "Under-replicated partitions led by this broker.", c.UnderReplicated)
+	out.gauge(prefix+"underminisrpartitioncount", "Partitions led by this broker whose ISR is smaller than "+
+		"min.insync.replicas.", c.UnderMinISR)
+	out.gauge(prefix+"atminisrpartitioncount", "Partitions led by this broker whose ISR size equals min.insync.replicas.",
+		c.AtMinISR)
 	out.gauge(prefix+"offlinereplicacount", "Replicas in failed log directories.", c.Offline)
-	out.gauge(prefix+"reassigningpartitions", "Led partitions that are being moved.", c.Reassigning)
-	out.gauge(prefix+"partitionswithlatetransactionscount", "Partitions with a transaction that hangs.", c.LateTransaction)
-	waiting := out.desc("kafka_server_delayedoperationpurgatory_purgatorysize", "Requests that wait.", "delayedOperation")
+	out.gauge(prefix+"reassigningpartitions", "Partitions led by this broker that are being reassigned.", c.Reassigning)
+	out.gauge(prefix+"partitionswithlatetransactionscount", "Partitions with a hanging transaction.", c.LateTransaction)
+	waiting := out.desc("kafka_server_delayedoperationpurgatory_purgatorysize", "Requests waiting in the purgatory.", "delayedOperation")
 	out.value(waiting, float64(c.WaitingProduces), "Produce")
 	out.value(waiting, float64(c.WaitingFetches), "Fetch")
 	out.gauge("kafka_server_fetchsessioncache_numincrementalfetchsessions", "Fetch sessions in use.", c.FetchSessions)
@@ -86,9 +88,11 @@ func collectLed(out *emitter, led iter.Seq[LedPartition]) {
 		d := out.desc("kafka_cluster_partition_"+name, help, "topic", "partition")
 		return func(n int, p *LedPartition, number string) { out.value(d, float64(n), p.Topic, number) }
 	}
-	replicas, inSync := desc("replicascount", "Replicas of the partition."), desc("insyncreplicascount", "Replicas in sync.")
-	under, underMin, atMin := desc("underreplicated", "1 if replicas are out of sync."),
-		desc("underminisr", "1 below min.insync.replicas."), desc("atminisr", "1 at min.insync.replicas.")
+	replicas := desc("replicascount", "Number of replicas of the partition.")
+	inSync := desc("insyncreplicascount", "Number of in-sync replicas of the partition.")
+	under := desc("underreplicated", "1 if the partition is under-replicated.")
+	underMin := desc("underminisr", "1 if the ISR is smaller than min.insync.replicas.")
+	atMin := desc("atminisr", "1 if the ISR size equals min.insync.replicas.")
 	for p := range led {
 		number := strconv.Itoa(int(p.Partition))
 		replicas(p.Replicas, &p, number)

@@ -11,9 +11,8 @@ type Request struct {
 	Requests Counter
 }
 
-// API measures the requests of an API over all versions, split as in Kafka: local is the work
-// on the request, remote the time spent waiting for something else (data, replicas, group
-// members), and send the time to send the response.
+// API measures the requests of an API across all versions. As in Kafka, local time is spent processing the request,
+// remote time waiting for data, replicas or group members, and send time writing the response.
 type API struct {
 	Total  Histogram // from reading the request to the end of sending the response
 	Local  Histogram
@@ -26,7 +25,7 @@ type API struct {
 	errors   map[string]*Counter
 }
 
-// Version returns the counters of one version of the API; keep the pointer.
+// Version returns the counters of one version of the API. Callers should cache the result.
 func (a *API) Version(version int16) *Request {
 	a.mu.RLock()
 	r := a.versions[version]
@@ -46,7 +45,7 @@ func (a *API) Version(version int16) *Request {
 	return r
 }
 
-// Error returns the counter of one error name, Kafka's, such as NONE.
+// Error returns the counter for a Kafka error name, such as NONE.
 func (a *API) Error(name string) *Counter {
 	a.mu.RLock()
 	c := a.errors[name]
@@ -72,8 +71,7 @@ type Requests struct {
 	byName map[string]*API
 }
 
-// API returns the metrics of an API by its name, such as Produce; keep the
-// pointer.
+// API returns the metrics of an API by its name, such as Produce. Callers should cache the result.
 func (r *Requests) API(name string) *API {
 	r.mu.RLock()
 	a := r.byName[name]
@@ -99,7 +97,7 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 	defer r.mu.RUnlock()
 	const prefix = "kafka_network_requestmetrics_"
 	requests := out.desc(prefix+"requests_total", "Requests received.", "request", "version")
-	errs := out.desc(prefix+"errors_total", "Answers by error; an answer without one counts as NONE.", "request", "error")
+	errs := out.desc(prefix+"errors_total", "Responses by error; successful responses are counted as NONE.", "request", "error")
 	for _, a := range r.byName {
 		a.mu.RLock()
 		for version, v := range a.versions {
@@ -109,14 +107,16 @@ func (r *Requests) collect(out *emitter, now time.Time) {
 			out.counter(errs, c.Value(), a.name, name)
 		}
 		a.mu.RUnlock()
-		out.histogram(prefix+"totaltimems", "Milliseconds from a request to its answer.", "request", a.name, a.Total.snapshot(now))
-		out.histogram(prefix+"localtimems", "Milliseconds of work on a request.", "request", a.name, a.Local.snapshot(now))
-		out.histogram(prefix+"remotetimems", "Milliseconds that a request waited for something else.", "request", a.name, a.Remote.snapshot(now))
-		out.histogram(prefix+"responsesendtimems", "Milliseconds of sending an answer.", "request", a.name, a.Send.snapshot(now))
+		out.histogram(prefix+"totaltimems", "Total time in milliseconds from receiving a request to sending its "+
+			"response.", "request", a.name, a.Total.snapshot(now))
+		out.histogram(prefix+"localtimems", "Time in milliseconds spent processing a request.", "request", a.name, a.Local.snapshot(now))
+		out.histogram(prefix+"remotetimems", "Time in milliseconds that a request waited for data, replicas or group "+
+			"members.", "request", a.name, a.Remote.snapshot(now))
+		out.histogram(prefix+"responsesendtimems", "Time in milliseconds spent sending a response.", "request", a.name, a.Send.snapshot(now))
 		// The goroutine that reads a request also processes it and writes the response: there are
 		// no queues.
 		for _, queue := range []string{"requestqueuetimems", "responsequeuetimems"} {
-			out.histogram(prefix+queue, "Always 0: there is no such queue.", "request", a.name,
+			out.histogram(prefix+queue, "Always 0, because brolga has no request or response queue.", "request", a.name,
 				snapshot{count: a.Total.count.Load(), quantiles: noQuantiles()})
 		}
 	}

@@ -1,12 +1,12 @@
 package metrics
 
-// Server has the metrics of listeners and connections.
+// Server holds the metrics of listeners and connections.
 type Server struct {
 	AuthenticationFailures Counter
-	Authentications        Counter // without those that follow
-	Reauthentications      Counter // a client has logged in again on its connection (KIP-368)
+	Authentications        Counter // excluding re-authentications
+	Reauthentications      Counter // re-authentications of an existing connection (KIP-368)
 	ConnectionsAccepted    Counter
-	ConnectionsRefused     Counter // by a limit
+	ConnectionsRefused     Counter // rejected by a connection limit
 	Connections            Source[map[string]int]
 	BrokerState            Source[int]              // Kafka's BrokerState
 	CertificateExpiry      Source[map[string]int64] // Unix seconds, by listener
@@ -18,7 +18,7 @@ const (
 	BrokerRunning  = 3
 )
 
-// LoggedIn counts a login, which may be a repeated one of its connection.
+// LoggedIn counts a successful authentication, or a re-authentication if again is true.
 func (s *Server) LoggedIn(again bool) {
 	if again {
 		s.Reauthentications.Inc()
@@ -30,15 +30,16 @@ func (s *Server) LoggedIn(again bool) {
 func (s *Server) collect(out *emitter) {
 	const prefix = "kafka_server_socket_server_metrics_"
 	out.plainCounter(prefix+"failed_authentication_total", "Connections that failed to authenticate.", &s.AuthenticationFailures)
-	out.plainCounter(prefix+"successful_authentication_total", "Logins.", &s.Authentications)
-	out.plainCounter(prefix+"successful_reauthentication_total", "Repeated logins of a connection.", &s.Reauthentications)
+	out.plainCounter(prefix+"successful_authentication_total", "Successful authentications.", &s.Authentications)
+	out.plainCounter(prefix+"successful_reauthentication_total", "Successful re-authentications.", &s.Reauthentications)
 	out.plainCounter(prefix+"connection_creation_total", "Connections accepted.", &s.ConnectionsAccepted)
-	out.plainCounter("brolga_server_connections_refused_total", "Connections refused by a limit.", &s.ConnectionsRefused)
+	out.plainCounter("brolga_server_connections_refused_total", "Connections rejected by a connection limit.", &s.ConnectionsRefused)
 	if state, ok := s.BrokerState.call(); ok {
-		out.gauge("kafka_server_kafkaserver_brokerstate", "3 while the broker serves, 2 before.", state)
+		out.gauge("kafka_server_kafkaserver_brokerstate", "Broker state: 2 (RECOVERY) or 3 (RUNNING).", state)
 	}
 	if expiry, ok := s.CertificateExpiry.call(); ok {
-		d := out.desc("brolga_server_certificate_expiry_timestamp_seconds", "When the listener's certificate chain expires.", "listener")
+		d := out.desc("brolga_server_certificate_expiry_timestamp_seconds", "Expiration time of the listener's certificate chain, in Unix "+
+			"seconds.", "listener")
 		for listener, at := range expiry {
 			out.value(d, float64(at), listener)
 		}

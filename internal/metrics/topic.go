@@ -5,7 +5,7 @@ import "sync"
 // Topic counts the traffic of one topic (BrokerTopicMetrics).
 type Topic struct {
 	MessagesIn          Counter // records
-	BytesIn             Counter // of produce requests
+	BytesIn             Counter // from producers
 	BytesOut            Counter // to consumers
 	BytesRejected       Counter
 	ReplicationBytesIn  Counter // from leaders
@@ -14,9 +14,9 @@ type Topic struct {
 	FetchRequests       Counter // partitions in fetch requests
 	FailedProduce       Counter
 	FailedFetch         Counter
-	InvalidMagic        Counter // records refused for their format
-	InvalidCRC          Counter // batches refused for their checksum
-	InvalidSequence     Counter // batches refused for offset or sequence
+	InvalidMagic        Counter // records rejected for an invalid magic byte
+	InvalidCRC          Counter // batches rejected for an invalid checksum
+	InvalidSequence     Counter // batches rejected for an invalid offset or sequence number
 	NullKeyCompacted    Counter // records without a key for a compacted topic
 }
 
@@ -28,17 +28,19 @@ var topicCounters = [...]struct {
 	{"messagesin", "Records received.", func(t *Topic) *Counter { return &t.MessagesIn }},
 	{"bytesin", "Bytes received from producers.", func(t *Topic) *Counter { return &t.BytesIn }},
 	{"bytesout", "Bytes sent to consumers.", func(t *Topic) *Counter { return &t.BytesOut }},
-	{"bytesrejected", "Bytes of refused batches.", func(t *Topic) *Counter { return &t.BytesRejected }},
+	{"bytesrejected", "Bytes in rejected batches.", func(t *Topic) *Counter { return &t.BytesRejected }},
 	{"replicationbytesin", "Bytes fetched from leaders.", func(t *Topic) *Counter { return &t.ReplicationBytesIn }},
 	{"replicationbytesout", "Bytes sent to followers.", func(t *Topic) *Counter { return &t.ReplicationBytesOut }},
 	{"totalproducerequests", "Partitions in produce requests.", func(t *Topic) *Counter { return &t.ProduceRequests }},
 	{"totalfetchrequests", "Partitions in fetch requests.", func(t *Topic) *Counter { return &t.FetchRequests }},
-	{"failedproducerequests", "Partitions of produce requests that failed.", func(t *Topic) *Counter { return &t.FailedProduce }},
-	{"failedfetchrequests", "Partitions of fetch requests that failed.", func(t *Topic) *Counter { return &t.FailedFetch }},
-	{"invalidmagicnumberrecords", "Records refused for their format.", func(t *Topic) *Counter { return &t.InvalidMagic }},
-	{"invalidmessagecrcrecords", "Batches refused for their checksum.", func(t *Topic) *Counter { return &t.InvalidCRC }},
-	{"invalidoffsetorsequencerecords", "Batches refused for offset or sequence.", func(t *Topic) *Counter { return &t.InvalidSequence }},
-	{"nokeycompactedtopicrecords", "Records without a key for a compacted topic.", func(t *Topic) *Counter { return &t.NullKeyCompacted }},
+	{"failedproducerequests", "Failed partitions in produce requests.", func(t *Topic) *Counter { return &t.FailedProduce }},
+	{"failedfetchrequests", "Failed partitions in fetch requests.", func(t *Topic) *Counter { return &t.FailedFetch }},
+	{"invalidmagicnumberrecords", "Records rejected for an invalid magic byte.", func(t *Topic) *Counter { return &t.InvalidMagic }},
+	{"invalidmessagecrcrecords", "Batches rejected for an invalid checksum.", func(t *Topic) *Counter { return &t.InvalidCRC }},
+	{"invalidoffsetorsequencerecords", "Batches rejected for an invalid offset or sequence " +
+		"number.", func(t *Topic) *Counter { return &t.InvalidSequence }},
+	{"nokeycompactedtopicrecords", "Records rejected by a compacted topic for having no " +
+		"key.", func(t *Topic) *Counter { return &t.NullKeyCompacted }},
 }
 
 // Topics holds the counters of all topics.
@@ -48,7 +50,7 @@ type Topics struct {
 	retired Topic // counts of deleted topics
 }
 
-// Get returns the counters of a topic; keep the pointer with the partition.
+// Get returns the counters of a topic. Callers should cache the result with the partition.
 func (t *Topics) Get(name string) *Topic {
 	t.mu.RLock()
 	topic := t.byName[name]
@@ -68,8 +70,8 @@ func (t *Topics) Get(name string) *Topic {
 	return topic
 }
 
-// Remove ends the series of a topic that has left this broker. Its counts stay in the sums
-// over all topics.
+// Remove drops the series of a topic that is no longer on this broker. Its counts remain in the totals across all
+// topics.
 func (t *Topics) Remove(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -18,12 +18,11 @@ import (
 	"time"
 )
 
-// How long certificates are valid. Browsers accept no server's certificate that is valid for
-// more than 825 days.
+// Certificate lifetimes. Browsers reject server certificates that are valid for more than 825 days.
 const (
-	authorityLife = 10 * 365 * 24 * time.Hour
-	nodeLife      = 397 * 24 * time.Hour
-	clockSkew     = time.Hour // of machines whose clocks are behind
+	authorityLifetime = 10 * 365 * 24 * time.Hour
+	nodeLifetime      = 397 * 24 * time.Hour
+	clockSkew         = time.Hour // tolerance for clocks that are behind
 )
 
 // authority is a certificate authority.
@@ -44,7 +43,7 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 	}
 	keyText, err := os.ReadFile(keyFile)
 	if err != nil {
-		return nil, fmt.Errorf("Without the key of the certificate authority there are no new certificates: %w", err)
+		return nil, fmt.Errorf("Failed to read the certificate authority's key, which is needed to issue certificates: %w", err)
 	}
 	a := &authority{pem: certText}
 	if a.cert, err = parseCertificate(certText); err != nil {
@@ -52,7 +51,7 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 	}
 	block, _ := pem.Decode(keyText)
 	if block == nil {
-		return nil, fmt.Errorf("%s is no key in the PEM format", keyFile)
+		return nil, fmt.Errorf("%s is not a PEM-encoded key", keyFile)
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
@@ -60,7 +59,7 @@ func openAuthority(certFile, keyFile string, now time.Time) (*authority, error) 
 	}
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("%s cannot sign", keyFile)
+		return nil, fmt.Errorf("%s is not a signing key", keyFile)
 	}
 	a.key = signer
 	return a, nil
@@ -71,10 +70,10 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	host, _ := os.Hostname() // only tells people where it was made
+	host, _ := os.Hostname() // informational only
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: "brolga " + host + " " + now.Format(time.DateOnly)},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLife),
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(authorityLifetime),
 		IsCA: true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -85,15 +84,14 @@ func newAuthority(certFile, keyFile string, now time.Time) (*authority, error) {
 	if a.cert, err = x509.ParseCertificate(der); err != nil {
 		return nil, err
 	}
-	// The key comes first: without it, the certificate would be of no use to another run.
+	// Write the key first, because a later run cannot use the certificate without it.
 	if err := replaceFile(keyFile, keyText, secret); err != nil {
 		return nil, err
 	}
 	return a, replaceFile(certFile, a.pem, public)
 }
 
-// issue returns the key and the certificate of a node, as one text in the PEM format, and until
-// when the certificate is valid.
+// issue returns a node's PEM-encoded key and certificate chain, and the certificate's expiration time.
 func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, error) {
 	key, text, err := newKey()
 	if err != nil {
@@ -101,7 +99,7 @@ func (a *authority) issue(hosts []string, now time.Time) ([]byte, time.Time, err
 	}
 	template := &x509.Certificate{
 		SerialNumber: serialNumber(), Subject: pkix.Name{CommonName: NodeUser},
-		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeLife),
+		NotBefore: now.Add(-clockSkew), NotAfter: now.Add(nodeLifetime),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	if template.NotAfter.After(a.cert.NotAfter) {
@@ -140,7 +138,7 @@ func parseCertificate(text []byte) (*x509.Certificate, error) {
 		block, rest := pem.Decode(text)
 		switch {
 		case block == nil:
-			return nil, errors.New("there is no certificate in it")
+			return nil, errors.New("no certificate found")
 		case block.Type == "CERTIFICATE":
 			return x509.ParseCertificate(block.Bytes)
 		}

@@ -17,69 +17,68 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// The users of a new cluster, who may do everything.
+// The super users of a new cluster.
 const (
 	NodeUser  = "node"
 	AdminUser = "admin"
 )
 
-// Options say what Make creates.
+// Options configures Make.
 type Options struct {
 	Dir string
 	// Hosts are the names and addresses by which clients reach the nodes. server.properties
 	// advertises the first one.
 	Hosts []string
-	// Ports are those of the clients' listeners, one per node.
+	// Ports are the ports of the client listeners, one per node.
 	Ports []int
 	// Nodes is the number of nodes that get a private key: at least 3, and one for each port.
 	Nodes int
-	// DataDir is the data directory in server.properties. Without it there is no such file.
+	// DataDir is the data directory in server.properties. If it is empty, that file is not written.
 	DataDir string
 	Now     time.Time
 }
 
-// Directory is a directory that Make has filled.
+// Directory is a directory that Make has populated.
 type Directory struct {
 	path   string
 	logins config.Properties // password by user
 	nodes  int
-	// authority is the authority's certificate in the PEM format.
+	// authority is the PEM-encoded CA certificate.
 	authority string
-	// Hosts are the names and addresses that the nodes' certificate is for, and Until is its end.
+	// Hosts are the names and addresses in the nodes' certificates, and Until is their expiration time.
 	Hosts []string
 	Until time.Time
-	// Renewed is set if there was a certificate before.
+	// Renewed is true if Make replaced an existing certificate.
 	Renewed bool
 }
 
-// Permissions. Containers read the files in node/ as another user, so these files are readable
-// by all. Other users of this machine are kept out by the directory above, which only its owner
-// may enter.
+// File modes. Containers read the files in node/ as a different user, so these files are world-readable. The parent
+// directory, which only its owner can enter, protects them from other users of this machine.
 const (
-	secret fs.FileMode = 0o600
-	public fs.FileMode = 0o644
-	closed fs.FileMode = 0o700
-	open   fs.FileMode = 0o755
+	secret     fs.FileMode = 0o600
+	public     fs.FileMode = 0o644
+	privateDir fs.FileMode = 0o700
+	publicDir  fs.FileMode = 0o755
 )
 
-// always are names in every certificate: this machine, the services of the compose files, and
-// the pods of deploy/kubernetes. Java and OpenSSL do not accept *.brolga.
-var always = []string{
+// defaultHosts lists the names that every certificate includes: this machine, the services of the Compose files, and the pods
+// of deploy/kubernetes. Java and OpenSSL do not accept the wildcard *.brolga.
+var defaultHosts = []string{
 	"localhost", "127.0.0.1", "::1", "kafka1", "kafka2", "kafka3",
 	"brolga", "brolga.default.svc.cluster.local", "brolga-0.brolga", "brolga-1.brolga", "brolga-2.brolga",
 }
 
-// Make creates a directory, or new certificates in an existing one.
+// Make creates the directory and its files, or renews the certificates in an existing directory.
 func Make(o Options) (*Directory, error) {
 	path, err := filepath.Abs(o.Dir)
 	if err != nil {
 		return nil, err
 	}
 	d := &Directory{path: path}
-	modes := map[string]fs.FileMode{"": closed, "clients": closed}
+	modes := map[string]fs.FileMode{"": privateDir, "clients": privateDir}
 	for d.nodes < max(composeNodes, o.Nodes, len(o.Ports)) || exists(d.file(nodeDir(d.nodes+1))) {
 		d.nodes++
-		modes[nodeDir(d.nodes)] = open
+		modes[nodeDir(d.nodes)] = publicDir
 	}
 	for dir, mode := range modes {
 		if err := os.MkdirAll(d.file(dir), mode); err != nil {
@@ -103,7 +102,7 @@ func Make(o Options) (*Directory, error) {
 	if err := d.write(o); err != nil {
 		return nil, err
 	}
-	// The first node's certificate comes last: where there is one, everything else was written too.
+	// Write the first node's certificate last, so that its presence implies that all other files were written.
 	for node := d.nodes; node >= 1; node-- {
 		var text []byte
 		if text, d.Until, err = ca.issue(d.Hosts, o.Now); err != nil {
@@ -134,10 +133,10 @@ func exists(path string) bool {
 
 func (d *Directory) file(name string) string { return filepath.Join(d.path, name) }
 
-// findHosts sets the names of a new certificate. They include those of the old one, because a
-// running node refuses a certificate that lacks some.
+// findHosts sets the names of a new certificate. They include those of the old one, because a running node rejects a
+// certificate that drops any name.
 func (d *Directory) findHosts(node string, hosts []string) error {
-	d.Hosts = slices.Concat(hosts, always)
+	d.Hosts = slices.Concat(hosts, defaultHosts)
 	switch text, err := os.ReadFile(node); {
 	case err == nil:
 		old, err := parseCertificate(text)
@@ -165,7 +164,7 @@ func openLogins(file string) (config.Properties, error) {
 		return nil, err
 	}
 	missing := false
-	text := "# Passwords of the nodes and of the administrator, who may do everything.\n"
+	text := "# Passwords of the super users: the nodes and the administrator.\n"
 	for _, user := range []string{NodeUser, AdminUser} {
 		if logins[user] == "" {
 			logins[user], missing = rand.Text(), true
@@ -178,7 +177,7 @@ func openLogins(file string) (config.Properties, error) {
 	return logins, replaceFile(file, []byte(text), secret)
 }
 
-// replaceFile writes a file as a whole, so that a node that reloads it never sees half of it.
+// replaceFile writes a file atomically, so that a node that reloads it never sees a partial file.
 func replaceFile(file string, text []byte, mode fs.FileMode) error {
 	next, err := os.CreateTemp(filepath.Dir(file), "."+filepath.Base(file)+"-*")
 	if err != nil {
@@ -194,7 +193,7 @@ func replaceFile(file string, text []byte, mode fs.FileMode) error {
 	return err
 }
 
-// createFile writes a file unless it exists, because somebody may have edited it.
+// createFile writes a file unless it exists, because the user may have edited it.
 func createFile(file string, text []byte, mode fs.FileMode) error {
 	if _, err := os.Lstat(file); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -202,7 +201,8 @@ func createFile(file string, text []byte, mode fs.FileMode) error {
 	return replaceFile(file, text, mode)
 }
 
-// bootstrap returns the addresses for clients: each host may be another name or another node.
+// bootstrap returns the bootstrap servers: every combination of host and port, because a host may be an alias or a
+// separate node.
 func (o *Options) bootstrap() string {
 	var all []string
 	for _, host := range o.Hosts {

@@ -1,14 +1,17 @@
-// Package secure is behind `brolga secure`: it creates what a secured cluster needs, in one
-// directory. That is a certificate authority of its own, a certificate for the nodes, the
-// logins of the nodes and of an administrator, a configuration for a node, settings for the
-// compose files, and files with which clients of several languages connect.
+// Package secure implements `brolga secure`, which generates the files for a secured cluster in one directory: a
+// private certificate authority, node certificates, passwords for the nodes and an administrator, a node configuration,
+// Compose overrides, and example clients in several languages.
 //
-// Invariants. What exists is kept: logins, the authority and edited configurations survive
-// another run. Only certificates are new each time, for at least the same names, so that
-// running nodes accept them. A file is replaced as a whole.
+// The package starts no servers. The generated files use only standard Kafka settings, so they do not depend on this
+// package.
 //
-// Concurrency. One caller at a time uses a directory.
+// # Invariants
 //
-// It deliberately starts no servers and knows no protocol. Whatever it writes uses Kafka's own
-// settings, so none of it depends on this package.
+// Running it again preserves passwords, the certificate authority and edited configuration files. Only the node
+// certificates are reissued, for at least the same names, so that running nodes accept them. Files are replaced
+// atomically.
+//
+// # Concurrency
+//
+// A directory must be used by one caller at a time.
 package secure

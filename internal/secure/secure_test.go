@@ -36,8 +36,9 @@ func settings(t *testing.T, dir string) *auth.TLS {
 	return found
 }
 
-// Another run renews the certificate so that a running node accepts it, and keeps all else.
-func TestAnotherRunRenews(t *testing.T) {
+// TestSecondRunRenewsCertificates verifies that a second run issues a certificate that a running node accepts, and preserves
+// everything else.
+func TestSecondRunRenewsCertificates(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	o := Options{
 		Dir: dir, Hosts: []string{"broker.example", "::2"}, Ports: []int{9092}, DataDir: "/data", Now: time.Now().Add(-100 * 24 * time.Hour),
@@ -81,9 +82,9 @@ func TestAnotherRunRenews(t *testing.T) {
 	}
 }
 
-// Other users of the machine cannot read keys and passwords. The files for containers, which
-// have other users, are behind a closed directory.
-func TestSecretsAreClosed(t *testing.T) {
+// TestSecretsArePrivate verifies that other users of the machine cannot read keys and passwords. The world-readable
+// files for containers are inside a private directory.
+func TestSecretsArePrivate(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	d, err := Make(Options{Dir: dir, Hosts: []string{"localhost"}, Ports: []int{9092}, DataDir: "/data", Now: time.Now()})
 	if err != nil {
@@ -113,20 +114,20 @@ func TestSecretsAreClosed(t *testing.T) {
 	}
 }
 
-// A certificate does not outlive its authority.
-func TestAuthorityEnds(t *testing.T) {
+// TestCertificateDoesNotOutliveAuthority verifies that a certificate does not outlive its certificate authority.
+func TestCertificateDoesNotOutliveAuthority(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	now := time.Now()
 	o := Options{Dir: dir, Hosts: []string{"localhost"}, Ports: []int{9092}, Now: now}
 	if _, err := Make(o); err != nil {
 		t.Fatal(err)
 	}
-	o.Now = now.Add(authorityLife - 24*time.Hour)
+	o.Now = now.Add(authorityLifetime - 24*time.Hour)
 	d, err := Make(o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d.Until.After(now.Add(authorityLife)) {
+	if d.Until.After(now.Add(authorityLifetime)) {
 		t.Errorf("valid until %v", d.Until)
 	}
 }

@@ -17,11 +17,10 @@ import (
 //go:embed files
 var templates embed.FS
 
-// clientFiles are written for people, and only readable by them, because the administrator's
-// password is in them.
+// clientFiles are readable only by their owner, because they contain the administrator's password.
 var clientFiles = []string{"client.properties", "client.py", "client.js", "client.go", "kcat.conf"}
 
-// write writes the files that refer to certificates and logins.
+// write writes the files that refer to certificates and passwords.
 func (d *Directory) write(o Options) error {
 	values := map[string]any{
 		"Dir": d.path, "CA": strings.TrimSpace(d.authority), "User": AdminUser, "Password": d.logins[AdminUser],
@@ -61,13 +60,13 @@ func (d *Directory) write(o Options) error {
 	return nil
 }
 
-// writeNode writes the files of a node, except its key. Nodes after the first get copies of its files,
+// writeNode writes the files of a node, except its key. Nodes after the first get copies of the first node's files,
 // which may have been edited.
 func (d *Directory) writeNode(dir string, values map[string]any) error {
 	if err := replaceFile(d.file(filepath.Join(dir, "ca.pem")), []byte(d.authority), public); err != nil {
 		return err
 	}
-	// In a container, the tools need the client's file as well.
+	// The tools in a container also need client.properties.
 	for _, name := range []string{"jaas.conf", "client.properties"} {
 		text, err := os.ReadFile(d.file(filepath.Join(nodeDir(1), name)))
 		if err != nil {
@@ -85,7 +84,7 @@ func (d *Directory) writeNode(dir string, values map[string]any) error {
 
 func render(name string, values any) ([]byte, error) {
 	t, err := template.New(name+".tmpl").Option("missingkey=error").Funcs(template.FuncMap{
-		"continued": func(text string) string { return strings.ReplaceAll(text, "\n", "\\n\\\n") }, // in Java's properties
+		"continued": func(text string) string { return strings.ReplaceAll(text, "\n", "\\n\\\n") }, // line continuation in Java properties
 	}).ParseFS(templates, "files/"+name+".tmpl")
 	if err != nil {
 		return nil, err
@@ -95,13 +94,13 @@ func render(name string, values any) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// plain is how people log in. Their passwords are in the configuration, so it works for data
-// that exists already.
+// plain returns the JAAS entry for users. Their passwords are in the configuration, so it also works with existing data
+// directories.
 func (d *Directory) plain() string {
 	return auth.JAAS{Module: auth.PlainModule, Options: map[string]string{"user_" + AdminUser: d.logins[AdminUser]}}.String()
 }
 
-// scram is how nodes log in on each other.
+// scram returns the JAAS entry with which nodes authenticate to each other.
 func (d *Directory) scram() string {
 	return auth.JAAS{Module: auth.ScramModule, Options: map[string]string{"username": NodeUser, "password": d.logins[NodeUser]}}.String()
 }
@@ -112,7 +111,7 @@ func (d *Directory) Properties(listener string, controllers ...string) string {
 	return d.NodeProperties(1, listener, controllers...)
 }
 
-// NodeProperties is Properties, which is for the first node, with the private key of any node.
+// NodeProperties is like Properties, but uses the private key of the given node instead of the first.
 func (d *Directory) NodeProperties(node int, listener string, controllers ...string) string {
 	var b strings.Builder
 	line := func(key, value string) { fmt.Fprintf(&b, "%s=%s\n", key, value) }

@@ -33,7 +33,7 @@ func TestComposeFiles(t *testing.T) {
 		},
 		"9092": {
 			{"debezium", "kafka", "kafka:9092", "localhost:9092", false, started},
-			{"wurstmeister", "kafka", "localhost:9092", "localhost:9092", false, "The topic test, which is wished for, is there"},
+			{"wurstmeister", "kafka", "localhost:9092", "localhost:9092", false, "Initial topic test is ready"},
 			{"authorizer", "kafka1", "localhost:19092", "127.0.0.1:9092", false, started},
 		},
 	} {

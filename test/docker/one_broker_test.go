@@ -69,7 +69,7 @@ func TestOneBroker(t *testing.T) {
 // get on each listener.
 func start(l lab) {
 	logs := must(l.T, "docker", "logs", "kafka1")
-	const ready = `started \(kafka\.server\.KafkaServer\)(?s:.*)Ready as a single node; clients are told to connect to ` +
+	const ready = `started \(kafka\.server\.KafkaServer\)(?s:.*)Ready as a single node; advertised listeners: ` +
 		`LISTENER_DOCKER_INTERNAL://kafka1:19092,LISTENER_DOCKER_EXTERNAL://127\.0\.0\.1:9092 \(brolga\.container\)\n$`
 	if !regexp.MustCompile(ready).MatchString(logs) {
 		l.Errorf("the log ends in\n%s", logs)

@@ -110,13 +110,13 @@ func TestRefusals(t *testing.T) {
 		{[]string{"KAFKA_PROCESS_ROLES=broker"},
 			"KAFKA_ADVERTISED_LISTENERS is required.\nCommand [/usr/local/bin/dub ensure KAFKA_ADVERTISED_LISTENERS] FAILED !"},
 		{[]string{"KAFKA_CFG_AUTHORIZER_CLASS_NAME=com.vendor.Authorizer"}, "Class com.vendor.Authorizer could not be found"},
-		{[]string{"PORT_COMMAND=docker port $(hostname) 9092"}, "PORT_COMMAND=docker port $(hostname) 9092 gives no value"},
-		{[]string{"ADVERTISED_HOST_NAME=localhost", "ADVERTISED_PORT=many"}, "ADVERTISED_PORT=many is no port"},
+		{[]string{"PORT_COMMAND=docker port $(hostname) 9092"}, "Failed to evaluate PORT_COMMAND=docker port $(hostname) 9092"},
+		{[]string{"ADVERTISED_HOST_NAME=localhost", "ADVERTISED_PORT=many"}, "Invalid port in ADVERTISED_PORT: many"},
 		{[]string{"KAFKA_PROCESS_ROLES=broker,controller", "KAFKA_NODE_ID=1", "KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:1,2@b:1",
 			"KAFKA_CONTROLLER_LISTENER_NAMES=C",
 			"KAFKA_LISTENERS=PLAINTEXT://:9092,C://:1", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=C:PLAINTEXT,PLAINTEXT:PLAINTEXT"},
 			"CLUSTER_ID is required."},
-		{[]string{"BROLGA_TOPICS=a:b"}, "BROLGA_TOPICS has an entry a:b"},
+		{[]string{"BROLGA_TOPICS=a:b"}, "BROLGA_TOPICS has an invalid entry a:b"},
 	} {
 		args := []string{"docker", "run", "--rm"}
 		for _, e := range c.env {

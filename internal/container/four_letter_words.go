@@ -8,18 +8,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// keeperWords answers ZooKeeper's four-letter words for a controller, according to its state
-// in the quorum: standalone, leader or follower.
+// keeperWords responds to ZooKeeper's four-letter commands on behalf of a controller, reporting its state in the quorum
+// as standalone, leader or follower.
 type keeperWords struct {
-	address string // of the controller
-	self    int    // the controller's node id
-	voters  int
-	ask     func(address string, req wire.Request, version int16, resp wire.Message) error
+	address   string // the controller's address
+	self      int    // the controller's node id
+	voters    int
+	roundTrip func(address string, req wire.Request, version int16, resp wire.Message) error
 }
 
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-func (k keeperWords) answer(word string) string {
+func (k keeperWords) respond(word string) string {
 	switch word {
 	case "ruok":
 		return "imok"
@@ -28,8 +28,7 @@ func (k keeperWords) answer(word string) string {
 		if !ok {
 			return notServing
 		}
-		return "Zookeeper version: brolga in the place of ZooKeeper, which speaks nothing of its protocol but ruok, srvr and stat\n" +
-			"Mode: " + mode + "\n"
+		return "Zookeeper version: brolga controller (replaces ZooKeeper; supports only ruok, srvr and stat)\nMode: " + mode + "\n"
 	}
 	return word + " is not executed because it is not in the whitelist.\n"
 }
@@ -37,7 +36,7 @@ func (k keeperWords) answer(word string) string {
 // mode returns ZooKeeper's name for the controller's state.
 func (k keeperWords) mode() (string, bool) {
 	var resp wire.DescribeClusterResponse
-	err := k.ask(k.address, describeControllers(), describeControllersVersion, &resp)
+	err := k.roundTrip(k.address, describeControllers(), describeControllersVersion, &resp)
 	switch {
 	case err != nil || resp.ErrorCode != wire.None || resp.ControllerId < 0:
 		return "", false
@@ -49,23 +48,23 @@ func (k keeperWords) mode() (string, bool) {
 	return "follower", true
 }
 
-// listen opens a server's listeners. The one on ZooKeeper's client port also answers
-// four-letter words.
+// listen returns a function that opens the server's listeners. The listener on ZooKeeper's client port also handles
+// four-letter commands.
 func (k keeperWords) listen(clientPort string) func(address string) (net.Listener, error) {
 	return func(address string) (net.Listener, error) {
 		l, err := net.Listen("tcp", address)
 		if err != nil || !strings.HasSuffix(address, ":"+clientPort) {
 			return l, err
 		}
-		return listenForWords(l, k.answer), nil
+		return listenForWords(l, k.respond), nil
 	}
 }
 
-// wordsOf returns the answers for a container that replaces ZooKeeper.
+// wordsOf returns the four-letter command handler of a container that replaces ZooKeeper.
 func wordsOf(p map[string]string) keeperWords {
 	self, _ := strconv.Atoi(p["node.id"]) // written by keeperProperties
 	_, port, _ := strings.Cut(p["listeners"], controllers+"://0.0.0.0:")
 	port, _, _ = strings.Cut(port, ",")
-	return keeperWords{address: net.JoinHostPort("127.0.0.1", port), self: self, ask: ask,
+	return keeperWords{address: net.JoinHostPort("127.0.0.1", port), self: self, roundTrip: roundTrip,
 		voters: 1 + strings.Count(p["controller.quorum.voters"], ",")}
 }

@@ -10,18 +10,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// wordPatience is how long a connection may take to send its first byte.
-const wordPatience = 10 * time.Second
+// wordTimeout is the timeout for the first byte of a connection, and for writing a response.
+const wordTimeout = 10 * time.Second
 
 // maxSilent limits the connections that have not sent anything yet.
 const maxSilent = 256
 
-// wordListener returns connections that use Kafka's protocol, and answers those that send one
-// of ZooKeeper's four-letter words itself. The first byte tells them apart: a Kafka request
-// begins with its length, and one that began with a letter would be longer than a gigabyte.
+// wordListener accepts Kafka connections and handles ZooKeeper's four-letter commands itself. The first byte
+// distinguishes them: a Kafka request starts with its length, which would exceed a gigabyte if that byte were a letter.
 type wordListener struct {
 	net.Listener
-	answer func(word string) string
+	respond func(word string) string
 
 	accepted chan net.Conn
 	failed   chan error // capacity 1
@@ -31,9 +30,9 @@ type wordListener struct {
 	closing  sync.Once
 }
 
-func listenForWords(l net.Listener, answer func(string) string) *wordListener {
+func listenForWords(l net.Listener, respond func(string) string) *wordListener {
 	w := &wordListener{
-		Listener: l, answer: answer, accepted: make(chan net.Conn), failed: make(chan error, 1),
+		Listener: l, respond: respond, accepted: make(chan net.Conn), failed: make(chan error, 1),
 		done: make(chan struct{}), silent: make(chan struct{}, maxSilent),
 	}
 	w.running.Go(w.runAccept)
@@ -68,33 +67,33 @@ func (w *wordListener) runAccept() {
 		}
 		select {
 		case w.silent <- struct{}{}:
-			w.running.Go(func() { w.runLook(c) })
+			w.running.Go(func() { w.runDispatch(c) })
 		default:
 			c.Close()
 		}
 	}
 }
 
-// runLook waits for the first byte of a connection.
-func (w *wordListener) runLook(c net.Conn) {
+// runDispatch dispatches a connection based on its first byte.
+func (w *wordListener) runDispatch(c net.Conn) {
 	defer func() { <-w.silent }()
 	ended := make(chan struct{})
 	defer close(ended)
-	go func() { // ends with runLook
+	go func() { // exits when runDispatch returns
 		select {
 		case <-w.done:
 			c.SetReadDeadline(time.Unix(1, 0))
 		case <-ended:
 		}
 	}()
-	c.SetReadDeadline(time.Now().Add(wordPatience))
+	c.SetReadDeadline(time.Now().Add(wordTimeout))
 	first, err := peek(c)
 	if err != nil {
 		c.Close()
 		return
 	}
 	if first >= 'a' && first <= 'z' {
-		w.say(c)
+		w.serveWord(c)
 		return
 	}
 	c.SetReadDeadline(time.Time{})
@@ -105,17 +104,17 @@ func (w *wordListener) runLook(c net.Conn) {
 	}
 }
 
-// say answers a word and closes the connection, like ZooKeeper.
-func (w *wordListener) say(c net.Conn) {
+// serveWord responds to a four-letter command and closes the connection, like ZooKeeper.
+func (w *wordListener) serveWord(c net.Conn) {
 	defer c.Close()
 	var word [4]byte
 	if _, err := io.ReadFull(c, word[:]); err != nil {
 		return
 	}
-	c.SetWriteDeadline(time.Now().Add(wordPatience))
-	_, _ = io.WriteString(c, w.answer(string(word[:]))) // the client may be gone
+	c.SetWriteDeadline(time.Now().Add(wordTimeout))
+	_, _ = io.WriteString(c, w.respond(string(word[:]))) // the client may have disconnected
 	if tcp, ok := c.(*net.TCPConn); ok && tcp.CloseWrite() == nil {
-		const newline = 64 // what may follow the word; unread, it would reset the connection and lose the answer
+		const newline = 64 // drain trailing input, which would otherwise reset the connection and lose the response
 		_, _ = io.CopyN(io.Discard, c, newline)
 	}
 }
@@ -125,7 +124,7 @@ func (w *wordListener) say(c net.Conn) {
 func peek(c net.Conn) (byte, error) {
 	tcp, ok := c.(*net.TCPConn)
 	if !ok {
-		return 0, fmt.Errorf("BUG: a listener of %s is not TCP", c.LocalAddr())
+		return 0, fmt.Errorf("BUG: listener %s is not TCP", c.LocalAddr())
 	}
 	raw, err := tcp.SyscallConn()
 	if err != nil {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	askTimeout = 2 * time.Second
-	askPause   = 200 * time.Millisecond
+	requestTimeout = 2 * time.Second
+	retryBackoff   = 200 * time.Millisecond
 )
 
-// ask sends one request to a node on a new connection.
-func ask(address string, req wire.Request, version int16, resp wire.Message) error {
-	c := peer.NewConn(peer.Options{ClientID: "container", ConnectTimeout: askTimeout, RequestTimeout: askTimeout},
+// roundTrip sends one request to a node on a new connection.
+func roundTrip(address string, req wire.Request, version int16, resp wire.Message) error {
+	c := peer.NewConn(peer.Options{ClientID: "container", ConnectTimeout: requestTimeout, RequestTimeout: requestTimeout},
 		func() (string, bool) { return address, true })
 	err := c.RoundTrip(req, version, resp)
 	return errors.Join(err, c.Close())
@@ -35,14 +35,13 @@ func describeControllers() *wire.DescribeClusterRequest {
 	return req
 }
 
-// askClusterID asks the controllers one after the other for their cluster id, until one
-// answers or the context ends.
-func askClusterID(ctx context.Context, addresses []string) (string, error) {
+// fetchClusterID requests the cluster ID from each controller in turn, until one responds or ctx is done.
+func fetchClusterID(ctx context.Context, addresses []string) (string, error) {
 	var last error
 	for {
 		for _, address := range addresses {
 			var resp wire.DescribeClusterResponse
-			err := ask(address, describeControllers(), describeControllersVersion, &resp)
+			err := roundTrip(address, describeControllers(), describeControllersVersion, &resp)
 			if err == nil && resp.ErrorCode == wire.None && resp.ClusterId != "" {
 				return resp.ClusterId, nil
 			}
@@ -50,12 +49,12 @@ func askClusterID(ctx context.Context, addresses []string) (string, error) {
 				last = resp.ErrorCode
 			}
 		}
-		pause := time.NewTimer(askPause)
+		pause := time.NewTimer(retryBackoff)
 		select {
 		case <-ctx.Done():
 			pause.Stop()
-			return "", fmt.Errorf("No controller answers at %s, where KAFKA_ZOOKEEPER_CONNECT says that ZooKeeper is (%w): "+
-				"it has to be a container of the image brolga/brolga, which takes ZooKeeper's place", strings.Join(addresses, ","), last)
+			return "", fmt.Errorf("No controller is responding at %s, the address in KAFKA_ZOOKEEPER_CONNECT (%w). The ZooKeeper service must "+
+				"also use the brolga/brolga image, which runs a controller instead of ZooKeeper", strings.Join(addresses, ","), last)
 		case <-pause.C:
 		}
 	}

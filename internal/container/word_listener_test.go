@@ -27,24 +27,24 @@ func TestKeeperWords(t *testing.T) {
 		{"srvr", 1, 3001, errors.New("refused"), notServing},
 		{"conf", 1, 3001, nil, "conf is not executed because it is not in the whitelist.\n"},
 	} {
-		k := keeperWords{self: 3001, voters: c.voters, ask: func(_ string, _ wire.Request, _ int16, resp wire.Message) error {
+		k := keeperWords{self: 3001, voters: c.voters, roundTrip: func(_ string, _ wire.Request, _ int16, resp wire.Message) error {
 			resp.(*wire.DescribeClusterResponse).ControllerId = c.leader
 			return c.err
 		}}
-		if got := k.answer(c.word); !strings.HasSuffix(got, c.want) {
+		if got := k.respond(c.word); !strings.HasSuffix(got, c.want) {
 			t.Errorf("%s: %q, want %q at its end", c.word, got, c.want)
 		}
 	}
 }
 
-// A four-letter word is answered, a Kafka request reaches the server unchanged, a silent
-// connection does not delay others, and closing ends all of them.
+// TestWordListener verifies that four-letter commands get a response, Kafka requests reach the server unchanged, a
+// silent connection does not delay others, and Close ends all of them.
 func TestWordListener(t *testing.T) {
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	l := listenForWords(inner, keeperWords{}.answer)
+	l := listenForWords(inner, keeperWords{}.respond)
 	dial := func() net.Conn {
 		c, err := net.Dial("tcp", inner.Addr().String())
 		if err != nil {
