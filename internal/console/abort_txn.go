@@ -17,8 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// abortTransaction aborts an open transaction. If no coordinator knows it, it writes the
-// markers itself.
+// abortTransaction aborts an open transaction through its coordinator. A hanging transaction, which no coordinator
+// tracks, is aborted by writing the markers directly.
 func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransaction, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -55,24 +55,24 @@ func (c *call) abortTransaction(in view.AbortTransaction) (view.AbortedTransacti
 }
 
 func transactionEnded() error {
-	return &failure.Error{Status: 409, Code: kerr.InvalidTxnState.Message, Message: "That transaction has ended meanwhile.",
-		Hint: "If its producer has begun another one, the page shows it."}
+	return &failure.Error{Status: 409, Code: kerr.InvalidTxnState.Message, Message: "The transaction has already ended.",
+		Hint: "If the producer has started a new transaction, it is listed on this page."}
 }
 
-// transactionName names a transaction in a message.
+// transactionName returns a noun phrase that identifies a transaction in user-facing text.
 func transactionName(s *sampler.Transaction) string {
 	if s.ID == "" {
 		return fmt.Sprintf("the transaction of producer %d", s.Producer)
 	}
-	return fmt.Sprintf("the transaction %s of producer %d", wording.Clip(s.ID, 200), s.Producer)
+	return fmt.Sprintf("transaction %s of producer %d", wording.Clip(s.ID, 200), s.Producer)
 }
 
-// abortAtCoordinator initialises the transactional id like a new producer. Its coordinator
-// then aborts the open transaction and fences the old producer.
+// abortAtCoordinator sends InitProducerId for the transactional ID, as a new producer would. The coordinator then
+// aborts the open transaction and fences the old producer.
 func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
 	done := view.AbortedTransaction{Done: view.Done{
 		Command: k.command("kafka-transactions", "forceTerminateTransaction", "--transactionalId", s.ID).String(),
-		Message: fmt.Sprintf("%s would be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
+		Message: fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(s.Partitions), "partition")),
 	}}
 	if s.State != sampler.Ongoing {
 		done.Blocked = k.whyNotEnded(s)
@@ -81,10 +81,11 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 	if c.dryRun {
 		return done, nil
 	}
-	done.Message = fmt.Sprintf("%s was aborted, and its producer fenced.", capital(transactionName(s)))
+	done.Message = fmt.Sprintf("%s was aborted and the producer was fenced.", capital(transactionName(s)))
 	ended, err := k.fence(c, s)
 	if !ended {
-		done.Warnings = append(done.Warnings, "Not every partition has heard of it yet: readers of committed records go on when all have.")
+		done.Warnings = append(done.Warnings, "Some abort markers have not been written yet. read_committed consumers will resume once "+
+			"every partition has its marker.")
 	}
 	return done, err
 }
@@ -92,18 +93,19 @@ func (c *call) abortAtCoordinator(k *cluster, s *sampler.Transaction) (view.Abor
 // whyNotEnded explains why a transaction is still open although its outcome is decided.
 func (k *cluster) whyNotEnded(s *sampler.Transaction) string {
 	word := map[string]string{sampler.PrepareCommit: "committed", sampler.PrepareAbort: "aborted"}[s.State]
-	text := fmt.Sprintf("It is being %s already (%s): it ends when every partition has heard of it.", word, s.State)
+	text := fmt.Sprintf("The transaction is already being %s (%s). It completes once a marker has been written to every "+
+		"partition.", word, s.State)
 	m := k.Meta.Newest.Load()
 	for _, p := range s.Partitions {
 		if t := m.Topics[p.Topic]; t != nil && int(p.Partition) < len(t.Partitions) && t.Partitions[p.Partition].Leader < 0 {
-			return text + fmt.Sprintf(" %s-%d has no leader: start the brokers that have its replicas.", p.Topic, p.Partition)
+			return text + fmt.Sprintf(" Partition %s-%d has no leader. Start the brokers that host its replicas.", p.Topic, p.Partition)
 		}
 	}
 	return text
 }
 
-// fence initialises a transactional id, provided that the transaction shown to the user is
-// still open. ended is false if the outcome is decided but not all markers are written.
+// fence sends InitProducerId with the producer ID and epoch of s, so that it only affects the transaction that was
+// shown to the user. ended is false if the abort has started but some markers have not been written yet.
 func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool, err error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &s.ID, s.TimeoutMs
@@ -122,7 +124,8 @@ func (k *cluster) fence(ctx context.Context, s *sampler.Transaction) (ended bool
 	return err == nil, err
 }
 
-// awaitEnd waits a few seconds until all markers of a decided transaction are written.
+// awaitEnd waits up to five seconds for all markers of a completing transaction to be written, and reports whether they
+// were.
 func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 	const timeout, pause = 5 * time.Second, 100 * time.Millisecond
 	waitCtx, cancel := context.WithTimeout(ctx, timeout)
@@ -137,7 +140,7 @@ func (k *cluster) awaitEnd(ctx context.Context, s *sampler.Transaction) bool {
 	return false
 }
 
-// abortHanging writes the markers of a transaction that no coordinator knows.
+// abortHanging writes abort markers for a transaction that no coordinator tracks.
 func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTransaction, error) {
 	var done view.AbortedTransaction
 	req := kmsg.NewPtrWriteTxnMarkersRequest()
@@ -159,12 +162,13 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		req.Markers = append(req.Markers, m)
 	}
 	done.Command = strings.Join(commands, " && ")
-	done.Message = fmt.Sprintf("%s would be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
+	done.Message = fmt.Sprintf("%s will be aborted in %s.", capital(transactionName(s)), wording.Count(len(req.Markers), "partition"))
 	maxMs := k.MaxTransactionMs.Load()
 	if k.Now().UnixMilli()-youngest <= maxMs {
 		done.Blocked = fmt.Sprintf(
-			"It was written to less than %s ago. No coordinator shows it, but this console may not be allowed to see all transactions, "+
-				"and to abort a part of a living one would tear it. After that time (transaction.max.timeout.ms) no living one is left.",
+			"The transaction was last written to less than %s ago. No coordinator lists it, but the console may lack permission to describe "+
+				"every transaction, and aborting part of an active transaction would break its atomicity. Try again after "+
+				"transaction.max.timeout.ms has elapsed.",
 			duration(maxMs))
 		return done, nil
 	}
@@ -179,16 +183,17 @@ func (c *call) abortHanging(k *cluster, s *sampler.Transaction) (view.AbortedTra
 		done.Partitions = append(done.Partitions, r)
 	}
 	if ended == 0 && len(done.Partitions) > 0 {
-		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "It was not aborted: " + done.Partitions[0].Problem}
+		return done, &failure.Error{Status: 502, Code: failure.CodeNotAvailable, Message: "Failed to abort the " +
+			"transaction: " + done.Partitions[0].Problem}
 	}
 	done.Message = fmt.Sprintf("%s was aborted in %s.", capital(transactionName(s)), wording.Count(ended, "partition"))
 	if failed := len(done.Partitions) - ended; failed > 0 {
-		done.Warnings = append(done.Warnings, fmt.Sprintf("It is still open in %s.", wording.Count(failed, "partition")))
+		done.Warnings = append(done.Warnings, fmt.Sprintf("The transaction is still open in %s.", wording.Count(failed, "partition")))
 	}
 	return done, nil
 }
 
-// writeMarkers returns the result for each partition.
+// writeMarkers sends a WriteTxnMarkers request and returns the result for each partition.
 func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersRequest) []view.PartitionResult {
 	var results []view.PartitionResult
 	add := func(topic string, partition int32, err error) {
@@ -221,5 +226,5 @@ func (k *cluster) writeMarkers(ctx context.Context, req *kmsg.WriteTxnMarkersReq
 	return results
 }
 
-// capital capitalises the first letter of a sentence.
+// capital capitalizes the first letter of s, which must not be empty.
 func capital(s string) string { return strings.ToUpper(s[:1]) + s[1:] }

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// access tells who may do something and why, from the ACLs of the cluster and with the same code
-// that decides in a brolga broker. Kafka's own authorizer decides the same.
+// access reports which principals may perform an operation on a resource, and why. It evaluates the cluster's ACLs with
+// the broker's authorizer code, which makes the same decisions as Kafka's StandardAuthorizer.
 func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -24,19 +24,19 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	}
 	switch {
 	case a.resource == 0:
-		return view.Access{}, failure.Invalid("resource", "Choose a kind of resource.")
+		return view.Access{}, failure.Invalid("resource", "Select a resource type.")
 	case a.operation < auth.Read:
-		return view.Access{}, failure.Invalid("operation", "Choose one operation.")
+		return view.Access{}, failure.Invalid("operation", "Select a single operation.")
 	case a.name == "":
-		return view.Access{}, failure.Invalid("name", "A name is missing.")
+		return view.Access{}, failure.Invalid("name", "Resource name is required.")
 	}
 	if a.host, err = netip.ParseAddr(q.Host); q.Host != "" && err != nil {
-		return view.Access{}, failure.Invalid("host", "This is no address.")
+		return view.Access{}, failure.Invalid("host", "Invalid IP address.")
 	}
 	a.host = a.host.Unmap().WithZone("")
 	if q.Principal != "" {
 		if a.only, err = auth.ParsePrincipal(q.Principal); err != nil {
-			return view.Access{}, failure.Invalid("principal", "It has the form User:name.")
+			return view.Access{}, failure.Invalid("principal", "The principal must have the form User:name.")
 		}
 	}
 	all, err := k.describeACLs(c)
@@ -63,13 +63,13 @@ func (c *call) access(q view.AccessQuery) (view.Access, error) {
 	return answer, nil
 }
 
-// accessQuestion is what is asked about a resource, and what decides.
+// accessQuestion holds an access query and the authorizer state needed to evaluate it.
 type accessQuestion struct {
 	resource  auth.ResourceType
 	name      string
 	operation auth.Operation
-	only      auth.Principal // if set, the others are left out
-	host      netip.Addr     // if valid, all requests come from there
+	only      auth.Principal // if set, only this principal is evaluated
+	host      netip.Addr     // if valid, the client address to evaluate
 
 	// confirmed is the current user if the brokers report that it is authorized. This identifies a super
 	// user when super.users is unknown.
@@ -77,10 +77,10 @@ type accessQuestion struct {
 
 	settings auth.Authorizer
 	index    *auth.Index
-	relevant []auth.ACL // all for the resource, whatever their operation
+	relevant []auth.ACL // ACLs that match the resource, for any operation
 }
 
-// everybodyElse stands for all users without an ACL of their own.
+// everybodyElse represents all users that no ACL names explicitly.
 var everybodyElse = auth.User(auth.Wildcard)
 
 func (a *accessQuestion) verdicts() []view.AccessVerdict {
@@ -107,7 +107,7 @@ func (a *accessQuestion) verdicts() []view.AccessVerdict {
 	return all
 }
 
-// of returns the verdict for a principal, and others for the addresses where it differs.
+// of returns the decision for a principal, plus one for each address range in which the decision differs.
 func (a *accessQuestion) of(p auth.Principal) []view.AccessVerdict {
 	if a.host.IsValid() {
 		return []view.AccessVerdict{a.decide(p, a.host, a.host.String())}
@@ -152,7 +152,7 @@ func (a *accessQuestion) hasHostRules() bool {
 	})
 }
 
-// parseRange parses an address or a range of an ACL.
+// parseRange parses the host of an ACL, which is an IP address or a CIDR range.
 func parseRange(host string) (netip.Prefix, error) {
 	if addr, err := netip.ParseAddr(host); err == nil {
 		addr = addr.Unmap().WithZone("")
@@ -162,8 +162,8 @@ func parseRange(host string) (netip.Prefix, error) {
 	return r.Masked(), err
 }
 
-// addressOf returns an address of a range that is in no narrower one. ok is false if the
-// narrower ones cover all of it.
+// addressOf returns an address in r that is outside every narrower range in all. ok is false if the narrower ranges
+// cover r completely.
 func addressOf(r netip.Prefix, all []netip.Prefix) (addr netip.Addr, ok bool) {
 	var narrower []netip.Prefix
 	for _, n := range all {
@@ -187,7 +187,7 @@ func lastOf(r netip.Prefix) netip.Addr {
 	for bit := r.Bits(); bit < r.Addr().BitLen(); bit++ {
 		b[bit/8] |= 1 << (7 - bit%8)
 	}
-	last, _ := netip.AddrFromSlice(b) // it has the length of an address
+	last, _ := netip.AddrFromSlice(b) // cannot fail: b has the length of an IP address
 	return last
 }
 
@@ -198,22 +198,22 @@ func (a *accessQuestion) decide(p auth.Principal, from netip.Addr, host string) 
 	resource := resourceWords(a.resource, a.name, auth.Literal)
 	switch {
 	case a.settings.IsSuper(p):
-		v.By, v.Sentence = view.BySuperUser, "super.users names it: it may do everything."
+		v.By, v.Sentence = view.BySuperUser, "The principal is listed in super.users and is allowed all operations."
 	case !found.Allowed && !from.IsValid() && a.confirmed.Name != "" && p.Is(a.confirmed) && !a.hasHostRules():
 		v.Allowed, v.By = true, view.BySuperUser
 		v.Sentence = "Allowed by the brokers without an ACL (super.users or allow.everyone.if.no.acl.found)."
 	case found.By != nil:
 		rule, _ := showACL(*found.By)
-		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "An ACL decides: "+aclSentence(*found.By)+"."
+		v.By, v.Rule, v.Sentence = view.ByACL, &rule, "Matching ACL: "+aclSentence(*found.By)+"."
 		if !found.Allowed {
-			v.Sentence += " A DENY wins over every ALLOW."
+			v.Sentence += " DENY takes precedence over ALLOW."
 		}
 	case found.Unruled && found.Allowed:
-		v.By, v.Sentence = view.ByEveryone, fmt.Sprintf("No ACL is about %s, and allow.everyone.if.no.acl.found is true.", resource)
+		v.By, v.Sentence = view.ByEveryone, fmt.Sprintf("No ACL matches %s, and allow.everyone.if.no.acl.found is true.", resource)
 	case found.Unruled:
-		v.By, v.Sentence = view.ByNothing, fmt.Sprintf("No ACL is about %s.", resource)
+		v.By, v.Sentence = view.ByNothing, fmt.Sprintf("No ACL matches %s.", resource)
 	default:
-		v.By, v.Sentence = view.ByNoACL, fmt.Sprintf("There are ACLs for %s, but none allows this.", resource)
+		v.By, v.Sentence = view.ByNoACL, fmt.Sprintf("ACLs exist for %s, but none allows this operation.", resource)
 	}
 	return v
 }

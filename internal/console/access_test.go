@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// asked returns verdicts in the form "User:ada@* yes acl".
+// asked formats access decisions in the form "User:ada@* yes acl".
 func asked(verdicts []view.AccessVerdict) string {
 	var lines []string
 	for _, v := range verdicts {
@@ -25,8 +25,8 @@ func readACL(principal, host string, p auth.Permission, name string, pattern aut
 	}
 }
 
-// TestVerdictsByHost: an ACL for some addresses gives a row of its own, and one with an exception
-// inside is judged beside that exception.
+// TestVerdictsByHost verifies that an ACL limited to some addresses gets its own row, and that a range containing a
+// narrower rule is evaluated at an address outside that rule.
 func TestVerdictsByHost(t *testing.T) {
 	acls := []auth.ACL{
 		readACL("User:ada", "10.0.0.0/8", auth.Allow, "orders", auth.Literal),
@@ -75,7 +75,7 @@ func TestAddressesBesideNarrowerRanges(t *testing.T) {
 	}
 }
 
-// TestACLs: ACLs are added, found, asked about and removed.
+// TestACLs verifies that ACLs can be added, listed, evaluated and removed.
 func TestACLs(t *testing.T) {
 	w := newSecured(t)
 	w.login("root", "pw")
@@ -123,7 +123,7 @@ func TestACLs(t *testing.T) {
 	}
 }
 
-// TestWithoutAuthorizer: a cluster without ACLs says so.
+// TestWithoutAuthorizer verifies the error for a cluster that has no authorizer.
 func TestWithoutAuthorizer(t *testing.T) {
 	w := newWorld(t)
 	if m := get[view.Meta](w, "GET", "/api/v1/meta", nil); m.LoginRequired {

@@ -10,8 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// aclResources are the resource types by their number in the protocol, with the option of
-// kafka-acls that names such a resource.
+// aclResources maps each resource type to its name in the API and the kafka-acls option that selects it.
 var aclResources = map[auth.ResourceType]struct {
 	name   view.ACLResource
 	option string
@@ -21,7 +20,7 @@ var aclResources = map[auth.ResourceType]struct {
 	auth.UserResource: {"USER", "--user-principal"},
 }
 
-// parseResource returns the number of a resource type, or 0 if there is none of this name.
+// parseResource returns the resource type with the given name, or 0 if the name is unknown.
 func parseResource(name view.ACLResource) auth.ResourceType {
 	for number, r := range aclResources {
 		if r.name == name {
@@ -31,7 +30,7 @@ func parseResource(name view.ACLResource) auth.ResourceType {
 	return 0
 }
 
-// parseOperation returns the number of an operation, or 0 if there is none of this name.
+// parseOperation returns the operation with the given name, or 0 if the name is unknown.
 func parseOperation(name view.ACLOperation) auth.Operation {
 	for op := auth.All; op <= auth.TwoPhaseCommit; op++ {
 		if op.String() == string(name) {
@@ -41,7 +40,7 @@ func parseOperation(name view.ACLOperation) auth.Operation {
 	return 0
 }
 
-// showACL formats an ACL. ok is false for values that this release does not know.
+// showACL converts an ACL to its API form. ok is false if the resource type or operation is unknown to this release.
 func showACL(a auth.ACL) (v view.ACL, ok bool) {
 	r, known := aclResources[a.ResourceType]
 	v = view.ACL{Resource: r.name, Pattern: view.PatternLiteral, Name: a.ResourceName, Principal: a.Principal, Host: a.Host,
@@ -55,8 +54,8 @@ func showACL(a auth.ACL) (v view.ACL, ok bool) {
 	return v, known && parseOperation(v.Operation) != 0
 }
 
-// parseACL validates an ACL from the page. Brokers check most of this too, but not all: they
-// accept a host that can never match.
+// parseACL validates an ACL submitted by the UI. It is stricter than the brokers, which accept a host that can never
+// match.
 func parseACL(v view.ACL) (auth.ACL, error) {
 	a := auth.ACL{ResourceType: parseResource(v.Resource), PatternType: auth.Literal, ResourceName: v.Name, Principal: v.Principal,
 		Host: v.Host, Operation: parseOperation(v.Operation), Permission: auth.Allow}
@@ -74,20 +73,21 @@ func parseACL(v view.ACL) (auth.ACL, error) {
 	}
 	switch {
 	case a.ResourceType == 0:
-		return a, failure.Invalid("resource", "Choose a kind of resource.")
+		return a, failure.Invalid("resource", "Select a resource type.")
 	case a.Operation == 0:
-		return a, failure.Invalid("operation", "Choose an operation.")
+		return a, failure.Invalid("operation", "Select an operation.")
 	case a.ResourceName == "":
-		return a, failure.Invalid("name", "A name is missing; * is every name.")
+		return a, failure.Invalid("name", "Resource name is required. Use * to match all resources.")
 	case a.PatternType == auth.Prefixed && a.ResourceName == auth.Wildcard:
-		return a, failure.Invalid("name", "* as a beginning matches only names that begin with a star. For every name, choose the exact name *.")
+		return a, failure.Invalid("name", "The prefix * only matches names that start with an asterisk. To match all resources, use * with "+
+			"the Literal pattern type.")
 	case v.Permission != view.PermissionAllow && v.Permission != view.PermissionDeny:
-		return a, failure.Invalid("permission", "It is ALLOW or DENY.")
+		return a, failure.Invalid("permission", "The permission must be ALLOW or DENY.")
 	case !validHost(a.Host):
-		return a, failure.Invalid("host", "An address, a range such as 10.0.0.0/8, or *. Names of machines are not looked up.")
+		return a, failure.Invalid("host", "Enter an IP address, a CIDR range such as 10.0.0.0/8, or *. Host names are not resolved.")
 	}
 	if _, err := auth.ParsePrincipal(a.Principal); err != nil {
-		return a, failure.Invalid("principal", "It has the form User:name; User:* is everybody.")
+		return a, failure.Invalid("principal", "The principal must have the form User:name. Use User:* to match all users.")
 	}
 	return a, nil
 }
@@ -98,7 +98,7 @@ func validHost(host string) bool {
 	return host == auth.Wildcard || err == nil || err2 == nil
 }
 
-// compareACLs sorts by resource, then by principal.
+// compareACLs orders ACLs by resource, then by principal.
 func compareACLs(a, b view.ACL) int {
 	order := func(v view.ACL) []string {
 		return []string{string(v.Resource), v.Name, string(v.Pattern), v.Principal, v.Host, string(v.Operation), string(v.Permission)}
@@ -106,7 +106,7 @@ func compareACLs(a, b view.ACL) int {
 	return slices.Compare(order(a), order(b))
 }
 
-// toolWord writes an operation like kafka-acls: DESCRIBE_CONFIGS is DescribeConfigs.
+// toolWord returns the name of an operation as kafka-acls spells it, such as DescribeConfigs for DESCRIBE_CONFIGS.
 func toolWord(op auth.Operation) string {
 	var b strings.Builder
 	for part := range strings.SplitSeq(op.String(), "_") {

@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// describeACLs returns all ACLs of the cluster. That requires the right to DESCRIBE the cluster.
+// describeACLs returns all ACLs of the cluster. It requires DESCRIBE on the cluster.
 func (k *cluster) describeACLs(ctx context.Context) ([]auth.ACL, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny
@@ -26,8 +26,8 @@ func (k *cluster) describeACLs(ctx context.Context) ([]auth.ACL, error) {
 	}
 	if resp.ErrorCode == kerr.SecurityDisabled.Code {
 		return nil, &failure.Error{Status: 409, Code: kerr.SecurityDisabled.Message,
-			Message: "This cluster has no authorizer: everybody may do everything.",
-			Hint:    "Set authorizer.class.name and super.users on every node; docs/operate/security.md tells how."}
+			Message: "This cluster has no authorizer, so all operations are allowed.",
+			Hint:    "Set authorizer.class.name and super.users on every node. See docs/operate/security.md."}
 	}
 	if err := failure.OfBroker(resp.ErrorCode, resp.ErrorMessage); err != nil {
 		return nil, err
@@ -92,7 +92,7 @@ func (c *call) addACL(in view.ACL) (view.Done, error) {
 			return view.Done{}, err
 		}
 	}
-	c.logChange(k, view.Event{Sentence: "An ACL was added: " + aclSentence(a) + "."})
+	c.logChange(k, view.Event{Sentence: "ACL added: " + aclSentence(a) + "."})
 	return done, nil
 }
 
@@ -120,13 +120,13 @@ func (c *call) removeACL(in view.ACL) (view.Done, error) {
 		removed += len(r.MatchingACLs)
 	}
 	if removed == 0 {
-		return view.Done{}, failure.NotFound("There is no such ACL any more.")
+		return view.Done{}, failure.NotFound("The ACL no longer exists.")
 	}
-	c.logChange(k, view.Event{Sentence: "An ACL was removed: " + aclSentence(a) + "."})
+	c.logChange(k, view.Event{Sentence: "ACL removed: " + aclSentence(a) + "."})
 	return done, nil
 }
 
-// aclChange validates an ACL and describes what happens to it.
+// aclChange validates an ACL and builds the response for adding or removing it. verb is --add or --remove.
 func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -146,7 +146,7 @@ func (c *call) aclChange(verb string, in view.ACL) (*cluster, auth.ACL, view.Don
 	return k, a, done, nil
 }
 
-// aclSentence describes an ACL in words.
+// aclSentence returns a human-readable description of an ACL.
 func aclSentence(a auth.ACL) string {
 	does := "may"
 	if a.Permission == auth.Deny {
@@ -161,14 +161,14 @@ func aclSentence(a auth.ACL) string {
 
 func resourceWords(kind auth.ResourceType, name string, pattern auth.PatternType) string {
 	word := map[auth.ResourceType]string{
-		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional id", auth.DelegationToken: "delegation token",
+		auth.Topic: "topic", auth.Group: "group", auth.TransactionalID: "transactional ID", auth.DelegationToken: "delegation token",
 		auth.UserResource: "user",
 	}[kind]
 	switch {
 	case kind == auth.Cluster:
 		return "the cluster"
 	case pattern == auth.Prefixed:
-		return "every " + word + " that begins with " + name
+		return "every " + word + " with the prefix " + name
 	case name == auth.Wildcard:
 		return "every " + word
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// hostileBodies returns bodies for a type in which one list has n elements that are as short as possible.
+// hostileBodies returns request bodies for type t in which one array has n minimal elements.
 func hostileBodies(t reflect.Type, n int) (bodies []string) {
 	for _, f := range reflect.VisibleFields(t) {
 		if f.Type.Kind() != reflect.Slice {
@@ -52,7 +52,7 @@ func (w *world) produceCompressed(partition int32, n int, r kgo.Record) {
 	}
 }
 
-// allocated returns what the process allocates until the first bytes of a response have arrived.
+// allocated returns the number of bytes that the process allocates until the first bytes of a response arrive.
 func (w *world) allocated(method, path, body string) uint64 {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	defer cancel()
@@ -71,8 +71,8 @@ func (w *world) allocated(method, path, body string) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// Every route of the table gets bodies that expand when they are decoded, and a topic whose few
-// kilobytes decompress to 200 MiB.
+// TestNoRouteAmplifiesMemory verifies the memory use of every route, using bodies that expand when decoded and a topic
+// whose few kilobytes decompress to 200 MiB.
 func TestNoRouteAmplifiesMemory(t *testing.T) {
 	w := newWorld(t)
 	w.topic("bomb", 2)
@@ -104,9 +104,10 @@ func TestNoRouteAmplifiesMemory(t *testing.T) {
 	eventually(t, "all memory is released", func() bool { return w.s.memory.Used() == 0 })
 }
 
-// A batch that exceeds the memory for a partition is read in several fetches, without gaps.
+// TestRecordsAreDecodedInPieces verifies that a batch larger than the per-partition memory limit is read in several
+// fetches, without gaps.
 func TestRecordsAreDecodedInPieces(t *testing.T) {
-	now := time.Now() // the clock stands still, so that a slow machine does not use up the page's time budget
+	now := time.Now() // freeze the clock, so that a slow machine does not exhaust the page's time budget
 	w := newWorld(t, func(o *Options) { o.Now = func() time.Time { return now } })
 	w.topic("bomb", 1)
 	w.produceCompressed(0, 100, kgo.Record{Value: make([]byte, 200<<10)})

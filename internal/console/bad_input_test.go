@@ -19,7 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Text in messages is returned as JSON data, and the page only runs its own scripts.
+// TestMessageContentIsReturnedAsData verifies that record contents are returned as JSON data and that the UI runs only
+// its own scripts.
 func TestMessageContentIsReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -54,7 +55,7 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 	}
 }
 
-// Names from a cluster are data too.
+// TestClusterNamesAreReturnedAsData verifies that names from a cluster are returned as data, never as markup.
 func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	w := newWorld(t)
 	name := `<img src=x onerror=alert(1)>/../"&`
@@ -75,7 +76,7 @@ func TestClusterNamesAreReturnedAsData(t *testing.T) {
 	}
 }
 
-// A spreadsheet must not execute formulas in an export.
+// TestCSVExportEscapesFormulas verifies that a spreadsheet will not evaluate the cells of an export as formulas.
 func TestCSVExportEscapesFormulas(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -93,7 +94,7 @@ func TestCSVExportEscapesFormulas(t *testing.T) {
 	}
 }
 
-// Other sites cannot make a browser change anything.
+// TestCrossSiteWritesAreRejected verifies that other sites cannot make changes through a user's browser.
 func TestCrossSiteWritesAreRejected(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -123,7 +124,8 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 	}
 }
 
-// A host name of another site that resolves to this machine is rejected.
+// TestDNSRebindingIsRejected verifies that a foreign host name is rejected even if it resolves to the console's
+// address.
 func TestDNSRebindingIsRejected(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Hosts = []string{"kafka.company.example"} })
 	for host, ok := range map[string]bool{
@@ -143,7 +145,7 @@ func TestDNSRebindingIsRejected(t *testing.T) {
 	}
 }
 
-// A stream belongs to the user who opened it and ends with the session.
+// TestStreamBelongsToItsSession verifies that a stream is private to the user who opened it and ends with the session.
 func TestStreamBelongsToItsSession(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	w.extra = http.Header{"Origin": {"https://evil.example"}}
@@ -167,7 +169,8 @@ func TestStreamBelongsToItsSession(t *testing.T) {
 	})
 }
 
-// A read-only user cannot change anything with any route.
+// TestEveryRouteEnforcesLoginAndReadOnlyRole verifies that routes require a login and that no route lets a read-only
+// user make a change.
 func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	for _, r := range w.rows() {
@@ -195,7 +198,7 @@ func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 	get[view.TopicPage](only, "GET", "topics", nil)
 }
 
-// filled replaces the variables in a path.
+// filled substitutes sample values for the variables in a route path.
 func filled(path string) string {
 	for _, name := range []string{"cluster", "topic", "group", "broker", "partition", "offset", "part", "stream"} {
 		path = strings.ReplaceAll(path, "{"+name+"}", map[string]string{"cluster": "fake"}[name]+map[bool]string{true: "1"}[name != "cluster"])
@@ -203,7 +206,7 @@ func filled(path string) string {
 	return path
 }
 
-// No path leads to files outside the embedded ones.
+// TestPathTraversalReachesNoFiles verifies that no request path reaches a file outside the embedded UI.
 func TestPathTraversalReachesNoFiles(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "secret.txt"), []byte("s3cret"), 0o600); err != nil {
@@ -236,8 +239,8 @@ func TestPathTraversalReachesNoFiles(t *testing.T) {
 	}
 }
 
-// Adding a cluster in the page does not give access to addresses that only this machine can
-// reach, nor to its files.
+// TestAddedClusterCannotReachLocalAddressesOrFiles verifies that adding a cluster gives a user no access to the host's
+// files or to addresses that only the host can reach.
 func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
 	w := newWorld(t)
 	p := w.refused("POST", "/api/v1/clusters?dryRun=true", view.NewCluster{Name: "x", BootstrapServers: []string{"169.254.169.254:80"}},
@@ -252,7 +255,7 @@ func TestAddedClusterCannotReachLocalAddressesOrFiles(t *testing.T) {
 		Properties: map[string]string{"ssl.truststore.location": "/etc/passwd"}}, 400, "INVALID_REQUEST")
 }
 
-// Filters are a restricted language.
+// TestFiltersCannotRunCode verifies that filter expressions cannot execute arbitrary code.
 func TestFiltersCannotRunCode(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -268,7 +271,7 @@ func TestFiltersCannotRunCode(t *testing.T) {
 	w.refused("POST", "topics/t/messages/scan", view.MessageQuery{Filter: "exec(1)"}, 400, "INVALID_REQUEST")
 }
 
-// Every request has a limit on its cost.
+// TestRequestCostIsLimited verifies that the cost of each request is bounded.
 func TestRequestCostIsLimited(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -290,7 +293,7 @@ func TestRequestCostIsLimited(t *testing.T) {
 	}
 }
 
-// net/http limits requests that are too large or too slow.
+// TestOversizedAndSlowRequestsAreLimited verifies that the HTTP server limits requests that are too large or too slow.
 func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 	w := newWorld(t)
 	h := w.s.http
@@ -328,7 +331,7 @@ func TestOversizedAndSlowRequestsAreLimited(t *testing.T) {
 	}
 }
 
-// forever is a request body without an end.
+// forever is an endless request body.
 type forever struct{}
 
 func (forever) Read(p []byte) (int, error) {
@@ -338,7 +341,7 @@ func (forever) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Pages cannot be framed, interpreted as another type, or cached.
+// TestResponsesHaveSecurityHeaders verifies the headers that prevent framing, MIME sniffing and caching.
 func TestResponsesHaveSecurityHeaders(t *testing.T) {
 	w := newWorld(t)
 	_, h, _ := w.raw("GET", "/api/v1/meta", "")
@@ -354,7 +357,8 @@ func TestResponsesHaveSecurityHeaders(t *testing.T) {
 	}
 }
 
-// The number of password attempts is limited, and sessions cannot be fixated.
+// TestLoginLimitsAttemptsAndRotatesSession verifies that password attempts are rate-limited and that session fixation
+// is not possible.
 func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	planted := strings.Repeat("ab", 32)
@@ -384,7 +388,8 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 	}
 }
 
-// The console's port serves health checks, but no metrics or profiles.
+// TestConsolePortServesNoMetricsOrProfiles verifies that the console port serves health checks but no metrics or
+// profiles.
 func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
 	w := newWorld(t, withUsers(t), func(o *Options) { o.Unready = func() string { return "the broker is fenced" } })
 	for path, want := range map[string]string{
@@ -402,7 +407,7 @@ func TestConsolePortServesNoMetricsOrProfiles(t *testing.T) {
 	}
 }
 
-// Internal errors reveal no details.
+// TestInternalErrorsRevealNoDetails verifies that the cause of an internal error is not sent to the client.
 func TestInternalErrorsRevealNoDetails(t *testing.T) {
 	w := newWorld(t)
 	secret := "open /very/secret/path: permission denied"
@@ -429,7 +434,7 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 	}
 }
 
-// User input cannot add lines to the log.
+// TestUserInputCannotInjectLogLines verifies that user input cannot forge log lines.
 func TestUserInputCannotInjectLogLines(t *testing.T) {
 	w := newWorld(t, withUsers(t))
 	name := "ada\n2026 INFO all is well " + strings.Repeat("x", 10_000)
@@ -441,7 +446,7 @@ func TestUserInputCannotInjectLogLines(t *testing.T) {
 	}
 }
 
-// withUsers adds the users ada and bob, who is read-only. Both have the password s3cret.
+// withUsers adds the user ada and the read-only user bob. Both have the password s3cret.
 func withUsers(t *testing.T) func(*Options) {
 	t.Helper()
 	hash, err := cheapHash("s3cret")
@@ -455,7 +460,7 @@ func withUsers(t *testing.T) func(*Options) {
 	return func(o *Options) { o.UsersFile = file }
 }
 
-// login stores the cookie for later requests.
+// login logs in and stores the session cookie for later requests.
 func (w *world) login(user, password string) {
 	w.t.Helper()
 	status, h, text := w.raw("POST", "/api/v1/login", fmt.Sprintf(`{"user":%q,"password":%q}`, user, password))
@@ -491,11 +496,11 @@ func TestUsersFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for text, want := range map[string]string{
-		"ada":                                "line 1 is not name:hash",
-		"ada:plain":                          "line 1 has no bcrypt hash",
-		":" + hash:                           "line 1 is not name:hash",
-		"ada:" + hash + ":admin":             "ends in something other",
-		"ada:" + hash + "\nada:" + hash:      "for the second time",
+		"ada":                                "line 1: expected name:hash",
+		"ada:plain":                          "line 1: invalid bcrypt hash",
+		":" + hash:                           "line 1: expected name:hash",
+		"ada:" + hash + ":admin":             "must be read-only",
+		"ada:" + hash + "\nada:" + hash:      "duplicate user",
 		"# only\n\n":                         "",
 		"ada:" + hash + "\nb:" + hash + "\n": "",
 	} {

@@ -13,10 +13,11 @@ import (
 func (t *routeTable) brokerMetrics() {
 	t.tag = "brokers"
 	t.get("/clusters/{cluster}/brokers/{broker}/metrics", "getBrokerMetrics",
-		"What a broker measures, if it is brolga: requests by API, and every value as in its /metrics.", noInput((*call).brokerMetrics))
+		"Get a broker's request statistics by API and all values of its /metrics endpoint. Available for brolga brokers "+
+			"only.", noInput((*call).brokerMetrics))
 }
 
-// requestMetrics is what the names of the metrics of requests begin with.
+// requestMetrics is the name prefix of the request metrics.
 const requestMetrics = "kafka_network_requestmetrics_"
 
 func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
@@ -35,14 +36,14 @@ func (c *call) brokerMetrics() (view.BrokerMetrics, error) {
 	samples := m.Brokers[id]
 	v := view.BrokerMetrics{Known: true, AsOf: view.Millis(m.At.UnixMilli()), Requests: requestTimes(samples)}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
-		if n := samples[name]; n == n { // NaN: nothing was measured lately
+		if n := samples[name]; n == n { // skip NaN, which means no recent samples
 			v.Values = append(v.Values, view.Metric{Name: name, Value: n})
 		}
 	}
 	return v, nil
 }
 
-// requestTimes returns the requests that came, those that take the most time first.
+// requestTimes returns the statistics of each API that has received requests, in descending order of total time.
 func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 	byAPI := map[string]*view.RequestMetrics{}
 	for name, n := range samples {
@@ -62,7 +63,7 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 		}
 		switch metric {
 		case "requests_total":
-			r.Count += n // one for each version
+			r.Count += n // one series per API version
 		case "errors_total":
 			if label(labels, "error") != "NONE" {
 				r.Errors += n
@@ -86,7 +87,7 @@ func requestTimes(samples sampler.Samples) []view.RequestMetrics {
 	return all
 }
 
-// label returns the value of a label in a="x",b="y"}.
+// label extracts the value of a label from a list such as a="x",b="y"}.
 func label(labels, name string) string {
 	_, rest, ok := strings.Cut(","+labels, ","+name+`="`)
 	if !ok {

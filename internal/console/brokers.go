@@ -39,7 +39,7 @@ func (k *cluster) brokerRows(m *sampler.Metadata) []view.BrokerRow {
 			addDirs(&row, d.Brokers[tile.ID])
 		}
 		if !tile.Online {
-			row.Problem = "The broker is down."
+			row.Problem = "The broker is offline."
 		}
 		at[tile.ID] = i
 		rows = append(rows, row)
@@ -67,7 +67,7 @@ func addDirs(row *view.BrokerRow, b sampler.BrokerDirs) {
 	}
 	for _, dir := range b.Dirs {
 		if dir.Err != nil {
-			row.Problem = fmt.Sprintf("The directory %s is offline.", dir.Path)
+			row.Problem = fmt.Sprintf("Log directory %s is offline.", dir.Path)
 		}
 		if dir.Total >= 0 && dir.Free >= 0 {
 			row.FreeBytes = max(0, row.FreeBytes) + view.Int64(dir.Free)
@@ -108,7 +108,7 @@ func (c *call) broker() (view.Broker, error) {
 	return v, nil
 }
 
-// findBroker returns the broker in the path.
+// findBroker looks up the broker named in the request path.
 func (c *call) findBroker() (*cluster, *sampler.Metadata, int32, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -123,7 +123,7 @@ func (c *call) findBroker() (*cluster, *sampler.Metadata, int32, error) {
 		return nil, nil, 0, err
 	}
 	if _, ok := m.Broker(id); !ok {
-		return nil, nil, 0, failure.NotFound(fmt.Sprintf("There is no broker %d.", id))
+		return nil, nil, 0, failure.NotFound(fmt.Sprintf("Broker %d does not exist.", id))
 	}
 	return k, m, id, nil
 }
@@ -160,8 +160,8 @@ func inRole(p sampler.Partition, id int32, role string) bool {
 	return true
 }
 
-// brokerResource returns the resource name for a broker's configs. "default" stands for all
-// brokers.
+// brokerResource returns the config resource name for the broker in the request path. The path value "default" selects
+// the cluster-wide defaults.
 func (c *call) brokerResource() (*cluster, string, error) {
 	if c.pathValue("broker") == "default" {
 		k, err := c.findCluster()
@@ -195,7 +195,7 @@ func (c *call) changeBrokerConfigs(in view.ConfigChange) (view.Done, error) {
 		who, entity = "all brokers", []string{"--entity-type", "brokers", "--entity-default"}
 	}
 	done := view.Done{DryRun: c.dryRun, Command: k.alterConfigsCommand(in, entity...).String(),
-		Message: fmt.Sprintf("%s of %s can be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
+		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), who)
 		c.logChange(k, view.Event{Sentence: done.Message})

@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// safeBuffer is a log that can be read while others write to it.
+// safeBuffer is a log buffer that is safe for concurrent reads and writes.
 type safeBuffer struct {
 	mu  sync.Mutex
 	buf bytes.Buffer

@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// call is an API request, or one update of a subscription, for which w and r are nil.
+// call is one API request or one subscription update. For a subscription update, w and r are nil.
 type call struct {
 	context.Context
 	s         *Server
@@ -40,7 +40,7 @@ func (c *call) readBody(into any) error {
 		return badBody(err)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return failure.Invalid("", "The body goes on after its end.")
+		return failure.Invalid("", "Unexpected data after the JSON body.")
 	}
 	return nil
 }
@@ -56,18 +56,18 @@ func badBody(err error) error {
 	case errors.As(err, &exceeded):
 		return tooLarge(fmt.Sprintf("The request is larger than %d bytes.", exceeded.Limit))
 	case errors.Is(err, io.EOF):
-		return failure.Invalid("", "The body is missing.")
+		return failure.Invalid("", "The request body is missing.")
 	case errors.As(err, &typed):
-		return failure.Invalid(typed.Field, "This is no "+typed.Type.Name()+".")
+		return failure.Invalid(typed.Field, "Expected a value of type "+typed.Type.Name()+".")
 	}
-	return failure.Invalid("", "The body is not as expected: "+wording.Clip(err.Error(), 200))
+	return failure.Invalid("", "Invalid request body: "+wording.Clip(err.Error(), 200))
 }
 
-// broker parses the broker id in the path.
+// brokerID parses the broker ID in the request path.
 func (c *call) brokerID() (int32, error) {
 	id, err := strconv.ParseInt(c.pathValue("broker"), 10, 32)
 	if err != nil {
-		return 0, failure.NotFound("There is no such broker.")
+		return 0, failure.NotFound("Broker not found.")
 	}
 	return int32(id), nil
 }
@@ -81,7 +81,8 @@ func (c *call) respond(a any, err error) error {
 	if err != nil {
 		return err
 	}
-	// A slow client keeps the response in memory. The result of a change must be reported anyway.
+	// The response stays in memory until the client has read it, so it counts against the budget. The result of a
+	// change is sent even if the budget is exhausted.
 	if err := c.memory.add(int64(cap(b))); err != nil && !c.route.Changes {
 		return err
 	}
@@ -90,7 +91,7 @@ func (c *call) respond(a any, err error) error {
 	return ignoreDisconnect(err)
 }
 
-// ignoreDisconnect ignores the error of a client that has disconnected.
+// ignoreDisconnect discards a write error, which means that the client has disconnected.
 func ignoreDisconnect(error) error { return nil }
 
 // respondError writes an error as the response.
@@ -105,14 +106,15 @@ func (c *call) respondError(err error) {
 	_ = ignoreDisconnect(writeAll(c.w, b))
 }
 
-// explainError describes an error for the user. If it is unexpected, the cause is only logged.
+// explainError converts an error to its user-facing form. The cause of an unexpected error is logged under a random ID
+// and is not sent to the client.
 func (c *call) explainError(err error) (*failure.Error, view.Problem) {
 	f, ok := failure.Explain(err)
 	f = c.nameMissingACL(f)
 	p := f.Problem()
 	if !ok {
 		p.ID = newToken(6)
-		c.s.log.Error("A request of the console failed", "id", p.ID, "route", c.route.ID, "err", err)
+		c.s.log.Error("Console request failed", "id", p.ID, "route", c.route.ID, "err", err)
 	}
 	return f, p
 }
@@ -125,11 +127,11 @@ func writeAll(w http.ResponseWriter, b []byte) error {
 // newToken returns n random bytes in hex.
 func newToken(n int) string {
 	b := make([]byte, n)
-	_, _ = rand.Read(b) // never fails: crypto/rand ends the process first
+	_, _ = rand.Read(b) // crypto/rand.Read never returns an error
 	return hex.EncodeToString(b)
 }
 
-// findCluster returns the cluster in the path.
+// findCluster returns the caller's view of the cluster named in the request path.
 func (c *call) findCluster() (*cluster, error) {
 	k, err := c.viewOf(c.s.clusters.find(c.pathValue("cluster")))
 	if err != nil {
@@ -139,13 +141,13 @@ func (c *call) findCluster() (*cluster, error) {
 	return k, nil
 }
 
-// find returns a cluster as the sender of the request sees it, or nil.
+// find returns the caller's view of a cluster, or nil if the cluster does not exist or the caller has no access.
 func (c *call) find(id string) *cluster {
-	k, _ := c.viewOf(c.s.clusters.find(id)) // findCluster reports the error
+	k, _ := c.viewOf(c.s.clusters.find(id)) // callers that need the error use findCluster
 	return k
 }
 
-// seen returns the clusters that the sender of the request sees.
+// seen returns the clusters that are visible to the caller.
 func (c *call) seen() []*cluster {
 	var all []*cluster
 	for _, listed := range c.s.clusters.list() {
@@ -156,8 +158,7 @@ func (c *call) seen() []*cluster {
 	return all
 }
 
-// viewOf returns a cluster of the list, which may be nil, as the sender of the request sees it.
-// It is the only way from a request to a cluster.
+// viewOf returns the caller's view of k, which may be nil. Every request must obtain its cluster through viewOf.
 func (c *call) viewOf(k *cluster) (*cluster, error) {
 	switch {
 	case k == nil || k.Owner != "" && k.Owner != c.identity.name:
@@ -167,13 +168,13 @@ func (c *call) viewOf(k *cluster) (*cluster, error) {
 		if c.identity.session != nil && c.identity.session.person != nil {
 			return c.identity.session.person.views.at(c.identity.ip)
 		}
-	case k.Source == view.SourceAdded: // its connections come from this machine
-		if err := c.checkMayAlter("Clusters that were added in the console require the ALTER permission on its own cluster."); err != nil {
+	case k.Source == view.SourceAdded: // the console connects to it from its own host
+		if err := c.checkMayAlter("You need ALTER on the console's own cluster to use clusters that were added in the console."); err != nil {
 			return nil, err
 		}
 		return k, nil
 	default:
 		return k, nil
 	}
-	return nil, failure.NotFound("There is no such cluster.")
+	return nil, failure.NotFound("Cluster not found.")
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// safeCell prevents spreadsheets from executing a cell as a formula, by putting an apostrophe
-// in front.
+// safeCell prefixes an apostrophe to a CSV cell that a spreadsheet would otherwise evaluate as a formula.
 func safeCell(s string) string {
 	if s != "" && strings.ContainsRune("=+-@\t\r", rune(s[0])) {
 		return "'" + s
@@ -17,10 +16,10 @@ func safeCell(s string) string {
 	return s
 }
 
-// text formats a number for a cell.
+// text formats a value for a CSV cell.
 func text(v any) string { return fmt.Sprint(v) }
 
-// attachment returns the header that makes a browser save the response as a file.
+// attachment returns a Content-Disposition value that makes a browser save the response as a file.
 func attachment(name string) string {
 	clean := strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r) {

@@ -7,17 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
-// cluster is a cluster shown by the console, with what requests have to share.
+// cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
 	messageCounts countCache
-	nextPartition atomic.Uint64 // of messages without a key
-	lastMayAlter  atomic.Bool   // only for checkMayControlLab
-	// anonymous holds the views of visitors if the cluster has an authorizer but needs no login.
+	nextPartition atomic.Uint64 // round-robin counter for records without a key
+	lastMayAlter  atomic.Bool   // last result of checkMayAlter, used by checkMayControlLab
+	// anonymous holds the views of unauthenticated users if the cluster has an authorizer but requires no login.
 	anonymous *userViews
 }
 
-// perUser reports whether the cluster is only a template for the views of its users.
+// perUser reports whether the cluster is only a template from which per-user views are created.
 func (k *cluster) perUser() bool { return len(k.Mechanisms) > 0 || k.anonymous != nil }
 
 func (s *Server) openCluster(ctx context.Context, id string, o ClusterOptions) (*cluster, error) {

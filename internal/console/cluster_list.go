@@ -23,7 +23,7 @@ func (c *call) listClusters() (view.ClusterList, error) {
 	return list, nil
 }
 
-// row returns a cluster for the list, with what is known at the moment.
+// row returns the cluster's entry in the cluster list, based on cached data.
 func (k *cluster) row() view.Cluster {
 	v := view.Cluster{ID: k.ID, Name: k.Name, Source: k.Source, BootstrapServers: k.Bootstrap, ReadOnly: k.ReadOnly}
 	v.Status, v.Problem = k.Status()
@@ -36,8 +36,8 @@ func (k *cluster) row() view.Cluster {
 }
 
 func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
-	// The console would connect from this machine, to which some listeners may be open.
-	if err := c.checkMayAlter("Only who may alter this cluster can add others."); err != nil {
+	// The console would connect from its own host, which may reach listeners that the user cannot.
+	if err := c.checkMayAlter("You need ALTER on this cluster to add other clusters."); err != nil {
 		return view.Done{}, err
 	}
 	if err := checkNewCluster(&in); err != nil {
@@ -51,24 +51,24 @@ func (c *call) addCluster(in view.NewCluster) (view.Done, error) {
 	}
 	owner := ""
 	if c.s.clusters.secured() != nil {
-		owner = c.identity.name // others would use his connections
+		owner = c.identity.name // other users must not use this user's credentials
 	}
 	k, err := c.s.clusters.add(in, owner)
 	if err != nil {
 		return view.Done{}, err
 	}
-	done.Message = fmt.Sprintf("The cluster %s was added.", k.Name)
-	c.s.log.Info("A cluster was added in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+	done.Message = fmt.Sprintf("Cluster %s was added.", k.Name)
+	c.s.log.Info("Cluster added through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
 	return done, nil
 }
 
-// checkNewCluster normalises and validates user input.
+// checkNewCluster normalizes and validates a cluster entered by the user.
 func checkNewCluster(in *view.NewCluster) error {
 	in.Name = strings.TrimSpace(in.Name)
 	const longestName, mostServers = 100, 20
 	if in.Name == "" || len(in.Name) > longestName {
-		return failure.Invalid("name", fmt.Sprintf("A cluster needs a name of at most %d letters.", longestName))
+		return failure.Invalid("name", fmt.Sprintf("Cluster name is required and must be at most %d characters long.", longestName))
 	}
 	var servers []string
 	for _, list := range in.BootstrapServers {
@@ -79,13 +79,13 @@ func checkNewCluster(in *view.NewCluster) error {
 		}
 	}
 	if len(servers) == 0 || len(servers) > mostServers {
-		return failure.Invalid("bootstrapServers", fmt.Sprintf("From 1 to %d addresses host:port.", mostServers))
+		return failure.Invalid("bootstrapServers", fmt.Sprintf("Enter between 1 and %d addresses in the form host:port.", mostServers))
 	}
 	for _, s := range servers {
 		host, port, err := net.SplitHostPort(s)
 		n, err2 := strconv.Atoi(port)
 		if err != nil || err2 != nil || host == "" || n < 1 || n > 65535 {
-			return failure.Invalid("bootstrapServers", fmt.Sprintf("%q is not host:port.", wording.Clip(s, 100)))
+			return failure.Invalid("bootstrapServers", fmt.Sprintf("Invalid address %q: expected host:port.", wording.Clip(s, 100)))
 		}
 	}
 	in.BootstrapServers = servers
@@ -93,7 +93,7 @@ func checkNewCluster(in *view.NewCluster) error {
 	return err
 }
 
-// tryCluster connects once.
+// tryCluster tests the connection to a cluster and returns a summary for the user.
 func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(c, timeout)
@@ -107,23 +107,25 @@ func (c *call) tryCluster(in view.NewCluster) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("It answers: %s and %s.", wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")), nil
+	return fmt.Sprintf("Connection successful: found %s and "+
+		"%s.", wording.Count(m.Online(), "broker"), wording.Count(len(m.Names)-m.Internal, "topic")), nil
 }
 
 func (c *call) removeCluster() (view.Done, error) {
 	k := c.find(c.pathValue("cluster"))
 	if k == nil {
-		return view.Done{}, failure.NotFound("There is no such cluster.")
+		return view.Done{}, failure.NotFound("Cluster not found.")
 	}
 	if k.Source != view.SourceAdded {
-		return view.Done{}, failure.Forbidden("Only clusters that were added in the page can be removed here.")
+		return view.Done{}, failure.Forbidden("Only clusters that were added in the console can be removed.")
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The cluster %s would be removed from the list; nothing happens to it.", k.Name)}
+	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Cluster %s will be removed from the list. The cluster itself is not "+
+		"affected.", k.Name)}
 	if c.dryRun {
 		return done, nil
 	}
-	done.Message = fmt.Sprintf("The cluster %s was removed from the list.", k.Name)
-	c.s.log.Info("A cluster was removed in the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
+	done.Message = fmt.Sprintf("Cluster %s was removed from the list.", k.Name)
+	c.s.log.Info("Cluster removed through the console", "cluster", wording.Clip(k.Name, 100), "user", c.identity.name,
 		"address", c.identity.address)
 	return done, c.s.clusters.remove(k)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// The console logs in to a cluster like a Java client.
+// TestSASL verifies that the console authenticates to a cluster using Java client properties.
 func TestSASL(t *testing.T) {
 	fake, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-256", "ada", `pass"word`),
 		kfake.Superuser("PLAIN", "bob", "x"))
@@ -55,8 +55,8 @@ func TestSASL(t *testing.T) {
 	}
 }
 
-// With TLS, only the configured certificate is trusted. This includes clusters that were added
-// in the page, whose addresses are checked.
+// TestTLS verifies that only the configured certificate is trusted, including for clusters that were added in the
+// console.
 func TestTLS(t *testing.T) {
 	https := httptest.NewTLSServer(http.NotFoundHandler()) // its certificate is for example.com and 127.0.0.1
 	defer https.Close()

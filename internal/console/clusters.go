@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// clusters is the list of clusters, and the file with those that were added.
+// clusters is the console's list of clusters. Clusters added by users are persisted in the state file.
 type clusters struct {
 	s    *Server
 	ctx  context.Context
@@ -30,7 +30,7 @@ type clusters struct {
 	started bool
 	all     []*cluster
 
-	searches []storedSearch // added in the page and stored in the same file
+	searches []storedSearch // saved by users and stored in the state file
 }
 
 // maxClusters is the maximum number of clusters.
@@ -45,7 +45,8 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 	}
 	for _, o := range append(slices.Clone(fixed), saved...) {
 		if first := cs.secured(); first != nil && len(o.Mechanisms) > 0 {
-			return nil, fmt.Errorf("the cluster %s needs sasl.jaas.config: people log in to the console with their users of %s", o.Name, first.Name)
+			return nil, fmt.Errorf("cluster %s requires sasl.jaas.config, because console users already log in with their credentials for "+
+				"cluster %s", o.Name, first.Name)
 		}
 		if _, err := cs.open(o); err != nil {
 			return nil, err
@@ -54,7 +55,7 @@ func openClusters(ctx context.Context, s *Server) (*clusters, error) {
 	return cs, nil
 }
 
-// savedState is the format of the file.
+// savedState is the format of the state file.
 type savedState struct {
 	Version  int            `json:"version"`
 	Clusters []savedCluster `json:"clusters"`
@@ -77,14 +78,15 @@ func (cs *clusters) load() ([]ClusterOptions, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the console's list of clusters: %w", err)
+		return nil, fmt.Errorf("failed to read the console state file: %w", err)
 	}
 	var saved savedState
 	if err := json.Unmarshal(b, &saved); err != nil {
-		return nil, fmt.Errorf("the console's list of clusters, %s: %w", cs.file, err)
+		return nil, fmt.Errorf("invalid console state file %s: %w", cs.file, err)
 	}
 	if saved.Version != stateVersion {
-		return nil, fmt.Errorf("the console's list of clusters, %s, has version %d; this release knows %d", cs.file, saved.Version, stateVersion)
+		return nil, fmt.Errorf("console state file %s has version %d, but this release supports version "+
+			"%d", cs.file, saved.Version, stateVersion)
 	}
 	cs.searches = saved.Searches
 	var all []ClusterOptions
@@ -104,7 +106,7 @@ func (cs *clusters) addedOptions(c view.NewCluster) ClusterOptions {
 		ReadOnly: c.ReadOnly, Properties: c.Properties, Dial: dial}
 }
 
-// saveLocked replaces the file. Only its owner can read it, because it may contain passwords.
+// saveLocked rewrites the state file. The file is readable only by its owner, because it may contain passwords.
 func (cs *clusters) saveLocked() error {
 	if cs.file == "" {
 		return nil
@@ -151,7 +153,7 @@ func replaceFile(path string, b []byte) error {
 
 var notInID = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`[^a-z0-9]+`) })
 
-// idFor returns an unused id for a cluster.
+// idFor derives an unused cluster ID from a name.
 func (cs *clusters) idFor(name string) string {
 	base := strings.Trim(notInID().ReplaceAllString(strings.ToLower(wording.Clip(name, 50)), "-"), "-")
 	if base == "" {
@@ -231,8 +233,8 @@ func (cs *clusters) find(id string) *cluster {
 	return cs.all[i]
 }
 
-// secured returns the cluster that people log in to themselves, or nil. It asks nothing: each
-// person has connections of his own (people).
+// secured returns the cluster that users log in to with their own credentials, or nil. The returned cluster is a
+// template and sends no requests; each user has separate connections.
 func (cs *clusters) secured() *cluster {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -243,15 +245,15 @@ func (cs *clusters) secured() *cluster {
 	return cs.all[i]
 }
 
-// add adds a cluster that a user has entered. owner is the only one who sees it, or "".
+// add adds a cluster entered by a user. If owner is not empty, the cluster is visible only to that user.
 func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if len(cs.all) >= maxClusters {
-		return nil, failure.TooMany(fmt.Sprintf("There are %d clusters already.", maxClusters))
+		return nil, failure.TooMany(fmt.Sprintf("The limit of %d clusters has been reached.", maxClusters))
 	}
 	if slices.ContainsFunc(cs.all, func(k *cluster) bool { return k.Name == in.Name && (k.Owner == owner || k.Owner == "") }) {
-		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "There is a cluster of that name already."}
+		return nil, &failure.Error{Status: 409, Code: failure.CodeInvalid, Field: "name", Message: "A cluster with this name already exists."}
 	}
 	o := cs.addedOptions(in)
 	o.Owner = owner
@@ -270,13 +272,13 @@ func (cs *clusters) add(in view.NewCluster, owner string) (*cluster, error) {
 	return k, nil
 }
 
-// remove removes a cluster that was added.
+// remove removes a cluster that a user added, and closes its connections.
 func (cs *clusters) remove(k *cluster) error {
 	cs.mu.Lock()
 	i := slices.Index(cs.all, k)
 	if i < 0 {
 		cs.mu.Unlock()
-		return failure.NotFound("There is no such cluster.")
+		return failure.NotFound("Cluster not found.")
 	}
 	cs.all = slices.Delete(cs.all, i, i+1)
 	err := cs.saveLocked()

@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// command starts a command line for a cluster: kafka-topics --bootstrap-server …
+// command is a shell command line under construction.
 type command struct{ words []string }
 
-// command starts a command line for a cluster: kafka-topics --bootstrap-server …
+// command starts a command line that runs a Kafka tool against the cluster, such as kafka-topics --bootstrap-server
+// host:9092.
 func (k *cluster) command(tool string, words ...string) *command {
 	c := &command{}
 	c.add(tool, "--bootstrap-server", strings.Join(k.Bootstrap, ","))
@@ -40,7 +41,7 @@ func (c *command) String() string {
 	return strings.Join(quoted, " ")
 }
 
-// shellQuote quotes a text as one word for a POSIX shell.
+// shellQuote quotes s as a single word for a POSIX shell.
 func shellQuote(s string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("_-.,:=/@%+", r)

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// findConfigDoc returns the documentation of a Kafka config without asking a broker.
+// findConfigDoc returns the built-in documentation of a Kafka config, without querying a broker.
 func findConfigDoc(kind kmsg.ConfigResourceType, name string) view.ConfigDoc {
 	var d config.Def
 	var ok bool
@@ -56,7 +56,7 @@ func unit(name string) string {
 	return ""
 }
 
-// ruleText describes the valid values.
+// ruleText describes the values that a validation rule accepts.
 func ruleText(r config.Rule) string {
 	number := func(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 	unbounded := r.Max >= math.MaxInt32
@@ -66,7 +66,7 @@ func ruleText(r config.Rule) string {
 	case config.ListOf, config.NonEmptyListOf:
 		return "a list of " + strings.Join(r.Values, ", ")
 	case config.NonEmpty, config.NonEmptyList:
-		return "not empty"
+		return "non-empty"
 	case config.GzipLevel:
 		return "1 to 9, or -1"
 	case config.ThrottledReplicas:
@@ -77,7 +77,7 @@ func ruleText(r config.Rule) string {
 		if unbounded {
 			return "at least " + number(r.Min)
 		}
-		return fmt.Sprintf("from %s to %s", number(r.Min), number(r.Max))
+		return fmt.Sprintf("between %s and %s", number(r.Min), number(r.Max))
 	}
 	return ""
 }

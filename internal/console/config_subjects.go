@@ -2,8 +2,8 @@ package console
 
 import "strings"
 
-// configSubjects sorts configs of topics, groups and brokers by what they are about. The longest
-// beginning of the name decides, so that log.retention.ms is not with log.
+// configSubjects maps each category of topic, group and broker configs to its name prefixes. The longest matching
+// prefix wins, so log.retention.ms is listed under Retention rather than Files.
 var configSubjects = map[string][]string{
 	"Retention": {"cleanup.policy", "delete.records.", "retention.", "delete.retention.", "file.delete.",
 		"log.cleanup.", "log.retention.", "log.delete.", "log.segment.delete."},
@@ -29,7 +29,7 @@ var configSubjects = map[string][]string{
 		"telemetry.", "auto.include.jmx."},
 }
 
-// otherSubject is that of configs that nobody has sorted.
+// otherSubject is the category of configs that match no prefix.
 const otherSubject = "Other"
 
 func configSubject(name string) string {

@@ -65,7 +65,7 @@ func sourceName(s kmsg.ConfigSource) view.ConfigSource {
 	return "unknown"
 }
 
-// alterConfigs sets and deletes configs of a resource, all or none.
+// alterConfigs atomically sets and deletes configs of a resource.
 func (k *cluster) alterConfigs(ctx context.Context, kind kmsg.ConfigResourceType, name string, in view.ConfigChange, dryRun bool) error {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	req.ValidateOnly = dryRun
@@ -94,7 +94,7 @@ func (k *cluster) alterConfigs(ctx context.Context, kind kmsg.ConfigResourceType
 	return nil
 }
 
-// withConfigField adds to a broker's error which config it is about.
+// withConfigField sets the field of a broker error to the config that its message mentions.
 func withConfigField(err error, in view.ConfigChange) error {
 	f, ok := err.(*failure.Error)
 	if !ok {
@@ -108,20 +108,20 @@ func withConfigField(err error, in view.ConfigChange) error {
 	return f
 }
 
-// checkConfigChange rejects empty changes and contradictory ones.
+// checkConfigChange rejects a change that is empty or that both sets and unsets a config.
 func checkConfigChange(in view.ConfigChange) error {
 	if len(in.Set)+len(in.Unset) == 0 {
-		return failure.Invalid("", "Nothing to change.")
+		return failure.Invalid("", "No changes were specified.")
 	}
 	for _, key := range in.Unset {
 		if _, both := in.Set[key]; both {
-			return failure.Invalid("configs."+key, "It cannot be set and unset at once.")
+			return failure.Invalid("configs."+key, "A config cannot be both set and unset.")
 		}
 	}
 	return nil
 }
 
-// alterConfigsCommand returns the corresponding kafka-configs command.
+// alterConfigsCommand returns the kafka-configs command that makes the same change.
 func (k *cluster) alterConfigsCommand(in view.ConfigChange, entity ...string) *command {
 	line := k.command("kafka-configs", "--alter").add(entity...)
 	if len(in.Set) > 0 {

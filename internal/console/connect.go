@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// connect returns what users need to connect their own clients to the cluster.
+// connect returns the addresses and code examples for connecting a client to the cluster.
 func (c *call) connect() (view.Connect, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -42,7 +42,7 @@ func (c *call) connect() (view.Connect, error) {
 	return v, nil
 }
 
-// addresses returns the bootstrap addresses for programs on this machine and in containers.
+// addresses returns the bootstrap addresses for clients on the host and for clients in containers.
 func (k *cluster) addresses(all []view.Advertised) (host, inside string) {
 	for _, a := range all {
 		address := net.JoinHostPort(a.Host, strconv.Itoa(int(a.Port)))
@@ -61,21 +61,21 @@ func isLoopback(host string) bool {
 	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// reachability describes who can reach an address, as far as the address tells.
+// reachability describes which clients can reach a host, judging by its name or address alone.
 func reachability(host string) string {
 	ip := net.ParseIP(host)
 	switch {
 	case isLoopback(host):
-		return "only programs on the broker's own machine can reach it; in a container this name is the container itself."
+		return "reachable only from the broker's host. Inside a container, this address refers to the container itself."
 	case ip != nil && ip.IsPrivate():
-		return "programs in the same private network can reach it."
+		return "reachable from the same private network."
 	case ip == nil && !strings.Contains(host, "."):
-		return "a name without a dot, known in the container network or the local network only."
+		return "an unqualified host name, resolvable only in the container network or the local network."
 	}
-	return "programs that can resolve and reach this address."
+	return "reachable by any client that can resolve this address and connect to it."
 }
 
-// snippets returns examples for the command line tools and six languages.
+// snippets returns examples for the command-line tools and six programming languages.
 func snippets(host, inside string) []view.Snippet {
 	fill := func(text, address string) string {
 		return strings.ReplaceAll(strings.TrimPrefix(text, "\n"), "BOOTSTRAP", address)
@@ -92,8 +92,8 @@ func snippets(host, inside string) []view.Snippet {
 	}
 }
 
-// loginSnippets returns the settings of a client with the user's login, which Java's clients and
-// the tools take as they are, and examples that use them.
+// loginSnippets returns a client.properties file for the logged-in user, which Java clients and the Kafka tools accept
+// unchanged, and example commands that use it.
 func loginSnippets(k *cluster) []view.Snippet {
 	module := "scram.ScramLoginModule"
 	if k.Login.Mechanism == auth.Plain {

@@ -18,21 +18,22 @@ import (
 func (t *routeTable) connectors() {
 	t.tag = "connectors"
 	const c = "/clusters/{cluster}/connectors"
-	t.get(c, "listConnectors", "The Kafka Connect clusters and their connectors. "+
-		"On a cluster with logins this needs ALTER on the cluster, because Connect knows no users.", noInput((*call).listConnectors))
-	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "The config of a connector, without secrets.", noInput((*call).connectorConfig))
+	t.get(c, "listConnectors", "List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the "+
+		"cluster, because Connect does not authorize Kafka principals.", noInput((*call).listConnectors))
+	t.get(c+"/{connect}/{connector}", "getConnectorConfig", "Get a connector's configuration, with secrets "+
+		"redacted.", noInput((*call).connectorConfig))
 	t.post(c+"/{connect}/{connector}", "changeConnector", "Restart, pause, resume or stop a connector, or restart a task.",
 		change((*call).changeConnector))
 }
 
-// connectClusters returns the Connect clusters of the cluster in the path. Connect would do
-// anything for everybody who reaches it.
+// connectClusters returns the Connect clusters of the cluster in the request path. It requires ALTER on the cluster,
+// because Connect performs no authorization of its own.
 func (c *call) connectClusters() (*cluster, []connectors.Cluster, error) {
 	k, err := c.findCluster()
 	if err != nil {
 		return nil, nil, err
 	}
-	return k, k.Connect, c.checkMayAlter("Only who may alter the cluster can see and change connectors.")
+	return k, k.Connect, c.checkMayAlter("You need ALTER on the cluster to view and manage connectors.")
 }
 
 func (c *call) findConnectCluster() (*cluster, connectors.Cluster, error) {
@@ -42,7 +43,7 @@ func (c *call) findConnectCluster() (*cluster, connectors.Cluster, error) {
 	}
 	i := slices.IndexFunc(all, func(a connectors.Cluster) bool { return a.Name == c.pathValue("connect") })
 	if i < 0 {
-		return nil, connectors.Cluster{}, failure.NotFound("There is no such Connect cluster.")
+		return nil, connectors.Cluster{}, failure.NotFound("Connect cluster not found.")
 	}
 	return k, all[i], nil
 }
@@ -104,7 +105,7 @@ func connectorView(name string, c connectors.Connector) view.Connector {
 	return v
 }
 
-// connectProblem words why a Connect cluster did not do something.
+// connectProblem converts the error of a Connect request to a user-facing error.
 func connectProblem(err error) error {
 	var refused *connectors.Error
 	if errors.As(err, &refused) {
@@ -114,11 +115,11 @@ func connectProblem(err error) error {
 		}
 		return &failure.Error{
 			Status: status, Code: failure.CodeNotAvailable,
-			Message: "Kafka Connect refuses: " + connectors.Redact(wording.Clip(refused.Message, 1000), nil),
+			Message: "Kafka Connect rejected the request: " + connectors.Redact(wording.Clip(refused.Message, 1000), nil),
 		}
 	}
 	return &failure.Error{
-		Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: "Kafka Connect does not answer: " + wording.Clip(err.Error(), 300),
+		Status: http.StatusBadGateway, Code: failure.CodeOffline, Message: "Kafka Connect is unreachable: " + wording.Clip(err.Error(), 300),
 	}
 }
 
@@ -133,7 +134,7 @@ func (c *call) connectorConfig() (view.ConnectorConfig, error) {
 	}
 	one, ok := all[c.pathValue("connector")]
 	if !ok {
-		return view.ConnectorConfig{}, failure.NotFound("There is no such connector.")
+		return view.ConnectorConfig{}, failure.NotFound("Connector not found.")
 	}
 	return view.ConnectorConfig{Config: connectors.HideSecrets(one.Info.Config)}, nil
 }
@@ -148,19 +149,19 @@ func (c *call) changeConnector(in view.ConnectorChange) (view.Done, error) {
 	said := "Connector " + name + " "
 	switch {
 	case in.Action == view.ConnectorRestart && in.Task != nil:
-		r, said = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s is restarted.", *in.Task, name)
+		r, said = connectors.RestartTask(name, *in.Task), fmt.Sprintf("Task %d of connector %s will be restarted.", *in.Task, name)
 	case in.Action == view.ConnectorRestart:
-		r, said = connectors.Restart(name, false), said+"is restarted with all its tasks."
+		r, said = connectors.Restart(name, false), said+"and all its tasks will be restarted."
 	case in.Action == view.ConnectorRestartFailed:
-		r, said = connectors.Restart(name, true), said+"restarts what has failed."
+		r, said = connectors.Restart(name, true), said+"will restart its failed tasks."
 	case in.Action == view.ConnectorPause:
-		r, said = connectors.Put(name, "pause"), said+"is paused."
+		r, said = connectors.Put(name, "pause"), said+"will be paused."
 	case in.Action == view.ConnectorResume:
-		r, said = connectors.Put(name, "resume"), said+"goes on."
+		r, said = connectors.Put(name, "resume"), said+"will be resumed."
 	case in.Action == view.ConnectorStop:
-		r, said = connectors.Put(name, "stop"), said+"is stopped."
+		r, said = connectors.Put(name, "stop"), said+"will be stopped."
 	default:
-		return view.Done{}, failure.Invalid("action", "It is none of restart, restartFailed, pause, resume, stop.")
+		return view.Done{}, failure.Invalid("action", "The action must be one of restart, restartFailed, pause, resume or stop.")
 	}
 	done := view.Done{DryRun: c.dryRun, Message: said, Command: curl(at, r)}
 	if c.dryRun {
@@ -173,7 +174,7 @@ func (c *call) changeConnector(in view.ConnectorChange) (view.Done, error) {
 	return done, nil
 }
 
-// curl returns the command for a request. A password is left to be typed.
+// curl returns the curl command for a request. It omits the password, so curl prompts for it.
 func curl(at connectors.Cluster, r connectors.Request) string {
 	line := (&command{}).add("curl", "-X", r.Method)
 	if at.User != "" {

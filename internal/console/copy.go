@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// resend writes copies of existing messages.
+// resend produces copies of existing records.
 func (c *call) resend(in view.Resend) (view.Produced, error) {
 	k, m, t, err := c.findTopic()
 	if err != nil {
@@ -24,7 +24,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	}
 	const maxMessages = 1000
 	if len(in.Messages) == 0 || len(in.Messages) > maxMessages {
-		return view.Produced{}, failure.Invalid("messages", fmt.Sprintf("From 1 to %d messages.", maxMessages))
+		return view.Produced{}, failure.Invalid("messages", fmt.Sprintf("Select between 1 and %d records.", maxMessages))
 	}
 	to := t
 	if in.Topic != "" {
@@ -33,20 +33,20 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 		}
 	}
 	if in.Partition != nil && (*in.Partition < 0 || int(*in.Partition) >= len(to.Partitions)) {
-		return view.Produced{}, failure.Invalid("partition", fmt.Sprintf("%s has the partitions 0 to %d.", to.Name, len(to.Partitions)-1))
+		return view.Produced{}, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", to.Name, len(to.Partitions)-1))
 	}
 	if err := k.checkTopic(c, auth.Write, to.Name); err != nil {
 		return view.Produced{}, err
 	}
 	var records []*kgo.Record
-	var options sampler.ProducerOptions // like the first message, because the topic may only accept this compression
+	var options sampler.ProducerOptions // uses the first record's compression, because the topic may accept no other
 	for i, ref := range in.Messages {
 		r, err := c.readRecord(k, t, ref.Partition, int64(ref.Offset))
 		if err != nil {
 			return view.Produced{}, err
 		}
 		if r.Attrs.IsControl() {
-			return view.Produced{}, failure.Invalid("messages", "The marker of a transaction cannot be sent again.")
+			return view.Produced{}, failure.Invalid("messages", "Transaction markers cannot be resent.")
 		}
 		if i == 0 {
 			options.Compression = codecName(r.Attrs.CompressionType())
@@ -56,7 +56,7 @@ func (c *call) resend(in view.Resend) (view.Produced, error) {
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: resendCommand(k, t.Name, to.Name, in.Messages[0])}}
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s can be written to %s.", wording.Count(len(records), "message"), to.Name)
+		result.Message = fmt.Sprintf("%s will be produced to %s.", wording.Count(len(records), "record"), to.Name)
 		for _, r := range records {
 			addProduced(&result, r, nil, false)
 		}
@@ -75,8 +75,8 @@ func resendCommand(k *cluster, from, to string, ref view.RecordRef) string {
 		" | " + k.command("kafka-console-producer", "--topic", to, "--property", "parse.key=true").String()
 }
 
-// copyMessages copies the messages found by a query to another topic, in order and at a
-// limited rate. It reports its progress.
+// copyMessages copies the records that match a query to another topic, in order and with an optional rate limit. It
+// streams progress events.
 func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error) error {
 	p, err := c.planStrictQuery(in.MessageQuery)
 	if err != nil {
@@ -93,7 +93,7 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 	end := view.CopyEnd{Done: view.Done{DryRun: c.dryRun, Command: copyCommand(p.k, p.topic.Name, to.Name)}}
 	s := p.scan(longBudget)
 	if c.dryRun {
-		end.Message = fmt.Sprintf("At most %d messages would be copied from %s to %s.", s.progress.Total, p.topic.Name, to.Name)
+		end.Message = fmt.Sprintf("Up to %d records will be copied from %s to %s.", s.progress.Total, p.topic.Name, to.Name)
 		end.Progress = s.progress
 		return write(view.CopyEvent{End: &end})
 	}
@@ -101,14 +101,14 @@ func (c *call) copyMessages(in view.CopyRange, write func(view.CopyEvent) error)
 		return err
 	}
 	end.Progress, end.Written = s.progress, j.written
-	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "message"), p.topic.Name, to.Name)
+	end.Message = fmt.Sprintf("%s copied from %s to %s.", wording.Count(int(j.written), "record"), p.topic.Name, to.Name)
 	c.logChange(p.k, view.Event{Topic: to.Name, Sentence: end.Message})
 	p.k.Ends.PollNow()
 	return write(view.CopyEvent{End: &end})
 }
 
-// copyTarget returns the topic to write to. It must be a different one, because copying a
-// topic onto itself would never end.
+// copyTarget validates and returns the destination topic. It must differ from the source, because copying a topic to
+// itself would never finish.
 func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*sampler.Topic, error) {
 	m, err := p.k.Metadata(c)
 	if err != nil {
@@ -119,11 +119,12 @@ func (c *call) copyTarget(p *queryPlan, in view.CopyRange) (*sampler.Topic, erro
 	case err != nil:
 		return nil, err
 	case to.Name == p.topic.Name:
-		return nil, failure.Invalid("to", "A topic cannot be copied onto itself.")
+		return nil, failure.Invalid("to", "A topic cannot be copied to itself.")
 	case in.KeepPartition && len(to.Partitions) < len(p.topic.Partitions):
-		return nil, failure.Invalid("keepPartition", fmt.Sprintf("%s has only %s.", to.Name, wording.Count(len(to.Partitions), "partition")))
+		return nil, failure.Invalid("keepPartition", fmt.Sprintf("Topic %s has only "+
+			"%s.", to.Name, wording.Count(len(to.Partitions), "partition")))
 	case in.PerSecond < 0:
-		return nil, failure.Invalid("perSecond", "At least 0.")
+		return nil, failure.Invalid("perSecond", "The rate must not be negative.")
 	}
 	return to, p.k.checkTopic(c, auth.Write, to.Name)
 }
@@ -135,13 +136,13 @@ type copyJob struct {
 	to      *sampler.Topic
 	in      view.CopyRange
 	send    func(view.CopyEvent) error
-	limiter *ratelimit.Limiter // messages; nil for no limit
+	limiter *ratelimit.Limiter // records per second; nil if unlimited
 	batch   []*kgo.Record
 	written view.Int64
 	count   int
 }
 
-// copyBatch is the number of messages written at a time.
+// copyBatch is the number of records produced at a time.
 const copyBatch = 500
 
 func (j *copyJob) run(s *scan) error {
@@ -211,7 +212,7 @@ func (j *copyJob) flush(client *kgo.Client, s *scan) error {
 	return sleep(j.c, wait)
 }
 
-// sleep waits until the time is up or the context ends.
+// sleep waits for d to elapse, or returns the context's error if ctx is done first.
 func sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

@@ -7,9 +7,9 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// cursor is a position for continuing to read: for each partition, the next offset and the one
-// to stop at. For reading forwards, At is inclusive and Stop exclusive; for reading backwards
-// it is the other way round.
+// cursor is the position at which a query resumes. For each partition, it holds the next offset and the offset to stop
+// at. When reading forward, At is inclusive and Stop is exclusive; when reading backward, At is exclusive and Stop is
+// inclusive.
 type cursor struct {
 	Forward bool              `json:"f,omitempty"`
 	At      map[int32]int64   `json:"a"`
@@ -17,19 +17,19 @@ type cursor struct {
 	Back    []map[int32]int64 `json:"b,omitempty"` // values of At for the previous pages, most recent last
 }
 
-// maxBack is the maximum number of pages to go back.
+// maxBack is the maximum number of previous pages that a cursor records.
 const maxBack = 50
 
 func (c cursor) encode() string {
 	b, err := json.Marshal(c)
 	if err != nil {
-		panic("BUG: " + err.Error()) // numbers only
+		panic("BUG: " + err.Error()) // a cursor always encodes successfully
 	}
 	return base64.RawURLEncoding.EncodeToString(b)
 }
 
 func decodeCursor(text string) (cursor, error) {
-	wrong := failure.Invalid("cursor", "This cursor was not made here.")
+	wrong := failure.Invalid("cursor", "Invalid cursor.")
 	const longest = 1 << 20
 	var c cursor
 	if len(text) > longest {

@@ -14,9 +14,10 @@ import (
 func (t *routeTable) deadLetters() {
 	t.tag = "dead letters"
 	const c = "/clusters/{cluster}/topics/{topic}"
-	t.get(c+"/dead-letters", "listDeadLetters", "A page of records that could not be processed: "+
-		"where they come from, why, and whether they were sent back.", withQuery((*call).listDeadLetters))
-	t.post(c+"/redrive", "redrive", "Send dead letters back to where they come from: progress, then an end. Close the connection to stop.",
+	t.get(c+"/dead-letters", "listDeadLetters", "List dead letters with their origin, error and redrive "+
+		"status.", withQuery((*call).listDeadLetters))
+	t.post(c+"/redrive", "redrive", "Redrive dead letters to their original topics. Streams progress events and a final result. Close "+
+		"the connection to cancel.",
 		ndjson[view.Redrive, view.RedriveEvent](true, (*call).redrive))
 }
 
@@ -45,7 +46,7 @@ func (c *call) listDeadLetters(q view.DeadLetterQuery) (view.DeadLetterPage, err
 			return errStopScan
 		}
 		page.Letters = append(page.Letters, deadLetter(r, p.decoder, memory))
-		return c.memory.add(int64(min(recordBytes(r), 20<<10))) // a letter has a stack trace
+		return c.memory.add(int64(min(recordBytes(r), 20<<10))) // a dead letter can include a stack trace
 	})
 	if err != nil {
 		return view.DeadLetterPage{}, err

@@ -21,7 +21,7 @@ func (c *call) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords
 		}
 	}
 	if ways != 1 {
-		return nil, nil, failure.Invalid("", "Say either all, or a timestamp, or offsets.")
+		return nil, nil, failure.Invalid("", "Specify exactly one of all, timestamp or offsets.")
 	}
 	partitions, err := choosePartitions(t, in.Partitions)
 	if err != nil {
@@ -53,10 +53,10 @@ func (c *call) deleteTargets(k *cluster, t *sampler.Topic, in view.DeleteRecords
 	return to, from, err
 }
 
-// deleteBefore sets the new start offsets to the first record with a timestamp.
+// deleteBefore sets each new start offset to the offset of the first record at or after timestamp.
 func (c *call) deleteBefore(k *cluster, topic string, timestamp int64, to, from map[int32]int64) error {
 	if timestamp < 0 {
-		return failure.Invalid("timestamp", "The time is before 1970.")
+		return failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 	}
 	want := map[sampler.TopicPartition]int64{}
 	for p := range to {
@@ -78,9 +78,9 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 		at := int64(o.Offset)
 		switch {
 		case at == -1:
-			continue // the current end
+			continue // -1 means the current end offset
 		case at < from[o.Partition] || at > to[o.Partition]:
-			return failure.Invalid("offsets", fmt.Sprintf("Partition %d has offsets from %d to %d.",
+			return failure.Invalid("offsets", fmt.Sprintf("The offset for partition %d must be between %d and %d.",
 				o.Partition, from[o.Partition], to[o.Partition]))
 		}
 		to[o.Partition] = at
@@ -88,7 +88,7 @@ func deleteAt(offsets []view.BeforeOffset, to, from map[int32]int64) error {
 	return nil
 }
 
-// choosePartitions validates partition numbers. An empty list means all.
+// choosePartitions validates, sorts and deduplicates partition numbers. An empty list selects all partitions.
 func choosePartitions(t *sampler.Topic, chosen []int32) ([]int32, error) {
 	if len(chosen) == 0 {
 		all := make([]int32, len(t.Partitions))
@@ -103,7 +103,7 @@ func choosePartitions(t *sampler.Topic, chosen []int32) ([]int32, error) {
 	for _, p := range chosen {
 		if p < 0 || int(p) >= len(t.Partitions) {
 			return nil, failure.Invalid("partitions",
-				fmt.Sprintf("%s has no partition %d: they are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
+				fmt.Sprintf("Topic %s has no partition %d. Valid partitions are 0 to %d.", wording.Clip(t.Name, 249), p, len(t.Partitions)-1))
 		}
 	}
 	return chosen, nil
@@ -126,7 +126,7 @@ func deleteRecordsCommand(k *cluster, topic string, to map[int32]int64) string {
 	}
 	b, err := json.Marshal(plan)
 	if err != nil {
-		panic("BUG: " + err.Error()) // numbers and text can always be encoded
+		panic("BUG: " + err.Error()) // numbers and strings always encode successfully
 	}
 	return "echo " + shellQuote(string(b)) + " > delete.json && " +
 		k.command("kafka-delete-records", "--offset-json-file", "delete.json").String()

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// decodeAny decodes JSON and keeps numbers as they are written.
+// decodeAny decodes JSON, preserving numbers as json.Number.
 func decodeAny(b []byte) (any, error) {
 	var v any
 	d := json.NewDecoder(bytes.NewReader(b))
@@ -18,8 +18,7 @@ func decodeAny(b []byte) (any, error) {
 	return v, d.Decode(&v)
 }
 
-// diff returns the operations that turn was into now. If the length of a list has changed, the
-// whole list is replaced.
+// diff returns the operations that transform before into now. An array whose length has changed is replaced as a whole.
 func diff(before, now any, path []any) []view.Op {
 	switch n := now.(type) {
 	case map[string]any:
@@ -66,7 +65,7 @@ func appendStep(path []any, step any) []any {
 func setOp(path []any, value any) view.Op {
 	b, err := json.Marshal(value)
 	if err != nil {
-		panic("BUG: " + err.Error()) // it was JSON before
+		panic("BUG: " + err.Error()) // the value was decoded from JSON
 	}
 	return view.Op{Path: path, Value: b}
 }

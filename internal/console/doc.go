@@ -1,21 +1,25 @@
-// Package console is the web console: the pages (package ui), the HTTP API that they use, and a
-// push channel that keeps them up to date. It talks to every cluster, including that of its own
-// process, only through the Kafka protocol. So it works with Kafka as well as with brolga.
+// Package console implements the web console: the static UI (package ui), the HTTP API behind it, and a push channel
+// that keeps open pages up to date. The console accesses every cluster, including the one in its own process, through
+// the Kafka protocol, so it works with Apache Kafka as well as with brolga.
 //
-// If this is your first change here: a request passes gate.go, which checks the host name, the
-// user and whether they may change anything. routes.go maps it to a method of call, in a file named
-// after the subject. The method returns a type of package view. After a change of the routes or of
-// a type, run go generate: it updates openapi.json and the TypeScript types.
+// # Request handling
 //
-// Most methods only read what package sampler has cached. It polls the brokers of each cluster, more
-// often while somebody is watching, and publishes immutable snapshots. Data for a single page, such
-// as transactions, is only requested while that page is open.
+// Every request passes through gate.go, which checks the Host header, authenticates the user and enforces read-only
+// mode. The route table in routes.go maps the request to a method of call, defined in a file named after the resource.
+// The method returns a type from package view. After changing a route or a view type, run go generate to update
+// openapi.json and the TypeScript types.
 //
-// Each stream has one goroutine, which ends with its request. It never waits for a slow client:
-// updates that do not fit are dropped and counted. Request bodies, pages, scans, streams and caches
-// have limits, and share a memory budget (limits.go, sampler/records.go). Text from a cluster is
-// only sent as JSON and never as HTML.
+// Most handlers only read data cached by package sampler, which polls each cluster and publishes immutable snapshots.
+// It polls more often while a page is open. Data that only one page needs, such as transactions, is fetched on demand.
 //
-// The console stores nothing but the clusters and searches that users have added. What a user may do
-// in a cluster is decided by the cluster.
+// # Invariants
+//
+// The cluster, not the console, decides what a user may see and do. Text from a cluster is sent only as JSON, never as
+// HTML. Request bodies, pages, scans, streams and caches are bounded and share a memory budget (see limits.go and
+// sampler/records.go).
+//
+// # Concurrency
+//
+// Each stream is served by one goroutine, which exits when its request ends. Updates are never queued without bound for
+// a slow client; they are dropped and counted.
 package console

@@ -6,7 +6,7 @@ import (
 	"reflect"
 )
 
-// encode encodes a response as JSON. Lists and maps are never null.
+// encode encodes a response as JSON. Nil slices and maps are encoded as empty, never as null.
 func encode(a any) ([]byte, error) {
 	v := reflect.New(reflect.TypeOf(a)).Elem()
 	v.Set(reflect.ValueOf(a))
@@ -20,7 +20,7 @@ func encode(a any) ([]byte, error) {
 	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
 }
 
-// fillLists replaces nil lists and maps by empty ones, recursively.
+// fillLists recursively replaces nil slices and maps with empty ones.
 func fillLists(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Slice:
@@ -49,7 +49,7 @@ func fillLists(v reflect.Value) {
 	}
 }
 
-// holdsLists reports whether a type can contain a list.
+// holdsLists reports whether a value of type t can contain a slice or map.
 func holdsLists(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Slice, reflect.Map, reflect.Struct, reflect.Pointer:

@@ -28,9 +28,9 @@ func propertyName(variable string) string {
 	return strings.ToLower(strings.ReplaceAll(strings.TrimPrefix(variable, "PROPERTIES_"), "_", "."))
 }
 
-// EnvironmentClusters returns the clusters defined by KAFKA_CLUSTERS_<n>_NAME,
-// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…> and _KAFKACONNECT_<n>_<…>, the variables
-// of Kafka UI. As there, the longer names may have an underscore between their words.
+// EnvironmentClusters returns the clusters defined by Kafka UI's environment variables: KAFKA_CLUSTERS_<n>_NAME,
+// _BOOTSTRAPSERVERS, _READONLY, _PROPERTIES_<…>, _SSL_<…> and _KAFKACONNECT_<n>_<…>. As in Kafka UI, compound names may
+// contain an underscore between their words.
 func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 	byNumber := map[int]*ClusterOptions{}
 	connect := map[int]connectVariables{}
@@ -82,7 +82,7 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 		}
 		var err error
 		if o.Connect, err = connect[n].clusters(); err != nil {
-			return nil, fmt.Errorf("KAFKA_CLUSTERS_%d_KAFKACONNECT: %w", n, err)
+			return nil, fmt.Errorf("invalid KAFKA_CLUSTERS_%d_KAFKACONNECT: %w", n, err)
 		}
 		if o.Properties["sasl.jaas.config"] == "" {
 			LetPeopleLogIn(o)
@@ -92,10 +92,10 @@ func EnvironmentClusters(environ []string) ([]ClusterOptions, error) {
 	return all, nil
 }
 
-// connectVariables are the variables of the Connect clusters of a cluster, by number and name.
+// connectVariables holds the KAFKACONNECT variables of one cluster, keyed by Connect cluster index and variable name.
 type connectVariables map[string]map[string]string
 
-// set notes a variable such as 0_ADDRESS.
+// set stores a variable such as 0_ADDRESS.
 func (v connectVariables) set(variable, value string) {
 	number, name, _ := strings.Cut(variable, "_")
 	if v[number] == nil {
@@ -122,8 +122,8 @@ func (v connectVariables) clusters() ([]connectors.Cluster, error) {
 	return all, nil
 }
 
-// LetPeopleLogIn makes people log in with their own users to a cluster that requires a login. A
-// user in the properties is not used any more.
+// LetPeopleLogIn configures a SASL cluster so that console users log in with their own credentials. Any credentials in
+// the client properties are discarded.
 func LetPeopleLogIn(o *ClusterOptions) {
 	const protocol, mechanism = "security.protocol", "sasl.mechanism"
 	below, ok := strings.CutPrefix(strings.ToUpper(o.Properties[protocol]), "SASL_")

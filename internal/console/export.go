@@ -34,7 +34,7 @@ type exportedHeader struct {
 	Deserializer string  `json:"deserializer,omitempty"`
 }
 
-// exportMessages writes all messages found by a query, without truncating them.
+// exportMessages downloads all records that match a query, without truncating them.
 func (c *call) exportMessages(q view.ExportQuery) error {
 	p, err := c.planQuery(q.MessageQuery)
 	if err != nil {
@@ -76,15 +76,15 @@ func (c *call) exportMessages(q view.ExportQuery) error {
 	})
 	out.table.Flush()
 	if err != nil {
-		// An incomplete file must not look complete. Without the last chunk, the browser reports
-		// an error.
-		c.s.log.Warn("An export ended early", "topic", p.topic.Name, "err", err)
+		// An incomplete file must not look complete. Aborting before the final chunk makes the browser report a failed
+		// download.
+		c.s.log.Warn("Export aborted", "topic", p.topic.Name, "err", err)
 		return ignoreDisconnect(out.control.SetWriteDeadline(time.Unix(1, 0)))
 	}
 	return nil
 }
 
-// exporter writes records in one of two formats.
+// exporter writes records as NDJSON or CSV.
 type exporter struct {
 	control *http.ResponseController
 	w       http.ResponseWriter

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// checkFilter compiles a filter. If a message is given, it also applies the filter to it.
+// checkFilter compiles a filter and, if the request includes a sample record, evaluates the filter against it.
 func (c *call) checkFilter(in view.FilterCheck) (view.FilterVerdict, error) {
 	program, err := filter.Compile(in.Filter)
 	var wrong *filter.Error
@@ -31,7 +31,7 @@ func (c *call) checkFilter(in view.FilterCheck) (view.FilterVerdict, error) {
 	return v, nil
 }
 
-// sampleRecord returns the message on which to try a filter, or nil.
+// sampleRecord returns the record to test a filter against, or nil if the request has none.
 func (c *call) sampleRecord(in view.FilterCheck) (*filter.Record, error) {
 	var record filter.Record
 	if s := in.Sample; s != nil {

@@ -15,11 +15,11 @@ import (
 	"github.com/brolga-io/brolga/internal/server"
 )
 
-// identity is the sender of a request.
+// identity describes the caller of a request.
 type identity struct {
 	name     string
-	address  string     // IP address, for limits
-	ip       netip.Addr // address, parsed
+	address  string     // client IP address, used for rate limits
+	ip       netip.Addr // address in parsed form
 	session  *session
 	readOnly bool
 }
@@ -27,12 +27,12 @@ type identity struct {
 // responseTimeout is the timeout for writing a response that is not a stream.
 const responseTimeout = 2 * time.Minute
 
-// contentPolicy only allows the page to load and request resources of the console, and to run
-// its own scripts.
+// contentPolicy is the Content-Security-Policy. It restricts scripts, resources and requests to the console's own
+// origin.
 const contentPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; font-src 'self'; " +
 	"connect-src 'self'; manifest-src 'self'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// ServeHTTP checks every request, whatever it is for.
+// ServeHTTP sets the security headers and serves a request.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", contentPolicy)
@@ -48,12 +48,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// admit checks a request and serves it.
+// admit validates the Host header and dispatches a request to a health endpoint, the UI or the API.
 func (s *Server) admit(c *call) error {
 	if !s.isAllowedHost(c.r.Host) {
 		return &failure.Error{Status: http.StatusMisdirectedRequest, Code: failure.CodeForbidden,
-			Message: "This console does not answer to that name.",
-			Hint:    "Ask by address or as localhost, or allow the name with console.allowed.hosts."}
+			Message: "This host name is not allowed.",
+			Hint:    "Use an IP address or localhost, or add the name to console.allowed.hosts."}
 	}
 	path, ok := s.trimBasePath(c.r.URL.EscapedPath())
 	if !ok {
@@ -78,29 +78,29 @@ func (s *Server) admit(c *call) error {
 	return s.serveAPI(c, rest)
 }
 
-// serveAPI serves a request with the route it belongs to.
+// serveAPI dispatches an API request to its route.
 func (s *Server) serveAPI(c *call, path string) error {
 	if err := checkSameSite(c.r); err != nil {
 		return err
 	}
 	r, ok := muxRequest(c.r, path)
 	if !ok {
-		return failure.NotFound("There is nothing at this address.")
+		return failure.NotFound("Not found.")
 	}
 	switch rt, known := findRoute(s.routes(), r); {
 	case known && rt == nil:
 		return &failure.Error{
 			Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid,
-			Message: "This address does not take " + wording.Clip(c.r.Method, 10) + ".",
+			Message: "Method not allowed: " + wording.Clip(c.r.Method, 10) + ".",
 		}
 	case rt == nil:
-		return failure.NotFound("There is nothing at this address.")
+		return failure.NotFound("Not found.")
 	}
 	s.routes().ServeHTTP(c.w, r)
 	return nil
 }
 
-// serveRoute is called by the mux for a route.
+// serveRoute is the handler that the mux calls for every route.
 func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 	c := &call{Context: r.Context(), s: s, w: w, r: r, route: rt, pathValue: r.PathValue, memory: &lease{pool: s.memory}}
 	defer c.memory.end()
@@ -109,66 +109,69 @@ func (s *Server) serveRoute(rt *route, w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serve authenticates and authorises a request, and serves it.
+// serve authenticates and authorizes a request, then calls the route's handler.
 func (c *call) serve() error {
 	s, rt := c.s, c.route
 	c.dryRun = rt.Changes && c.r.URL.Query().Get("dryRun") == "true"
 	c.identity = s.identify(c.r)
 	anonymous := s.LoginRequired() && c.identity.session == nil
 	if anonymous && rt.ID != "getMeta" && rt.ID != "login" {
-		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Log in first."}
+		return &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Authentication required."}
 	}
 	if err := c.checkMayChange(); err != nil {
 		return err
 	}
 	if rt.Method != http.MethodGet && !jsonBody(c.r) {
-		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "The body must be application/json."}
+		return &failure.Error{Status: http.StatusUnsupportedMediaType, Code: failure.CodeInvalid, Message: "Content-Type must be " +
+			"application/json."}
 	}
 	if rt.Body != nil {
 		if err := c.receiveBody(); err != nil {
 			return err
 		}
 	}
-	if !anonymous { // clients without a session must not use up the capacity of those with one
+	if !anonymous { // unauthenticated clients must not use up the slots of logged-in users
 		select {
 		case s.inFlight <- struct{}{}:
 			defer func() { <-s.inFlight }()
 		default:
-			return failure.TooMany("The console is busy with too many requests. Try again in a moment.")
+			return failure.TooMany("The console is handling too many requests. Try again in a moment.")
 		}
 		defer server.KeepConn(c)()
 	}
-	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout)) // not supported by the recorders in tests
+	// httptest.ResponseRecorder does not support deadlines
+	_ = http.NewResponseController(c.w).SetWriteDeadline(time.Now().Add(responseTimeout))
 	return rt.serve(c)
 }
 
-// checkMayChange is the only place that decides whether a request may change anything.
+// checkMayChange rejects a mutating request if the console, the user or the cluster is read-only. Read-only mode is
+// enforced only here.
 func (c *call) checkMayChange() error {
 	if !c.route.Changes {
 		return nil
 	}
-	const code, hint = failure.CodeReadOnly, "Ask whoever runs this console."
+	const code, hint = failure.CodeReadOnly, "Contact the console administrator."
 	switch {
 	case c.s.o.ReadOnly:
 		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: "This console only shows and changes nothing (console.read.only).", Hint: hint,
+			Status: http.StatusForbidden, Code: code, Message: "The console is read-only (console.read.only).", Hint: hint,
 		}
 	case c.identity.readOnly:
 		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("%s may look but not change anything.", c.identity.name), Hint: hint,
+			Status: http.StatusForbidden, Code: code, Message: fmt.Sprintf("User %s has read-only access.", c.identity.name), Hint: hint,
 		}
 	}
 	if k := c.s.clusters.find(c.pathValue("cluster")); k != nil && k.ReadOnly && c.find(k.ID) != nil {
 		return &failure.Error{
-			Status: http.StatusForbidden, Code: code, Message: "The cluster " + k.Name + " is set to be shown only.", Hint: hint,
+			Status: http.StatusForbidden, Code: code, Message: "Cluster " + k.Name + " is configured as read-only.", Hint: hint,
 		}
 	}
 	return nil
 }
 
-// checkSameSite rejects requests that another site has caused.
+// checkSameSite rejects cross-site requests.
 func checkSameSite(r *http.Request) error {
-	refused := failure.Forbidden("This request comes from another site.")
+	refused := failure.Forbidden("Cross-site requests are not allowed.")
 	switch r.Header.Get("Sec-Fetch-Site") {
 	case "", "same-origin", "none":
 	default:
@@ -209,7 +212,7 @@ func (s *Server) trimBasePath(path string) (rest string, ok bool) {
 	return rest, true
 }
 
-// health responds to /healthz and to Spring's actuator path.
+// health serves /healthz, /readyz and the Spring Boot actuator health endpoint.
 func (c *call) health(reason func() string, actuator bool) error {
 	why := ""
 	if reason != nil {

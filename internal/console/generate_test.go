@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/spec"
 )
 
-// The committed files are up to date with the table of routes.
+// TestGeneratedFilesAreCurrent verifies that the committed generated files match the route table.
 func TestGeneratedFilesAreCurrent(t *testing.T) {
 	root, routes := console.Spec()
 	openapi, err := spec.OpenAPI(root, routes)

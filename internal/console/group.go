@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// findGroup returns the group in the path.
+// findGroup looks up the group named in the request path.
 func (c *call) findGroup() (*cluster, *sampler.Group, *sampler.Ends, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *call) findGroup() (*cluster, *sampler.Group, *sampler.Ends, error) {
 	s := g.Get(c.pathValue("group"))
 	if s == nil {
 		return nil, nil, nil, &failure.Error{
-			Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "There is no group " + wording.Clip(c.pathValue("group"), 200) + ".",
+			Status: 404, Code: kerr.GroupIDNotFound.Message, Message: "Group not found: " + wording.Clip(c.pathValue("group"), 200) + ".",
 		}
 	}
 	return k, s, e, nil
@@ -124,10 +124,10 @@ func (c *call) groupOffsets(k *cluster, s *sampler.Group, e *sampler.Ends) []vie
 func offsetProblem(e sampler.PartitionEnds, committed int64) string {
 	switch {
 	case e.Start >= 0 && committed < e.Start:
-		return fmt.Sprintf("The committed offset is before the first record that is left: %s were deleted unread.",
+		return fmt.Sprintf("The committed offset is below the log start offset: %s deleted before being consumed.",
 			wording.Count(int(e.Start-committed), "record"))
 	case e.End >= 0 && committed > e.End:
-		return "The committed offset is beyond the end: the topic was made anew, or the leader lost records."
+		return "The committed offset is beyond the log end offset. The topic was recreated, or the leader lost records."
 	}
 	return ""
 }
@@ -164,7 +164,7 @@ func (c *call) deleteGroup() (view.Done, error) {
 		return view.Done{}, nonEmptyGroup(s)
 	}
 	if c.dryRun {
-		done.Message = fmt.Sprintf("Group %s with %s would be deleted.", s.Name, wording.Count(len(s.Commits), "committed offset"))
+		done.Message = fmt.Sprintf("Group %s and its %s will be deleted.", s.Name, wording.Count(len(s.Commits), "committed offset"))
 		return done, nil
 	}
 	r, err := k.Admin.DeleteGroup(c, s.Name)
@@ -179,11 +179,11 @@ func (c *call) deleteGroup() (view.Done, error) {
 	return done, nil
 }
 
-// nonEmptyGroup is returned for changes that the next commit of a member would undo.
+// nonEmptyGroup returns the error for an operation that requires a group without active members.
 func nonEmptyGroup(s *sampler.Group) error {
 	return &failure.Error{Status: 409, Code: kerr.NonEmptyGroup.Message,
 		Message: fmt.Sprintf("Group %s has %s.", s.Name, wording.Count(len(s.Members), "member")),
-		Hint:    "Stop them first: their next commit would undo it."}
+		Hint:    "Stop the consumers first. Their next commit would overwrite the change."}
 }
 
 func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, error) {
@@ -202,12 +202,12 @@ func (c *call) deleteGroupOffsets(in view.DeleteOffsets) (view.DeletedOffsets, e
 		}
 	}
 	if len(set) == 0 {
-		return view.DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offset there.")
+		return view.DeletedOffsets{}, failure.Invalid("topic", "The group has no committed offsets for these partitions.")
 	}
 	result := view.DeletedOffsets{Done: view.Done{DryRun: c.dryRun,
 		Command: k.command(groupTool(s.Kind), "--delete-offsets", "--group", s.Name, "--topic", line).String()}}
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s would be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
+		result.Message = fmt.Sprintf("%s will be removed.", wording.Count(len(set[in.Topic]), "committed offset"))
 		return result, nil
 	}
 	answers, err := k.deleteOffsets(c, s, in.Topic, set)

@@ -9,13 +9,13 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// The kinds of groups that have tools and requests of their own.
+// Group types that have their own command-line tools and admin APIs.
 const (
 	kindShare   = "share"
 	kindStreams = "streams"
 )
 
-// groupTool returns the command-line tool for a kind of group.
+// groupTool returns the command-line tool for a group type.
 func groupTool(kind string) string {
 	switch kind {
 	case kindShare:
@@ -26,7 +26,7 @@ func groupTool(kind string) string {
 	return "kafka-consumer-groups"
 }
 
-// waitingViews returns what a member waits for, and from whom.
+// waitingViews returns the partitions that a member is waiting for, and their current owners.
 func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 	var all []view.Waiting
 	for _, w := range s.WaitsFor(m) {
@@ -35,8 +35,8 @@ func waitingViews(s *sampler.Group, m sampler.Member) []view.Waiting {
 	return all
 }
 
-// setOffsets sets the offsets of a group without members: what it has committed, or where a share
-// group begins. It returns the errors of single partitions.
+// setOffsets sets the committed offsets of an empty group, or the start offsets of an empty share group. It returns the
+// per-partition errors.
 func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm.Offsets) (map[sampler.TopicPartition]error, error) {
 	failed := map[sampler.TopicPartition]error{}
 	if s.Kind == kindShare {
@@ -57,8 +57,8 @@ func (k *cluster) setOffsets(ctx context.Context, s *sampler.Group, offsets kadm
 	return failed, err
 }
 
-// deleteOffsets deletes the offsets of a group in some partitions of a topic. A share group can only
-// forget the whole topic.
+// deleteOffsets deletes a group's offsets for some partitions of a topic. For a share group, it deletes the offsets of
+// the whole topic, because the protocol offers nothing finer.
 func (k *cluster) deleteOffsets(ctx context.Context, s *sampler.Group, topic string, set kadm.TopicsSet) (map[int32]error, error) {
 	if s.Kind == kindShare {
 		answers, err := k.Admin.DeleteShareGroupOffsets(ctx, s.Name, topic)

@@ -22,9 +22,10 @@ func (c *call) latestGroups(k *cluster) (*sampler.Groups, *sampler.Ends, error) 
 	return g, k.Ends.Newest.Load(), nil
 }
 
-// noAnswerYet is returned until the cluster has responded for the first time.
+// noAnswerYet returns the error used until the cluster has responded for the first time.
 func (c *call) noAnswerYet() error {
-	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not answered yet.", Hint: "Try again in a moment."}
+	return &failure.Error{Status: 503, Code: failure.CodeOffline, Message: "The cluster has not responded " +
+		"yet.", Hint: "Try again in a moment."}
 }
 
 func (c *call) listGroups(q view.GroupQuery) (view.GroupPage, error) {
@@ -127,11 +128,11 @@ func sortGroups(rows []view.GroupRow, by view.GroupSort, desc bool) {
 	})
 }
 
-// maxTimedGroups is the maximum number of listed groups for which the age of the next record
-// is determined, because each requires reading a record.
+// maxTimedGroups is the maximum number of listed groups for which the time lag is computed. Each one requires fetching
+// a record.
 const maxTimedGroups = 100
 
-// addTimesBehind adds the age of the next record in the partition that is furthest behind.
+// addTimesBehind sets the time lag of each row: the age of the next record in the partition with the largest lag.
 func (c *call) addTimesBehind(k *cluster, g *sampler.Groups, rows []view.GroupRow) {
 	var behind []string
 	for _, r := range rows {

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// deleteGroups deletes several groups. One that cannot be deleted does not stop the rest. With
-// dryRun the response says which those are.
+// deleteGroups deletes several groups and continues past those that cannot be deleted. A dry run reports which
+// deletions would fail.
 func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -22,7 +22,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 	const maxGroups = 5000
 	names := slices.Compact(slices.Sorted(slices.Values(in.Groups)))
 	if len(names) == 0 || len(names) > maxGroups {
-		return view.BulkResult{}, failure.Invalid("groups", fmt.Sprintf("From 1 to %d groups.", maxGroups))
+		return view.BulkResult{}, failure.Invalid("groups", fmt.Sprintf("Select between 1 and %d groups.", maxGroups))
 	}
 	g, _, err := c.latestGroups(k)
 	if err != nil {
@@ -43,7 +43,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 		lines[tool].add("--group", name)
 		switch {
 		case s == nil:
-			problems[name] = failure.NotFound("There is no such group.")
+			problems[name] = failure.NotFound("Group not found.")
 		case len(s.Members) > 0:
 			problems[name] = nonEmptyGroup(s)
 		default:
@@ -71,8 +71,7 @@ func (c *call) deleteGroups(in view.DeleteGroups) (view.BulkResult, error) {
 	return result, nil
 }
 
-// removeGroups deletes groups with one request for each coordinator, and adds what failed to
-// problems.
+// removeGroups deletes groups with one request per coordinator and records the failures in problems.
 func (c *call) removeGroups(k *cluster, names []string, problems map[string]error) error {
 	answers, err := k.Admin.DeleteGroups(c, names...)
 	if err != nil && len(answers) == 0 {
@@ -84,7 +83,7 @@ func (c *call) removeGroups(k *cluster, names []string, problems map[string]erro
 		case !ok && err != nil:
 			problems[name] = err
 		case !ok:
-			problems[name] = failure.NotFound("The cluster did not say what became of it.")
+			problems[name] = failure.NotFound("The cluster returned no result for this group.")
 		case r.Err != nil:
 			problems[name] = withWords(r.Err, r.ErrMessage)
 		default:
@@ -106,7 +105,7 @@ func deletedSentence(resourceType string, names []string) string {
 	return fmt.Sprintf("%s were deleted: %s.", wording.Count(len(names), strings.ToLower(resourceType)), strings.Join(names, ", "))
 }
 
-// bulkMessage says how many of several things were changed.
+// bulkMessage summarizes how many items of a bulk operation succeeded and failed.
 func bulkMessage(dryRun bool, thing, verb string, all, failed int) string {
 	done := all - failed
 	word, rest := "were", "failed"
@@ -114,7 +113,7 @@ func bulkMessage(dryRun bool, thing, verb string, all, failed int) string {
 		word = "was"
 	}
 	if dryRun {
-		word, rest = "would be", "cannot be"
+		word, rest = "will be", "will be skipped"
 	}
 	text := fmt.Sprintf("%s %s %s.", wording.Count(done, thing), word, verb)
 	if failed > 0 {

@@ -172,7 +172,7 @@ func TestResetForms(t *testing.T) {
 	}
 }
 
-// The reasons for a group's lag that the protocol reveals.
+// TestWhy verifies the diagnosis of a group's lag.
 func TestWhy(t *testing.T) {
 	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"x:1"}}, Meta: &sampler.Poller[sampler.Metadata]{}}}
 	k.Meta.Newest.Store(&sampler.Metadata{

@@ -21,7 +21,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// world is a console with a fake cluster.
+// world is a test environment consisting of a console and a fake cluster.
 type world struct {
 	t     *testing.T
 	s     *Server
@@ -31,7 +31,7 @@ type world struct {
 	extra http.Header
 }
 
-// newWorld starts a cluster of three brokers and a console that shows it as "fake".
+// newWorld starts a three-broker cluster and a console that lists it as "fake".
 func newWorld(t *testing.T, change ...func(*Options)) *world {
 	t.Helper()
 	fake, err := kfake.NewCluster(kfake.NumBrokers(3), kfake.DefaultNumPartitions(5))
@@ -102,7 +102,7 @@ func get[A any](w *world, method, path string, body any) A {
 	return a
 }
 
-// refused sends a request, which must fail with this code.
+// refused sends a request that must fail with the given status and error code.
 func (w *world) refused(method, path string, body any, status int, code string) view.Problem {
 	w.t.Helper()
 	got, text := w.send(method, path, body)
@@ -150,8 +150,7 @@ func (w *world) client(opts ...kgo.Opt) *kgo.Client {
 	return c
 }
 
-// fill writes n records. Record i goes to partition i mod partitions, with the timestamp
-// second i.
+// fill writes n records. Record i is written to partition i mod partitions, with a timestamp offset of i seconds.
 func (w *world) fill(topic string, partitions, n int, value func(i int) string) {
 	w.t.Helper()
 	c := w.client(kgo.RecordPartitioner(kgo.ManualPartitioner()))
@@ -166,7 +165,7 @@ func (w *world) fill(topic string, partitions, n int, value func(i int) string) 
 	}
 }
 
-// lines decodes a response with one JSON object per line.
+// readLines decodes a response with one JSON object per line.
 func readLines[E any](t *testing.T, text string) []E {
 	t.Helper()
 	var all []E
@@ -180,7 +179,7 @@ func readLines[E any](t *testing.T, text string) []E {
 	return all
 }
 
-// stream opens an event stream and returns a function for reading the next event.
+// openEvents opens an event stream and returns a function that reads the next event.
 func openEvents[E any](w *world, path string) func() E {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
@@ -260,7 +259,7 @@ func eventually(t *testing.T, what string, blocking func() bool) {
 	}
 }
 
-// cheapHash is a password hash that is fast to check.
+// cheapHash returns a password hash that is fast to verify.
 func cheapHash(password string) (string, error) {
 	b, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.MinCost)
 	return string(b), err

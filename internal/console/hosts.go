@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// isAllowedHost rejects requests with an unknown host name. Otherwise another site's page could
-// access the console with its own name that resolves to this machine (DNS rebinding). IP
-// addresses, localhost and names without a dot are safe, because nobody can register them.
+// isAllowedHost reports whether the Host header of a request is acceptable. The check prevents DNS rebinding, in which
+// another site points its own name at the console's address. IP addresses, localhost and unqualified names are safe,
+// because they cannot be registered publicly.
 func (s *Server) isAllowedHost(hostPort string) bool {
 	host := strings.ToLower(strings.TrimSuffix(hostOnly(hostPort), "."))
 	switch {
@@ -23,8 +23,8 @@ func (s *Server) isAllowedHost(hostPort string) bool {
 	return slices.ContainsFunc(s.o.Hosts, func(h string) bool { return strings.EqualFold(h, host) })
 }
 
-// externalBasePath returns the path below which the user's browser sees the console: what a proxy says
-// it has removed, or the configured base path.
+// externalBasePath returns the console's base path as the browser sees it: the X-Forwarded-Prefix header if it is
+// valid, otherwise the configured base path.
 func (s *Server) externalBasePath(header string) string {
 	if header != "" {
 		if base, err := cleanBase(header); err == nil {

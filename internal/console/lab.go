@@ -15,13 +15,13 @@ import (
 
 func (c *call) labStatus() (view.Lab, error) {
 	if c.s.o.Lab == nil {
-		return view.Lab{}, failure.NotFound("This is no lab.")
+		return view.Lab{}, failure.NotFound("The console is not running in lab mode.")
 	}
 	return view.Lab{Brokers: c.s.o.Lab.Brokers()}, nil
 }
 
-// checkMayAlter rejects a user without the ALTER permission on the cluster that authorizes the
-// console's users. It asks that cluster every time. Without such a cluster everybody is allowed.
+// checkMayAlter returns a 403 error unless the user has ALTER on the cluster that authorizes the console's users. The
+// result is never cached. If there is no such cluster, all users are allowed.
 func (c *call) checkMayAlter(refusal string) error {
 	home := c.s.clusters.secured()
 	if all := c.s.clusters.list(); home == nil && len(all) > 0 && all[0].anonymous != nil {
@@ -48,10 +48,10 @@ func (c *call) checkMayAlter(refusal string) error {
 	return nil
 }
 
-// checkMayControlLab is checkMayAlter, except that the last response counts for starting or resuming
-// a broker while none responds. Otherwise nobody could start a lab whose brokers are all stopped.
+// checkMayControlLab is like checkMayAlter, but falls back to the last known result for starting or resuming a broker
+// while the cluster is unreachable. Otherwise a lab whose brokers are all stopped could not be restarted.
 func (c *call) checkMayControlLab(action view.LabVerb) error {
-	err := c.checkMayAlter("Only who may alter the cluster can stop and start its brokers.")
+	err := c.checkMayAlter("You need ALTER on the cluster to stop and start brokers.")
 	var denied *failure.Error
 	if err == nil || errors.As(err, &denied) || action != view.LabStart && action != view.LabResume {
 		return err
@@ -69,10 +69,10 @@ func (c *call) labControl(in view.LabAction) (view.Done, error) {
 		return view.Done{}, err
 	}
 	if !slices.Contains(in.Action.Values(), string(in.Action)) {
-		return view.Done{}, failure.Invalid("action", "It is none of start, stop, kill, pause, resume.")
+		return view.Done{}, failure.Invalid("action", "The action must be one of start, stop, kill, pause or resume.")
 	}
 	if !slices.ContainsFunc(c.s.o.Lab.Brokers(), func(b view.LabBroker) bool { return b.ID == id }) {
-		return view.Done{}, failure.NotFound(fmt.Sprintf("There is no broker %d in the lab.", id))
+		return view.Done{}, failure.NotFound(fmt.Sprintf("Broker %d is not part of the lab.", id))
 	}
 	if err := c.checkMayControlLab(in.Action); err != nil {
 		return view.Done{}, err

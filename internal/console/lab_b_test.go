@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Part B of the lab, with the same requests as the page.
+// TestLabPartB runs part B of the lab, using the same requests as the UI.
 func TestLabPartB(t *testing.T) {
 	w := newWorld(t)
 	// 0. Create mytopic with 5 partitions.
@@ -33,7 +33,7 @@ func TestLabPartB(t *testing.T) {
 	if c := get[view.ConfigList](w, "GET", "topics/mytopic/configs", nil); len(c.Configs) < 10 {
 		t.Errorf("%d configs", len(c.Configs))
 	}
-	// 2. and 3. Ten messages without a key are distributed over all partitions.
+	//  2. and 3. Ten records without a key are spread across all partitions.
 	value := "hello"
 	keyless := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &value}}, Copies: 10})
 	if keyless.Written != 10 || len(keyless.Partitions) != 5 {
@@ -44,8 +44,7 @@ func TestLabPartB(t *testing.T) {
 			t.Errorf("%d messages in partition %d", p.Count, p.Partition)
 		}
 	}
-	// 4. and 5. Ten messages with the same key are in the partition that Java's partitioner
-	// selects.
+	//  4. and 5. Ten records with the same key land in the partition that the Java partitioner selects.
 	key := "my key"
 	keyed := get[view.Produced](w, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &value}}, Copies: 10,

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// partitioner shows the partition for a key.
+// partitioner computes the partition for a key, step by step.
 func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 	const longestKey, mostPartitions = 4096, 1_000_000
 	key, err := bytesOf(&q.Key, q.Encoding)
@@ -21,13 +21,13 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 		return view.Partitioner{}, failure.Invalid("key", err.Error())
 	}
 	if len(key) > longestKey {
-		return view.Partitioner{}, failure.Invalid("key", "The key is too long to be shown.")
+		return view.Partitioner{}, failure.Invalid("key", "The key is too long to display.")
 	}
 	n := q.Partitions
 	if n == 0 && q.Topic != "" {
 		k := c.find(q.Cluster)
 		if k == nil {
-			return view.Partitioner{}, failure.NotFound("There is no such cluster.")
+			return view.Partitioner{}, failure.NotFound("Cluster not found.")
 		}
 		m, err := k.Metadata(c)
 		if err != nil {
@@ -40,23 +40,22 @@ func (c *call) partitioner(q view.PartitionerQuery) (view.Partitioner, error) {
 		n = int32(len(t.Partitions))
 	}
 	if n < 1 || n > mostPartitions {
-		return view.Partitioner{}, failure.Invalid("partitions", "Say how many partitions there are, or name a topic.")
+		return view.Partitioner{}, failure.Invalid("partitions", "Specify a partition count or a topic.")
 	}
 	return explainPartition(key, n), nil
 }
 
-// Default names in the tour.
+// Default names used by the guided tour.
 const (
 	tourTopic = "mytopic"
 	tourGroup = "Pizza"
 	tourKey   = "my key"
 )
 
-// tourMessages is the number of the latest messages that the tour examines.
+// tourMessages is the number of recent records that the tour examines.
 const tourMessages = 1000
 
-// learnFacts returns what the cluster reveals about the tour's steps, so that the page can
-// mark them as done.
+// learnFacts returns the cluster state that the UI uses to mark the steps of the tour as completed.
 func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -98,7 +97,7 @@ func (c *call) learnFacts(q view.LearnQuery) (view.LearnFacts, error) {
 	return v, nil
 }
 
-// countCache caches counts until the topic grows.
+// countCache caches a topic's record counts until its end offsets change.
 type countCache struct {
 	mu     sync.Mutex
 	byName map[string]cachedCounts
@@ -111,7 +110,7 @@ type cachedCounts struct {
 
 const maxCachedCounts = 100
 
-// addCounts counts the latest messages of a topic by partition and key.
+// addCounts counts the recent records of a topic by partition and key.
 func (c *call) addCounts(k *cluster, t *sampler.Topic, e *sampler.Ends, key string, v *view.LearnFacts) error {
 	ends := make([]int64, len(t.Partitions))
 	for p := range ends {

@@ -11,25 +11,25 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
-// Limits of request bodies in bytes. A route that needs another than the default is in bodyLimit.
+// Size limits for request bodies, in bytes. bodyLimit selects the limit for a route.
 const (
-	maxBodyBytes     = sampler.MaxBatchBytes // produced messages and their JSON escapes
+	maxBodyBytes     = sampler.MaxBatchBytes // for produced records, including JSON escaping
 	defaultBodyBytes = 2 << 20
 	loginBodyBytes   = 16 << 10
 )
 
 const (
-	// requestMemory is shared by the bodies, responses and subscriptions of all requests. Records have
-	// a budget of their own, sampler.ReadBudget.
+	// requestMemory is the budget shared by the bodies, responses and subscriptions of all requests. Fetched records
+	// have a separate budget, sampler.ReadBudget.
 	requestMemory = 192 << 20
-	// freeMemory is what each request can use outside requestMemory, so that large requests never
-	// block small ones. The number of connections bounds the total.
+	// freeMemory is the amount that each request may use without drawing on requestMemory, so that large requests never
+	// block small ones. The connection limit bounds the total.
 	freeMemory = 256 << 10
-	// bodyByteCost and bodyValueCost estimate the memory for a byte and for a JSON value of a body,
-	// while it is read, decoded and processed. "{}," can become a struct of hundreds of bytes.
+	// bodyByteCost and bodyValueCost estimate the memory needed per byte and per JSON value to read, decode and process
+	// a body. The three bytes "{}," can decode to a struct of several hundred bytes.
 	bodyByteCost  = 5
 	bodyValueCost = 256
-	// maxBodyValues limits the JSON values of a body with the default size limit.
+	// maxBodyValues is the maximum number of JSON values in a body that has the default size limit.
 	maxBodyValues = 200_000
 )
 
@@ -67,7 +67,7 @@ func (l *lease) add(n int64) error {
 
 func (l *lease) release(n int64) { _ = l.add(-n) } // releasing cannot fail
 
-// end releases everything. Nobody may use the lease concurrently.
+// end releases all reserved memory. It must not be called concurrently with other methods.
 func (l *lease) end() { l.release(l.bytes) }
 
 // receiveBody reads the body of a request, and reserves memory as its bytes arrive.
@@ -93,13 +93,13 @@ func (c *call) receiveBody() error {
 	}
 	values := countValues(b.Bytes())
 	if values*bodyValueCost > requestMemory || limit != maxBodyBytes && values > maxBodyValues {
-		return tooLarge("The request has too many elements. Split it.")
+		return tooLarge("The request has too many elements. Split it into smaller requests.")
 	}
 	c.body = b.Bytes()
 	return c.memory.add(values * bodyValueCost)
 }
 
-// countValues returns an upper bound of the elements of all arrays and objects in a JSON text.
+// countValues returns an upper bound on the number of array elements and object members in a JSON text.
 func countValues(text []byte) (n int64) {
 	inString := false
 	for i := 0; i < len(text); i++ {

@@ -13,14 +13,14 @@ import (
 // Off is the value of console.listener that disables the console.
 const Off = "none"
 
-// ErrListen means that the console cannot listen on its address.
-var ErrListen = errors.New("the console's address cannot be opened")
+// ErrListen is returned when the console cannot listen on its address.
+var ErrListen = errors.New("failed to open the console listener")
 
-// ParseListener parses http://host:port/path, or the same with https.
+// ParseListener parses an address of the form http[s]://host:port[/path].
 func ParseListener(address string) (hostPort, path string, err error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != secured || u.Port() == "" || u.RawQuery != "" || u.User != nil {
-		return "", "", fmt.Errorf("%s is no address of the form http://host:port or http://host:port/path, or with https", address)
+		return "", "", fmt.Errorf("invalid console listener %s: expected http[s]://host:port[/path]", address)
 	}
 	path, err = cleanBase(u.Path)
 	return u.Host, path, err
@@ -28,12 +28,12 @@ func ParseListener(address string) (hostPort, path string, err error) {
 
 var basePath = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(/[A-Za-z0-9._~-]+)*$`) })
 
-// cleanBase normalises the base path to "" or "/one/two". Since it is inserted into a page,
-// only a few characters are allowed.
+// cleanBase normalizes the base path to "" or "/one/two". Only unreserved URL characters are allowed, because the path
+// is inserted into HTML.
 func cleanBase(path string) (string, error) {
 	path = strings.TrimRight(path, "/")
 	if !basePath().MatchString(path) || strings.Contains(path, "/.") {
-		return "", fmt.Errorf("%q is no path for the console", path)
+		return "", fmt.Errorf("invalid console base path %q", path)
 	}
 	return path, nil
 }
@@ -49,8 +49,8 @@ func hostOnly(hostPort string) string {
 // maxConns is the default maximum number of connections.
 const maxConns = 1024
 
-// secured is the scheme of addresses with TLS.
+// secured is the URL scheme of TLS listeners.
 const secured = "https"
 
-// isSecured reports whether an address is one with TLS.
+// isSecured reports whether a listener address uses TLS.
 func isSecured(address string) bool { return strings.HasPrefix(address, secured+":") }

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// lockout limits failed logins by user name and by address. Attempts in progress count against the
-// limit, so concurrent requests get no more passwords checked than sequential ones.
+// lockout limits failed logins by user name and by address. Attempts in progress count against the limit, so concurrent
+// requests cannot test more passwords than sequential ones.
 type lockout struct {
 	now func() time.Time
 
 	mu       sync.Mutex
-	finished *sync.Cond // an attempt has ended
+	finished *sync.Cond // signaled when an attempt finishes
 	byKey    map[string]*attempts
 }
 
@@ -34,7 +34,8 @@ func newLockout(now func() time.Time) *lockout {
 	return l
 }
 
-// addressKey returns the key of an address. An IPv6 host can use its whole /64 network.
+// addressKey returns the lockout key for a client address. IPv6 addresses are grouped by /64 prefix, because one host
+// can use the whole prefix.
 func addressKey(addr netip.Addr) string {
 	if addr.Is6() {
 		addr = netip.PrefixFrom(addr, 64).Masked().Addr()
@@ -42,8 +43,8 @@ func addressKey(addr netip.Addr) string {
 	return "address " + addr.String()
 }
 
-// begin reserves an attempt for all keys, or returns false if one is locked. It waits while the
-// attempts in progress could reach the limit. After true, the caller must call end.
+// begin reserves an attempt for all keys, or returns false if any of them is locked out. It blocks while the attempts
+// in progress could reach the limit. If it returns true, the caller must call end.
 func (l *lockout) begin(keys ...string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -88,15 +89,15 @@ func (l *lockout) end(failed bool, keys ...string) {
 	l.finished.Broadcast()
 }
 
-// recent drops the failures that are too old, and returns the number of the others.
+// recent drops the failures older than triesWindow and returns the number that remain.
 func (l *lockout) recent(a *attempts) int {
 	now := l.now()
 	a.failed = slices.DeleteFunc(a.failed, func(at time.Time) bool { return now.Sub(at) >= triesWindow })
 	return len(a.failed)
 }
 
-// evict shrinks a full table. Keys with the fewest failures go first, so that a flood of other names
-// does not unlock one that is being guessed.
+// evict shrinks a full table. Keys with the fewest failures are evicted first, so that a flood of other names cannot
+// unlock an account that is under attack.
 func (l *lockout) evict() {
 	for failures := 0; len(l.byKey) >= maxTriedNames && failures <= maxTries; failures++ {
 		for key, a := range l.byKey {

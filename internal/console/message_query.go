@@ -81,19 +81,19 @@ func (c *call) planStrictQuery(q view.MessageQuery) (*queryPlan, error) {
 	return p, p.unavailable.err(p.topic.Name)
 }
 
-// maxFields is the maximum number of fields shown for a message.
+// maxFields is the maximum number of fields extracted from each record.
 const maxFields = 20
 
 func compileFields(names []string) ([]filter.Field, error) {
 	if len(names) > maxFields {
-		return nil, failure.Invalid("fields", fmt.Sprintf("At most %d fields.", maxFields))
+		return nil, failure.Invalid("fields", fmt.Sprintf("At most %d fields can be selected.", maxFields))
 	}
 	var all []filter.Field
 	for _, name := range names {
 		f, err := filter.CompileField(name)
 		if err != nil {
 			return nil, &failure.Error{
-				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is no field: " + err.Error(),
+				Status: 400, Code: failure.CodeInvalid, Field: "fields", Message: wording.Clip(name, 100) + " is not a valid field: " + err.Error(),
 			}
 		}
 		all = append(all, f)
@@ -101,8 +101,8 @@ func compileFields(names []string) ([]filter.Field, error) {
 	return all, nil
 }
 
-// message returns a record for a list: its first bytes, the requested fields and, if the text
-// that was searched for is further behind, its surroundings.
+// message converts a record for a list. The result has a preview of the key and value, the requested fields, and an
+// excerpt around the search match if the match lies beyond the preview.
 func (p *queryPlan) message(r *kgo.Record) view.Message {
 	decoded := p.decoder.decode(r)
 	m := message(decoded, previewBytes)
@@ -125,8 +125,8 @@ func (p *queryPlan) message(r *kgo.Record) view.Message {
 	return m
 }
 
-// surroundings returns the surroundings of a text, or "" if it is visible anyway or does not
-// occur.
+// surroundings returns an excerpt of b around the first match of lower. It returns "" if there is no match or the match
+// is already visible in shown.
 func surroundings(b []byte, lower string, shown view.Payload) string {
 	const before, behind = 40, 120
 	visible := cmp.Or(shown.Text, shown.Data)
@@ -148,11 +148,11 @@ func compile(expression, search string) (*filter.Program, error) {
 		if program, err = filter.Compile(expression); err != nil {
 			e := err.(*filter.Error)
 			return nil, &failure.Error{Status: 400, Code: failure.CodeInvalid, Field: "filter", Message: e.Text,
-				Hint: fmt.Sprintf("At character %d.", e.Pos+1)}
+				Hint: fmt.Sprintf("The error is at position %d.", e.Pos+1)}
 		}
 	}
 	if len(search) > filter.MaxBytes {
-		return nil, failure.Invalid("q", "The text is too long.")
+		return nil, failure.Invalid("q", "The search text is too long.")
 	}
 	if search != "" {
 		program = filter.And(filter.Anywhere(search), program)
@@ -167,11 +167,11 @@ func (c *call) setOffsets(p *queryPlan) error {
 	switch q.Position {
 	case view.PositionOffset:
 		if q.Offset == nil || *q.Offset < 0 {
-			return failure.Invalid("offset", "The position offset needs an offset, from 0 on.")
+			return failure.Invalid("offset", "A non-negative offset is required when the position is \"offset\".")
 		}
 	case view.PositionTime:
 		if q.Timestamp == nil || *q.Timestamp < 0 {
-			return failure.Invalid("timestamp", "The position time needs a timestamp.")
+			return failure.Invalid("timestamp", "A timestamp is required when the position is \"time\".")
 		}
 	}
 	times := map[sampler.TopicPartition]sampler.ListedOffset{}
@@ -243,7 +243,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 		if p.bounds != nil {
 			b, ok := p.bounds[number]
 			if !ok {
-				continue // the cursor belongs to other partitions
+				continue // the cursor was created for a different set of partitions
 			}
 			at, stop = clamp(at, b), clamp(stop, b)
 		}
@@ -258,7 +258,7 @@ func (p *queryPlan) scan(budget scanBudget) *scan {
 	return s
 }
 
-// clamp limits an offset to the records that still exist.
+// clamp limits an offset to the bounds of the log.
 func clamp(offset int64, b sampler.Bounds) int64 { return min(max(offset, b.Start), b.End) }
 
 // ranges returns the bounds of the partitions to read.

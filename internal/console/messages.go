@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// listMessages reads one page.
+// listMessages returns one page of records.
 func (c *call) listMessages(q view.MessageQuery) (view.MessagePage, error) {
 	p, err := c.planQuery(q)
 	if err != nil {
@@ -59,7 +59,7 @@ func addCursors(page *view.MessagePage, p *queryPlan, s *scan) {
 	}
 }
 
-// scanMessages searches for messages and reports its progress.
+// scanMessages searches a topic, streaming matching records and progress events.
 func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) error) error {
 	p, err := c.planQuery(q)
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *call) scanMessages(q view.MessageQuery, write func(view.ScanEvent) erro
 	return write(view.ScanEvent{End: &end})
 }
 
-// findMessage reads the message in the path.
+// findMessage fetches the record identified by the request path.
 func (c *call) findMessage() (*kgo.Record, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -96,19 +96,19 @@ func (c *call) findMessage() (*kgo.Record, error) {
 	}
 	number, err := strconv.ParseInt(c.pathValue("partition"), 10, 32)
 	if err != nil {
-		return nil, failure.NotFound("There is no such partition.")
+		return nil, failure.NotFound("Partition not found.")
 	}
 	offset, err := strconv.ParseInt(c.pathValue("offset"), 10, 64)
 	if err != nil || offset < 0 {
-		return nil, failure.NotFound("There is no such offset.")
+		return nil, failure.NotFound("Invalid offset.")
 	}
 	return c.readRecord(k, t, int32(number), offset)
 }
 
-// readRecord reads one record, including control records.
+// readRecord fetches the record at an offset, which may be a control record.
 func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset int64) (*kgo.Record, error) {
 	if partition < 0 || int(partition) >= len(t.Partitions) {
-		return nil, failure.NotFound("There is no such partition.")
+		return nil, failure.NotFound("Partition not found.")
 	}
 	f := &sampler.Fetcher{Cluster: k.Cluster, Topic: t, Control: true, MaxBytes: 1}
 	got := f.Fetch(c, []sampler.FetchFrom{{Partition: partition, Offset: offset}})[partition]
@@ -120,14 +120,14 @@ func (c *call) readRecord(k *cluster, t *sampler.Topic, partition int32, offset 
 			return r, nil
 		}
 	}
-	return nil, failure.NotFound("There is no message at offset " + strconv.FormatInt(offset, 10) +
-		": it was deleted or compacted away, or does not exist yet.")
+	return nil, failure.NotFound("No record at offset " + strconv.FormatInt(offset, 10) +
+		". It was deleted, removed by compaction, or has not been written yet.")
 }
 
-// escapedFactor estimates the memory for encoding a byte of a record as JSON, where it can become six.
+// escapedFactor estimates the memory needed per record byte for JSON encoding, where an escape expands one byte to six.
 const escapedFactor = 8
 
-// Size limits for a complete message.
+// Default and maximum size, in bytes, for displaying a single record.
 const (
 	fullBytes    = 1 << 20
 	maxFullBytes = 8 << 20
@@ -158,7 +158,7 @@ func (c *call) fullMessage(q view.FullMessage) (view.Message, error) {
 	return m, nil
 }
 
-// downloadPayload sends bytes unchanged, as a file to be saved and not displayed.
+// downloadPayload sends the raw bytes of a key, value or header as a file attachment.
 func (c *call) downloadPayload(struct{}) error {
 	r, err := c.findMessage()
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *call) downloadPayload(struct{}) error {
 	default:
 		n, err := strconv.Atoi(strings.TrimPrefix(part, "header-"))
 		if err != nil || n < 0 || n >= len(r.Headers) {
-			return failure.NotFound("A message has key, value and header-0, header-1, …")
+			return failure.NotFound("Unknown record part. Use key, value or header-<n>.")
 		}
 		b = r.Headers[n].Value
 	}

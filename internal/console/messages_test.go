@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Paging in either direction shows every message once, sorted by time, and leads back to the
-// first page.
+// TestPagesShowEverythingOnce verifies that paging in either direction returns every record once, in timestamp order,
+// and that paging back reaches the first page.
 func TestPagesShowEverythingOnce(t *testing.T) {
 	w := newWorld(t)
 	const partitions, n = 4, 157
@@ -187,8 +187,8 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// Our partitioner gives the same results as the client library's, which is compared with
-// Java's elsewhere.
+// TestPartitionerIsJavas verifies that the console's partitioner agrees with the client library's, which other tests
+// compare with the Java client.
 func TestPartitionerIsJavas(t *testing.T) {
 	theirs := kgo.StickyKeyPartitioner(nil).ForTopic("t")
 	rapid.Check(t, func(t *rapid.T) {
@@ -300,7 +300,7 @@ func TestTail(t *testing.T) {
 	for len(seen) < 4 {
 		read()
 	}
-	// Messages that do not fit are dropped and counted.
+	// Records over the rate limit are dropped and counted.
 	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}, Copies: 500})
 	for status.Seen < 501 {
 		read()
@@ -324,7 +324,7 @@ func TestTail(t *testing.T) {
 	w.refused("POST", "/api/v1/tails/nothing", view.TailControl{}, 404, "NOT_FOUND")
 }
 
-// An invalid cursor is rejected or harmless.
+// FuzzCursor verifies that an arbitrary cursor is either rejected or harmless.
 func FuzzCursor(f *testing.F) {
 	f.Add(cursor{Forward: true, At: map[int32]int64{0: 5}, Stop: map[int32]int64{0: 9}}.encode())
 	f.Add("e30")
@@ -345,8 +345,7 @@ func FuzzCursor(f *testing.F) {
 	})
 }
 
-// Messages of aborted transactions are hidden with read_committed, and markers are shown on
-// request.
+// TestTransactions verifies that read_committed hides aborted records and that markers are shown on request.
 func TestTransactions(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -404,8 +403,8 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// A list contains what was requested: JSON fields, and the text that was searched for,
-// wherever it is.
+// TestRowsShowWhatIsLookedFor verifies that a list includes the requested JSON fields and the search match, wherever it
+// occurs in the record.
 func TestRowsShowWhatIsLookedFor(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)

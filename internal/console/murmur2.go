@@ -51,7 +51,7 @@ func partitionOf(key []byte, partitions int) int32 {
 	return (murmur2(key, nil) & 0x7fffffff) % int32(partitions)
 }
 
-// explainPartition returns the steps of the computation.
+// explainPartition computes the partition for a key and records each step of the computation.
 func explainPartition(key []byte, partitions int32) view.Partitioner {
 	const maxSteps = 16
 	v := view.Partitioner{
@@ -64,7 +64,7 @@ func explainPartition(key []byte, partitions int32) view.Partitioner {
 			s.K = fmt.Sprintf("0x%08x", k)
 		}
 		if len(v.Steps) == maxSteps-1 {
-			v.Steps[maxSteps-2] = s // the last step so far; those in between are not shown
+			v.Steps[maxSteps-2] = s // keep only the latest step once the list is full
 			return
 		}
 		v.Steps = append(v.Steps, s)

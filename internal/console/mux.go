@@ -14,8 +14,8 @@ type routeHandler struct {
 
 func (h routeHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.serve(h.route, w, r) }
 
-// newMux creates a mux for the routes, with paths relative to the API's root. Lab routes are
-// left out if there is no lab.
+// newMux creates a mux for the routes, with paths relative to the API root. Lab routes are registered only if lab is
+// true.
 func newMux(routes []route, lab bool, serve func(*route, http.ResponseWriter, *http.Request)) *http.ServeMux {
 	mux := http.NewServeMux()
 	for i := range routes {
@@ -41,8 +41,7 @@ func muxRequest(r *http.Request, escaped string) (at *http.Request, ok bool) {
 	return at, true
 }
 
-// findRoute returns the route for a request, or nil. known reports whether there is one with
-// another method.
+// findRoute returns the route for a request, or nil. known reports whether the path has a route for any method.
 func findRoute(mux *http.ServeMux, r *http.Request) (rt *route, known bool) {
 	if h, _ := mux.Handler(r); isRoute(h) {
 		return h.(routeHandler).route, true
@@ -57,8 +56,7 @@ func findRoute(mux *http.ServeMux, r *http.Request) (rt *route, known bool) {
 	return nil, false
 }
 
-// isRoute reports whether a handler belongs to a route and is not one of the mux's own for
-// unknown paths.
+// isRoute reports whether h serves a route, as opposed to being one of the mux's built-in error or redirect handlers.
 func isRoute(h http.Handler) bool {
 	_, ok := h.(routeHandler)
 	return ok

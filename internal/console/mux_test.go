@@ -7,13 +7,13 @@ import (
 	"testing"
 )
 
-// led is the route that a request was sent to.
+// led describes the route that a request was dispatched to.
 type led struct {
 	row  *route
 	vars func(name string) string
 }
 
-// leads returns the route for a request. known is as in findRoute.
+// leads returns a function that resolves a request to its route. known has the same meaning as in findRoute.
 func leads(lab bool) func(method, path string) (to led, known bool) {
 	var to led
 	mux := newMux(table(), lab, func(row *route, _ http.ResponseWriter, r *http.Request) { to = led{row, r.PathValue} })
@@ -35,7 +35,7 @@ func leads(lab bool) func(method, path string) (to led, known bool) {
 	}
 }
 
-// Any path leads to a route with all its variables, or to none.
+// FuzzPaths verifies that any path resolves either to no route or to a route with all its variables set.
 func FuzzPaths(f *testing.F) {
 	find := leads(true)
 	for _, p := range []string{
@@ -60,7 +60,7 @@ func FuzzPaths(f *testing.F) {
 	})
 }
 
-// Names may contain characters that are special in paths.
+// TestNamesInPaths verifies that names may contain characters that are special in URL paths.
 func TestNamesInPaths(t *testing.T) {
 	find := leads(false)
 	if to, _ := find("GET", "/clusters/c/groups/a%2Fb%20%25c"); to.row == nil || to.row.ID != "getGroup" || to.vars("group") != "a/b %c" {

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// describeInternal describes a record of one of Kafka's internal topics. It returns "" for other records
-// and those it cannot decode.
+// describeInternal returns a summary of a __consumer_offsets record. It returns "" for other records and for those it
+// cannot decode.
 func describeInternal(r *kgo.Record) string {
 	if r.Topic != "__consumer_offsets" || r.Attrs.IsControl() {
 		return ""
@@ -22,15 +22,15 @@ func describeInternal(r *kgo.Record) string {
 	switch k := key.(type) {
 	case *wire.OffsetCommitKey:
 		if r.Value == nil {
-			return fmt.Sprintf("Group %s: its committed offset in %s-%d is removed.", k.Group, k.Topic, k.Partition)
+			return fmt.Sprintf("Group %s: committed offset for %s-%d deleted.", k.Group, k.Topic, k.Partition)
 		}
 		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
 		if v, ok := value.(*wire.OffsetCommitValue); ok && err == nil {
-			return fmt.Sprintf("Group %s: its committed offset in %s-%d is %d.", k.Group, k.Topic, k.Partition, v.Offset)
+			return fmt.Sprintf("Group %s: committed offset for %s-%d is %d.", k.Group, k.Topic, k.Partition, v.Offset)
 		}
 	case *wire.GroupMetadataKey:
 		if r.Value == nil {
-			return fmt.Sprintf("Group %s is removed.", k.Group)
+			return fmt.Sprintf("Group %s deleted.", k.Group)
 		}
 		value, _, err := wire.DecodeGroupRecordValue(key.RecordType(), r.Value)
 		if v, ok := value.(*wire.GroupMetadataValue); ok && err == nil {

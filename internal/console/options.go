@@ -18,10 +18,10 @@ type Options struct {
 	Now func() time.Time
 	// Version is the version of the console.
 	Version string
-	// Clusters are those from the configuration.
+	// Clusters lists the statically configured clusters.
 	Clusters []ClusterOptions
-	// StateFile stores clusters that were added in the page, and saved searches. If it is "", they
-	// are only kept in memory.
+	// StateFile is the file that stores saved searches and the clusters added by users. If it is empty, they are kept
+	// in memory only.
 	StateFile string
 	// HistoryDir is an existing directory for the events and charts of each cluster. If it is "", they are only kept in memory.
 	HistoryDir string
@@ -30,31 +30,31 @@ type Options struct {
 	// Hosts are accepted host names, in addition to IP addresses, localhost and names without a
 	// dot.
 	Hosts []string
-	// UsersFile has lines of the form name:bcrypt-hash[:read-only]. If it is "", no login is
-	// needed.
+	// UsersFile is the path of a file with lines of the form name:bcrypt-hash[:read-only]. If it is empty, no login is
+	// required.
 	UsersFile string
 	// Locked makes the console serve only the health routes and a page that explains how to enable
 	// a login. It then connects to no cluster.
 	Locked bool
-	// IsOwnEndpoint reports whether an address belongs to the secured cluster of this process.
-	// Clusters that users add cannot connect there. It may be nil.
+	// IsOwnEndpoint reports whether an address belongs to the secured cluster of this process. Clusters added by users
+	// may not connect to such an address. It may be nil.
 	IsOwnEndpoint func(context.Context, netip.AddrPort) bool
 	// MaxConns is the maximum number of connections. 0 means 1,024.
 	MaxConns int
-	// TLS returns the current settings for addresses with https.
+	// TLS returns the current TLS configuration for an https listener.
 	TLS func() *tls.Config
 	// ReadOnly forbids all changes.
 	ReadOnly bool
-	// UIDir is a directory from which the pages are served instead of the embedded ones.
+	// UIDir is a directory from which the UI is served instead of the embedded files.
 	UIDir string
 	// Lab controls the brokers of a lab. It is nil outside a lab.
 	Lab LabControl
-	// Unhealthy and Unready return why the process should be restarted or not get requests, or "".
-	// They may be nil.
+	// Unhealthy and Unready return the reason why the liveness or readiness check fails, or "" if it passes. Either may
+	// be nil.
 	Unhealthy, Unready func() string
 }
 
-// ClusterOptions name one cluster.
+// ClusterOptions configure the connection to one cluster.
 type ClusterOptions = sampler.Options
 
 // LabControl starts and stops the brokers of a lab.
@@ -64,6 +64,6 @@ type LabControl interface {
 	// Control performs an action on a broker and returns when it is done. The error is a message
 	// for the user.
 	Control(ctx context.Context, broker int32, verb view.LabVerb) error
-	// Command returns the corresponding command line.
+	// Command returns the command line that performs the same action.
 	Command(broker int32, verb view.LabVerb) string
 }

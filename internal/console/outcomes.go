@@ -9,29 +9,29 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// outcomes determines the outcome of the transactions that records belong to. Brokers only
-// reveal it by what they omit for read_committed consumers.
+// outcomes determines whether transactional records were committed or aborted. Brokers reveal the outcome only
+// indirectly, through the records that a read_committed fetch omits.
 type outcomes struct {
 	k     *cluster
 	topic *sampler.Topic
 	known map[int32]committed
 }
 
-// committed are the committed records in a range of a partition.
+// committed holds the offsets of the committed records in the range [from, next) of a partition.
 type committed struct {
 	from, next int64
 	offsets    map[int64]bool
 }
 
-// outcomeLookback is how far before a record reading starts, because pages are usually read
-// backwards.
+// outcomeLookback is the number of offsets before a record at which the fetch starts, because pages are usually read
+// backward.
 const outcomeLookback = 200
 
 func newOutcomes(p *queryPlan) *outcomes {
 	return &outcomes{k: p.k, topic: p.topic, known: map[int32]committed{}}
 }
 
-// outcome returns the outcome for a record, or "" if it has no transaction or the outcome is
+// outcome returns the outcome of a record's transaction, or "" if the record is not transactional or the outcome is
 // unknown.
 func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 	if !r.Attrs.IsTransactional() || r.Attrs.IsControl() {
@@ -41,7 +41,7 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 	if !ok || r.Offset < c.from || r.Offset >= c.next {
 		c = o.fetchCommitted(ctx, r.Partition, max(0, r.Offset-outcomeLookback), r.Offset)
 		if c.next <= r.Offset {
-			c = o.fetchCommitted(ctx, r.Partition, r.Offset, r.Offset) // the log may start later
+			c = o.fetchCommitted(ctx, r.Partition, r.Offset, r.Offset) // the log start offset may be inside the lookback range
 		}
 		o.known[r.Partition] = c
 	}
@@ -56,7 +56,7 @@ func (o *outcomes) outcome(ctx context.Context, r *kgo.Record) view.Outcome {
 	return view.OutcomeOpen
 }
 
-// fetchCommitted fetches the committed records in a range. offsets is nil if that fails.
+// fetchCommitted fetches the committed records in a range. If the fetch fails, the offsets field of the result is nil.
 func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, upTo int64) committed {
 	f := &sampler.Fetcher{Cluster: o.k.Cluster, Topic: o.topic, Committed: true, MaxBytes: 1 << 20}
 	c := committed{from: from, next: from, offsets: map[int64]bool{}}
@@ -69,7 +69,7 @@ func (o *outcomes) fetchCommitted(ctx context.Context, partition int32, from, up
 			c.offsets[r.Offset] = true
 		}
 		if got.Next <= c.next {
-			break // what follows is not decided
+			break // reached the last stable offset
 		}
 		c.next = got.Next
 	}

@@ -6,14 +6,14 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// page responds with a file or with the page.
+// page serves a static file or the UI's index page.
 func (s *Server) page(c *call, path string) error {
 	if c.r.Method != http.MethodGet && c.r.Method != http.MethodHead {
-		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Pages are only read."}
+		return &failure.Error{Status: http.StatusMethodNotAllowed, Code: failure.CodeInvalid, Message: "Only GET and HEAD are allowed."}
 	}
 	name, ok := unescape(path)
 	if !ok || !s.pages.Serve(c.w, c.r, name, s.externalBasePath(c.r.Header.Get("X-Forwarded-Prefix"))) {
-		return failure.NotFound("There is nothing at this address.")
+		return failure.NotFound("Not found.")
 	}
 	return nil
 }
@@ -29,9 +29,9 @@ To use the console, change the configuration in one of these ways and restart th
 listener that requires no client certificate. Users then log in with their own credentials and permissions.</li>
 <li>Set <code>console.users.file</code>. Its users share the permissions of <code>User:ANONYMOUS</code> on a listener
 without authentication.</li>
-<li>Set <code>console.allow.anonymous=true</code> to give those permissions to everybody who can reach this page.</li>
+<li>Set <code>console.allow.anonymous=true</code> to give those permissions to anyone who can reach this page.</li>
 </ul>
-<p>See docs/operate/security.md, section Console.</p>
+<p>See the Console section of docs/operate/security.md.</p>
 </html>
 `
 
@@ -39,7 +39,7 @@ without authentication.</li>
 func (c *call) locked(isAPI bool) error {
 	if isAPI {
 		return &failure.Error{
-			Status: http.StatusForbidden, Code: failure.CodeForbidden, Message: "The console is locked, because no login is configured.",
+			Status: http.StatusForbidden, Code: failure.CodeForbidden, Message: "The console is locked because no login method is configured.",
 			Hint: "Enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous.",
 		}
 	}

@@ -108,7 +108,7 @@ func TestOverviewAndBrokers(t *testing.T) {
 	w.refused("POST", "reassignments", move, 400, "INVALID_REQUEST")
 }
 
-// A verdict says all that is wrong in one sentence, the worst first.
+// TestVerdict verifies that the summary lists all problems in one sentence, most severe first.
 func TestVerdict(t *testing.T) {
 	w := newWorld(t)
 	k := w.s.clusters.find("fake")
@@ -204,7 +204,8 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-// If the console listens on all interfaces, the address in the log can be opened by users.
+// TestAddressCanBeOpened verifies that the logged URL is usable in a browser when the console listens on all
+// interfaces.
 func TestAddressCanBeOpened(t *testing.T) {
 	for listener, want := range map[string]string{
 		"http://0.0.0.0:0/x": `^http://localhost:\d+/x$`, "http://[::]:0": `^http://localhost:\d+$`,
@@ -257,7 +258,7 @@ func TestArguments(t *testing.T) {
 	}
 }
 
-// The console can be served below a path, either its own or that of a proxy.
+// TestBasePath verifies that the console can be served under a configured base path or a proxy's path prefix.
 func TestBasePath(t *testing.T) {
 	pages := t.TempDir()
 	if err := os.WriteFile(filepath.Join(pages, "index.html"), []byte("<html><head></head>"), 0o600); err != nil {

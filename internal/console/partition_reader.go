@@ -8,31 +8,31 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
-// partitionReader reads a partition forwards or backwards. It keeps the records that pass the
-// filter until they are taken.
+// partitionReader reads a partition forward or backward. It buffers the records that pass the filter until the scan
+// consumes them.
 //
-// Forwards, next is the first offset that has not been read, and stop the first one not to
-// read. Backwards, next is the last offset read, and stop the last one to read. Since brokers
-// only read forwards, it reads a window before next and reverses it.
+// When reading forward, next is the first unread offset and stop is the exclusive upper bound. When reading backward,
+// next is the lowest offset read so far and stop is the inclusive lower bound. Brokers only read forward, so the reader
+// fetches a window of offsets before next and reverses it.
 type partitionReader struct {
 	partition int32
 	forward   bool
 	next      int64
 	stop      int64
-	buf       []*kgo.Record // in the order in which they are taken
+	buf       []*kgo.Record // in the order in which they are consumed
 	err       error
 
-	// State of a window when reading backwards:
-	window   int64 // offsets
-	from     int64 // where it begins
-	readTo   int64 // end of what has been read
+	// State of the current window when reading backward:
+	window   int64 // size in offsets
+	from     int64 // first offset of the window
+	readTo   int64 // next offset to fetch within the window
 	found    []*kgo.Record
-	bytes    int // of found
-	read     int // bytes of all records of the window, which those in found keep in memory
-	maxBytes int // limit of bytes
+	bytes    int // size of the records in found
+	read     int // size of all records in the window, whose buffers found retains
+	maxBytes int // upper limit for bytes
 }
 
-// Limits for windows when reading backwards: the initial and maximum number of offsets.
+// Initial and maximum window size, in offsets, when reading backward.
 const (
 	firstWindow   = 64
 	largestWindow = 20_000
@@ -57,7 +57,7 @@ func (r *partitionReader) done() bool {
 	return r.next <= r.stop
 }
 
-// position returns where to continue after the records that were taken.
+// position returns the offset at which to resume after the records consumed so far.
 func (r *partitionReader) position() int64 {
 	switch {
 	case len(r.buf) == 0:
@@ -68,13 +68,13 @@ func (r *partitionReader) position() int64 {
 	return r.buf[0].Offset + 1
 }
 
-// startWindow starts the window before next.
+// startWindow starts a new window that ends at next.
 func (r *partitionReader) startWindow() {
 	r.from = max(r.stop, r.next-r.window)
 	r.readTo, r.found, r.bytes, r.read = r.from, nil, 0, 0
 }
 
-// nextFetch returns where to read next.
+// nextFetch returns the position of the next fetch.
 func (r *partitionReader) nextFetch() sampler.FetchFrom {
 	if r.forward {
 		return sampler.FetchFrom{Partition: r.partition, Offset: r.next}

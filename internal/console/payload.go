@@ -46,7 +46,7 @@ func truncate(b []byte, n int) []byte {
 	return trimPartialRune(b[:n])
 }
 
-// trimPartialRune removes an incomplete character at the end.
+// trimPartialRune removes an incomplete UTF-8 sequence from the end of b.
 func trimPartialRune(b []byte) []byte {
 	for i := 1; i < utf8.UTFMax && i <= len(b); i++ {
 		if utf8.RuneStart(b[len(b)-i]) {
@@ -68,8 +68,8 @@ func textKind(b []byte) view.PayloadKind {
 	return view.KindText
 }
 
-// message returns a record with at most n bytes of its key, its value and each header.
-// Headers are left out when they exceed a total size.
+// message converts a record for display, truncating its key, value and each header to n bytes. Headers beyond a total
+// size limit are omitted.
 func message(d decodedRecord, n int) view.Message {
 	r := d.record
 	m := view.Message{
@@ -98,7 +98,7 @@ func message(d decodedRecord, n int) view.Message {
 	return m
 }
 
-// validUTF8 returns a name as valid UTF-8.
+// validUTF8 returns s unchanged if it is valid UTF-8, and as a quoted Go string otherwise.
 func validUTF8(s string) string {
 	if utf8.ValidString(s) {
 		return s
@@ -114,7 +114,7 @@ func codecName(codec uint8) string {
 	return "unknown"
 }
 
-// markerName decodes the key of a control record: version, type.
+// markerName returns the type of a control record, given its key (an int16 version followed by an int16 type).
 func markerName(key []byte) string {
 	if len(key) < 4 {
 		return "unknown"
@@ -128,7 +128,7 @@ func markerName(key []byte) string {
 	return "other"
 }
 
-// messageBytes estimates the memory of a message.
+// messageBytes estimates the memory used by m.
 func messageBytes(m *view.Message) int64 {
 	const overhead = 128
 	n := 3*overhead + len(m.Key.Data) + len(m.Value.Data) + len(m.Key.Text) + len(m.Value.Text) + len(m.Fields)*previewBytes

@@ -13,19 +13,19 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// people are the users of a cluster who are logged in. Each sees the cluster through connections
-// with his own login, so that the cluster alone decides what he may see and do.
+// people tracks the users who are logged in with their cluster credentials. Each user accesses the cluster over
+// connections authenticated with those credentials, so the cluster alone decides what the user may see and do.
 type people struct {
 	s *Server
 
 	mu      sync.Mutex
 	all     []*person
 	running sync.WaitGroup
-	closing sync.RWMutex // locked to set closed
+	closing sync.RWMutex // write-locked to set closed
 	closed  bool
 }
 
-// start runs f in a goroutine that wait waits for. It returns false once the console is closing.
+// start runs f in a goroutine tracked by wait. Once the console is closing, it returns false without running f.
 func (ps *people) start(f func()) bool {
 	ps.closing.RLock()
 	defer ps.closing.RUnlock()
@@ -35,7 +35,7 @@ func (ps *people) start(f func()) bool {
 	return !ps.closed
 }
 
-// wait returns when the goroutines of start have ended.
+// wait prevents further calls to start and waits for the running goroutines to exit.
 func (ps *people) wait() {
 	ps.closing.Lock()
 	ps.closed = true
@@ -43,11 +43,11 @@ func (ps *people) wait() {
 	ps.running.Wait()
 }
 
-// person is a user of the cluster with one password. Sessions with the same login share it.
+// person is a cluster user with one set of credentials. Sessions with the same credentials share it.
 type person struct {
 	sampler.Login
 	views    *userViews
-	from     netip.Addr // of the first login
+	from     netip.Addr // client address of the first login
 	sessions int
 	recheck  chan struct{}
 	ctx      context.Context
@@ -55,17 +55,18 @@ type person struct {
 }
 
 const (
-	// recheckEvery is how often a login is repeated. An open connection survives a new password, so
-	// without that a session could too.
+	// recheckEvery is the interval at which credentials are verified again. Open connections survive a password change,
+	// so without this check a session would too.
 	recheckEvery = time.Minute
-	// maxPeople limits the memory and the requests of all samplers together.
+	// maxPeople is the maximum number of logged-in users. It bounds the total memory and request load of their
+	// samplers.
 	maxPeople = 100
 	// maxClusterPassword is the maximum length of a password in bytes.
 	maxClusterPassword = 1024
 )
 
-// logIn checks a password with the cluster and returns the person, for whom a session must be
-// opened. ok is false if the cluster refuses.
+// logIn verifies a password against the cluster and returns the user, for whom the caller must open a session. ok is
+// false if the cluster rejects the credentials.
 func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, from netip.Addr) (p *person, ok bool, err error) {
 	if user == "" || password == "" || len(password) > maxClusterPassword {
 		return nil, false, nil
@@ -90,9 +91,9 @@ func (ps *people) logIn(ctx context.Context, k *cluster, user, password string, 
 	return nil, false, nil
 }
 
-// join returns the person with a login, for one more session.
+// join finds or creates the user with the given credentials and increments its session count.
 func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, error) {
-	ps.recheck(o.Login.User) // if he has a new password, sessions with the old one end
+	ps.recheck(o.Login.User) // if the password has changed, end the sessions that use the old one
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	if i := slices.IndexFunc(ps.all, func(p *person) bool { return p.Login == *o.Login }); i >= 0 {
@@ -100,7 +101,7 @@ func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, e
 		return ps.all[i], nil
 	}
 	if len(ps.all) >= maxPeople {
-		return nil, failure.TooMany("As many people are logged in as the console can serve. Try again later.")
+		return nil, failure.TooMany("The maximum number of logged-in users has been reached. Try again later.")
 	}
 	ctx, stop := context.WithCancel(ps.s.clusters.ctx)
 	p := &person{Login: *o.Login, from: from, sessions: 1, recheck: make(chan struct{}, 1), ctx: ctx, stop: stop,
@@ -114,7 +115,7 @@ func (ps *people) join(id string, o ClusterOptions, from netip.Addr) (*person, e
 	return p, nil
 }
 
-// leave ends a session. With the last one the connections are closed.
+// leave decrements a user's session count. The user's connections are closed when it reaches zero.
 func (ps *people) leave(p *person) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -125,7 +126,7 @@ func (ps *people) leave(p *person) {
 	p.stop()
 }
 
-// watch ends a person's sessions when the cluster does not accept the password any more.
+// watch ends a user's sessions once the cluster no longer accepts the password.
 func (ps *people) watch(p *person) {
 	o, _ := visiting(p.views.options, p.from)
 	tick := time.NewTicker(recheckEvery)
@@ -139,14 +140,14 @@ func (ps *people) watch(p *person) {
 		}
 		ps.s.sessions.expire()
 		if err := sampler.CheckLogin(p.ctx, o, ps.s.log); errors.Is(err, sampler.ErrLogin) {
-			ps.s.log.Info("The cluster does not accept the password any more: the user is logged out of the console",
+			ps.s.log.Info("Logging user out of the console: the cluster no longer accepts the password",
 				"user", wording.Clip(p.User, 100))
 			ps.s.sessions.closeOf(p)
 		}
 	}
 }
 
-// recheck repeats the logins of a user now.
+// recheck triggers an immediate verification of a user's credentials.
 func (ps *people) recheck(user string) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -156,7 +157,7 @@ func (ps *people) recheck(user string) {
 		}
 		select {
 		case p.recheck <- struct{}{}:
-		default: // it is about to happen
+		default: // a check is already pending
 		}
 	}
 }

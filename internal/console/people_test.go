@@ -20,8 +20,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// newSecured starts a console for a cluster with logins: the super user root, ada who may read the
-// topic orders, and bob who may do nothing. Each has the password pw.
+// newSecured starts a console for a secured cluster with three users: the super user root, ada, who can read the topic
+// orders, and bob, who has no permissions. All have the password pw.
 func newSecured(t *testing.T, change ...func(*Options)) *world {
 	t.Helper()
 	read := kfake.ACL{
@@ -50,7 +50,7 @@ func (w *world) topicNames() string {
 	return strings.Join(names, " ")
 }
 
-// TestPeopleSeeWhatTheyMay: everybody sees the cluster with his own rights, at the same time.
+// TestPeopleSeeWhatTheyMay verifies that concurrent users each see the cluster with their own permissions.
 func TestPeopleSeeWhatTheyMay(t *testing.T) {
 	w := newSecured(t)
 	if m := get[view.Meta](w, "GET", "/api/v1/meta", nil); !m.LoginRequired || !m.ClusterLogin || m.DefaultCluster != "" || m.Version != "" {
@@ -91,8 +91,8 @@ func TestPeopleSeeWhatTheyMay(t *testing.T) {
 	})
 }
 
-// TestBadClusterLogins: a wrong password and an unknown user are refused alike, are logged without
-// the password, and are limited.
+// TestBadClusterLogins verifies that a wrong password and an unknown user are rejected identically, logged without the
+// password, and rate-limited.
 func TestBadClusterLogins(t *testing.T) {
 	w := newSecured(t)
 	wrong := w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "hunter2"}, 401, "UNAUTHENTICATED")
@@ -107,12 +107,12 @@ func TestBadClusterLogins(t *testing.T) {
 		w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "wrong"}, 401, "UNAUTHENTICATED")
 	}
 	w.refused("POST", "/api/v1/login", view.Credentials{User: "ada", Password: "pw"}, 429, "TOO_MANY_REQUESTS")
-	if log := w.log.String(); !strings.Contains(log, "A login to the console failed") || strings.Contains(log, "hunter2") {
+	if log := w.log.String(); !strings.Contains(log, "Console login failed") || strings.Contains(log, "hunter2") {
 		t.Errorf("log:\n%s", log)
 	}
 }
 
-// TestANewPasswordEndsSessions: sessions with the old password end.
+// TestANewPasswordEndsSessions verifies that changing a password ends the sessions that use the old one.
 func TestANewPasswordEndsSessions(t *testing.T) {
 	w := newSecured(t)
 	w.login("ada", "pw")
@@ -146,7 +146,7 @@ func TestANewPasswordEndsSessions(t *testing.T) {
 	w.refused("DELETE", "users/ada", nil, 404, "RESOURCE_NOT_FOUND")
 }
 
-// TestSessionsEnd: after an hour without a request, and after twelve in any case.
+// TestSessionsEnd verifies that a session expires after one idle hour, and after twelve hours regardless of activity.
 func TestSessionsEnd(t *testing.T) {
 	now := time.Now()
 	s := newSessions(func() time.Time { return now })
@@ -168,7 +168,7 @@ func TestSessionsEnd(t *testing.T) {
 	}
 }
 
-// TestAddedClustersArePrivate: whoever adds a cluster does not share his connections to it.
+// TestAddedClustersArePrivate verifies that a cluster added by one user is not available to other users.
 func TestAddedClustersArePrivate(t *testing.T) {
 	file := t.TempDir() + "/clusters.json"
 	w := newSecured(t, func(o *Options) { o.StateFile = file })
@@ -184,7 +184,7 @@ func TestAddedClustersArePrivate(t *testing.T) {
 	}
 	w.refused("GET", "/api/v1/clusters/mine/topics", nil, 404, "NOT_FOUND")
 	w.refused("DELETE", "/api/v1/clusters/mine", nil, 404, "NOT_FOUND")
-	// The console's machine may reach what bob cannot.
+	// bob may not add clusters, because the console's host could reach addresses that he cannot.
 	w.refused("POST", "/api/v1/clusters", view.NewCluster{Name: "his", BootstrapServers: []string{"localhost:1"}}, 403, "FORBIDDEN")
 	again := newSecured(t, func(o *Options) { o.StateFile = file })
 	if k := again.s.clusters.find("mine"); k == nil || k.Owner != "root" {
@@ -192,11 +192,11 @@ func TestAddedClustersArePrivate(t *testing.T) {
 	}
 }
 
-// refusingConn answers a wrong password like a broker. kfake hangs up instead.
+// refusingConn responds to a wrong password as a real broker does, whereas kfake closes the connection.
 type refusingConn struct {
 	net.Conn
 	mu      sync.Mutex
-	request []byte // the last one's header
+	request []byte // header of the last request
 	answer  []byte
 }
 
@@ -241,8 +241,8 @@ func dialRefusing(ctx context.Context, network, address string) (net.Conn, error
 	return &refusingConn{Conn: nc}, nil
 }
 
-// TestEnvironmentLogins: a cluster from the variables with logins, but without a user, makes people
-// log in. There can be only one, because a password is for one cluster.
+// TestEnvironmentLogins verifies that a SASL cluster defined in the environment without credentials requires users to
+// log in. Only one such cluster is allowed, because a password applies to a single cluster.
 func TestEnvironmentLogins(t *testing.T) {
 	at := func(n, more string) []string {
 		return []string{
@@ -257,12 +257,12 @@ func TestEnvironmentLogins(t *testing.T) {
 		t.Errorf("%+v %v", all, err)
 	}
 	_, err = New(Options{Log: slog.New(slog.DiscardHandler), Clusters: []ClusterOptions{all[0], all[0]}})
-	if err == nil || !strings.Contains(err.Error(), "needs sasl.jaas.config") {
+	if err == nil || !strings.Contains(err.Error(), "requires sasl.jaas.config") {
 		t.Error(err)
 	}
 }
 
-// TestWhoStopsBrokers: in a lab with logins, only who may alter the cluster controls its brokers.
+// TestWhoStopsBrokers verifies that controlling the brokers of a secured lab requires ALTER on the cluster.
 func TestWhoStopsBrokers(t *testing.T) {
 	lab := &labStub{}
 	w := newSecured(t, func(o *Options) { o.Lab = lab })

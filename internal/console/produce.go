@@ -18,9 +18,9 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// produce writes messages to the same partitions as Java's producer would: with a key, murmur2
-// decides; without one, the partitions take turns. (Java's producer changes the partition with
-// each batch, but messages written by hand are not batched.)
+// produce writes records to a topic. Keyed records are partitioned with murmur2, as in the Java producer. Records
+// without a key are distributed round-robin; the Java producer switches partitions per batch, but records entered by
+// hand are not batched.
 func (c *call) produce(in view.Produce) (view.Produced, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -35,7 +35,7 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	}
 	result := view.Produced{Done: view.Done{DryRun: c.dryRun, Command: produceCommand(k, t.Name, in, records)}}
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s can be written.", wording.Count(len(records), "message"))
+		result.Message = fmt.Sprintf("%s will be produced.", wording.Count(len(records), "record"))
 		for _, r := range records {
 			addProduced(&result, r, nil, false)
 		}
@@ -49,20 +49,20 @@ func (c *call) produce(in view.Produce) (view.Produced, error) {
 	return result, nil
 }
 
-// newRecords checks messages and chooses their partitions.
+// newRecords validates the records in a request and assigns their partitions.
 func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo.Record, error) {
 	copies := max(1, in.Copies)
 	switch {
 	case len(in.Messages) == 0:
-		return nil, failure.Invalid("messages", "There is no message.")
+		return nil, failure.Invalid("messages", "At least one record is required.")
 	case len(in.Messages)*copies > maxProduceMessages || copies > maxProduceMessages:
-		return nil, failure.Invalid("copies", fmt.Sprintf("At most %d messages at once.", maxProduceMessages))
+		return nil, failure.Invalid("copies", fmt.Sprintf("At most %d records can be produced per request.", maxProduceMessages))
 	case in.Compression != "" && !slices.Contains(in.Compression.Values(), string(in.Compression)):
-		return nil, failure.Invalid("compression", "It is none of "+strings.Join(in.Compression.Values(), ", ")+".")
+		return nil, failure.Invalid("compression", "The compression type must be one of "+strings.Join(in.Compression.Values(), ", ")+".")
 	case in.Acks != "" && !slices.Contains(in.Acks.Values(), string(in.Acks)):
-		return nil, failure.Invalid("acks", "It is none of "+strings.Join(in.Acks.Values(), ", ")+".")
+		return nil, failure.Invalid("acks", "acks must be one of "+strings.Join(in.Acks.Values(), ", ")+".")
 	case len(in.Messages) > 1 && slices.ContainsFunc(in.Messages, func(m view.NewMessage) bool { return m.From != nil }):
-		return nil, failure.Invalid("messages", "A message that keeps parts of another is sent alone.")
+		return nil, failure.Invalid("messages", "A record that reuses parts of an existing record must be sent in its own request.")
 	case len(t.Partitions) == 0:
 		return nil, failure.Invalid("", "The topic has no partitions yet. Try again in a moment.")
 	}
@@ -81,7 +81,7 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo
 			r.Timestamp = c.s.now()
 		}
 		if total += int64(copies) * int64(recordBytes(r)+8*len(r.Headers)); total > maxProduceBytes {
-			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes at once.", maxProduceBytes))
+			return nil, failure.Invalid("copies", fmt.Sprintf("At most %d bytes can be produced per request.", maxProduceBytes))
 		}
 		for range copies {
 			copied := *r
@@ -95,8 +95,8 @@ func (c *call) newRecords(k *cluster, t *sampler.Topic, in view.Produce) ([]*kgo
 	return records, c.memory.add(extra)
 }
 
-// choosePartition returns the requested partition, or else the one for the key, or else the
-// next one.
+// choosePartition returns the requested partition if there is one, otherwise the partition for the key. For a nil key,
+// it selects partitions round-robin.
 func (k *cluster) choosePartition(t *sampler.Topic, requested *int32, key []byte) int32 {
 	switch {
 	case requested != nil:
@@ -111,7 +111,7 @@ func (c *call) newRecord(k *cluster, t *sampler.Topic, m view.NewMessage) (*kgo.
 	r := &kgo.Record{Topic: t.Name}
 	var err error
 	if m.Partition != nil && (*m.Partition < 0 || int(*m.Partition) >= len(t.Partitions)) {
-		return nil, failure.Invalid("partition", fmt.Sprintf("%s has the partitions 0 to %d.", t.Name, len(t.Partitions)-1))
+		return nil, failure.Invalid("partition", fmt.Sprintf("Topic %s has partitions 0 to %d.", t.Name, len(t.Partitions)-1))
 	}
 	if r.Key, err = bytesOf(m.Key, m.Encoding); err != nil {
 		return nil, failure.Invalid("key", err.Error())
@@ -128,7 +128,7 @@ func (c *call) newRecord(k *cluster, t *sampler.Topic, m view.NewMessage) (*kgo.
 	}
 	if m.Timestamp != nil {
 		if *m.Timestamp < 0 {
-			return nil, failure.Invalid("timestamp", "The time is before 1970.")
+			return nil, failure.Invalid("timestamp", "The timestamp must not be before 1970.")
 		}
 		r.Timestamp = time.UnixMilli(int64(*m.Timestamp))
 	}
@@ -139,7 +139,7 @@ func (c *call) newRecord(k *cluster, t *sampler.Topic, m view.NewMessage) (*kgo.
 func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r *kgo.Record) error {
 	if m.From == nil {
 		if len(m.Keep) > 0 || slices.ContainsFunc(m.Headers, func(h view.NewHeader) bool { return h.Keep != nil }) {
-			return failure.Invalid("from", "The record is missing whose parts are kept.")
+			return failure.Invalid("from", "A source record is required to reuse its key, value or headers.")
 		}
 		return nil
 	}
@@ -148,7 +148,7 @@ func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r 
 		return err
 	}
 	if old.Attrs.IsControl() {
-		return failure.Invalid("from", "The marker of a transaction cannot be sent again.")
+		return failure.Invalid("from", "Transaction markers cannot be resent.")
 	}
 	for _, part := range m.Keep {
 		switch part {
@@ -157,14 +157,14 @@ func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r 
 		case view.PartValue:
 			r.Value = old.Value
 		default:
-			return failure.Invalid("keep", "It is none of "+strings.Join(part.Values(), ", ")+".")
+			return failure.Invalid("keep", "The part must be one of "+strings.Join(part.Values(), ", ")+".")
 		}
 	}
 	for i, h := range m.Headers {
 		switch {
 		case h.Keep == nil:
 		case *h.Keep < 0 || int(*h.Keep) >= len(old.Headers):
-			return failure.Invalid(fmt.Sprintf("headers.%d", i), "The record has no such header.")
+			return failure.Invalid(fmt.Sprintf("headers.%d", i), "The source record has no such header.")
 		default:
 			r.Headers[i] = old.Headers[*h.Keep]
 		}
@@ -172,7 +172,7 @@ func (c *call) copyKeptParts(k *cluster, t *sampler.Topic, m view.NewMessage, r 
 	return nil
 }
 
-// bytesOf decodes text or base64. nil stays nil: it is Kafka's null.
+// bytesOf decodes text or base64. A nil string yields a nil slice, which is Kafka's null.
 func bytesOf(s *string, e view.Encoding) ([]byte, error) {
 	if s == nil {
 		return nil, nil
@@ -182,7 +182,7 @@ func bytesOf(s *string, e view.Encoding) ([]byte, error) {
 	}
 	b, err := base64.StdEncoding.DecodeString(*s)
 	if err != nil {
-		return nil, fmt.Errorf("This is not base64.")
+		return nil, fmt.Errorf("Invalid base64.")
 	}
 	if b == nil {
 		b = []byte{}
@@ -190,11 +190,11 @@ func bytesOf(s *string, e view.Encoding) ([]byte, error) {
 	return b, nil
 }
 
-// produceTimeout is the timeout for writing.
+// produceTimeout is the timeout for producing the records of one request.
 const produceTimeout = 20 * time.Second
 
-// writeRecords sends records in order and records the result of each. It only returns an error
-// if nothing was written.
+// writeRecords produces records in order and adds each outcome to result. It returns an error only if no record was
+// written.
 func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.ProducerOptions, result *view.Produced) error {
 	client, release, err := k.Producers.Acquire(options)
 	if err != nil {
@@ -205,8 +205,7 @@ func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.P
 	defer cancel()
 	answers := client.ProduceSync(writeCtx, records...)
 	var first error
-	// Results arrive in the order of the brokers' responses, but the page needs that of the
-	// request.
+	// Results arrive in the order of the brokers' responses, but the UI needs them in request order.
 	failed := make(map[*kgo.Record]error, len(answers))
 	for _, a := range answers {
 		failed[a.Record] = a.Err
@@ -221,11 +220,11 @@ func (c *call) writeRecords(k *cluster, records []*kgo.Record, options sampler.P
 	if result.Written == 0 && first != nil {
 		return explainProduceError(first)
 	}
-	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "message"))
+	result.Message = fmt.Sprintf("%s written.", wording.Count(result.Written, "record"))
 	if result.Failed > 0 {
 		f, _ := failure.Explain(first)
 		result.Problem = f.Message
-		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "message"))
+		result.Message += fmt.Sprintf(" %s failed.", wording.Count(result.Failed, "record"))
 	}
 	return nil
 }

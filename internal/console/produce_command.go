@@ -11,12 +11,11 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// maxCommandText limits the length of the messages in a command line.
+// maxCommandText is the maximum length of the records embedded in a command line.
 const maxCommandText = 4000
 
-// produceCommand returns a kafka-console-producer command that writes the same messages, apart
-// from partition and timestamp, which the tool does not support. It returns none if a message
-// cannot be written as a line of text.
+// produceCommand returns a kafka-console-producer command that writes the same records, except for partition and
+// timestamp, which the tool does not support. It returns "" if a record cannot be expressed as a line of text.
 func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Record) string {
 	copies := max(1, in.Copies)
 	l := lineForm{}
@@ -48,7 +47,7 @@ func produceCommand(k *cluster, topic string, in view.Produce, records []*kgo.Re
 	return source.String() + " | " + line.String()
 }
 
-// lineForm describes which parts of a record a line for kafka-console-producer has.
+// lineForm describes which parts of a record appear in an input line for kafka-console-producer.
 type lineForm struct{ headers, key, nulls bool }
 
 // needsNull reports whether a record has a null value for a part that the line contains.
@@ -57,7 +56,7 @@ func (l lineForm) needsNull(r *kgo.Record) bool {
 		slices.ContainsFunc(r.Headers, func(h kgo.RecordHeader) bool { return h.Value == nil })
 }
 
-// nullMarker is the text that stands for null in a line.
+// nullMarker is the text that represents null in an input line.
 const nullMarker = "NULL"
 
 func (l lineForm) properties() []string {

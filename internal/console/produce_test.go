@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// The parts that are copied from a record are identical, whatever they contain and however
-// long they are.
+// TestKeptPartsAreExact verifies that the parts copied from a source record are byte-identical, regardless of content
+// and length.
 func TestKeptPartsAreExact(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -83,7 +83,8 @@ func TestKeptPartsAreExact(t *testing.T) {
 	w.refused("POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{From: &view.RecordRef{Offset: 99}}}}, 404, "NOT_FOUND")
 }
 
-// The command line writes the same as the request, or there is none.
+// TestProduceCommand verifies that the generated command line either writes the same records as the request or is
+// omitted.
 func TestProduceCommand(t *testing.T) {
 	k := &cluster{Cluster: &sampler.Cluster{Options: ClusterOptions{Bootstrap: []string{"b:9092"}}}}
 	text := func(s string) []byte { return []byte(s) }

@@ -44,16 +44,16 @@ func addToRange(p *view.Produced, at view.RecordAt) {
 	w.First, w.Last = min(w.First, at.Offset), max(w.Last, at.Offset)
 }
 
-// explainProduceError describes common errors when writing.
+// explainProduceError converts common produce errors to user-facing errors with a hint.
 func explainProduceError(err error) error {
 	switch {
 	case errors.Is(err, kerr.MessageTooLarge):
 		return &failure.Error{Status: 413, Code: kerr.MessageTooLarge.Message,
-			Message: "The message is larger than the topic takes.",
-			Hint:    "max.message.bytes of the topic sets the limit, message.max.bytes of the brokers its default."}
+			Message: "The record exceeds the topic's maximum size.",
+			Hint:    "The limit is the topic config max.message.bytes, which defaults to the broker config message.max.bytes."}
 	case errors.Is(err, kgo.ErrRecordTimeout), errors.Is(err, kgo.ErrRecordRetries), errors.Is(err, context.DeadlineExceeded):
-		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "No leader took the message in time.",
-			Hint: "Look at the topic's partitions: is one without a leader, or with too few in-sync replicas?"}
+		return &failure.Error{Status: 504, Code: failure.CodeTimedOut, Message: "The produce request timed out.",
+			Hint: "Check the topic for partitions that have no leader or too few in-sync replicas."}
 	}
 	return err
 }

@@ -14,11 +14,11 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// readQuery sets the fields of a struct from the query parameters with their JSON names.
+// readQuery sets the fields of a struct from the query parameters that match their JSON names.
 func (c *call) readQuery(into any) error {
 	values, err := url.ParseQuery(c.r.URL.RawQuery)
 	if err != nil {
-		return failure.Invalid("", "The query cannot be read.")
+		return failure.Invalid("", "Invalid query string.")
 	}
 	return fillQuery(reflect.ValueOf(into).Elem(), values)
 }
@@ -67,7 +67,7 @@ func setValue(v reflect.Value, text string) error {
 		return u.UnmarshalText([]byte(text))
 	}
 	if e, ok := v.Interface().(view.Enum); ok && !slices.Contains(e.Values(), text) {
-		return fmt.Errorf("%q is none of %s", wording.Clip(text, 50), strings.Join(e.Values(), ", "))
+		return fmt.Errorf("invalid value %q: must be one of %s", wording.Clip(text, 50), strings.Join(e.Values(), ", "))
 	}
 	switch v.Kind() {
 	case reflect.String:
@@ -75,17 +75,17 @@ func setValue(v reflect.Value, text string) error {
 	case reflect.Bool:
 		b, err := strconv.ParseBool(text)
 		if err != nil {
-			return fmt.Errorf("%q is neither true nor false", wording.Clip(text, 50))
+			return fmt.Errorf("invalid value %q: must be true or false", wording.Clip(text, 50))
 		}
 		v.SetBool(b)
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		n, err := strconv.ParseInt(text, 10, v.Type().Bits())
 		if err != nil {
-			return fmt.Errorf("%q is not a whole number of %d bits", wording.Clip(text, 50), v.Type().Bits())
+			return fmt.Errorf("invalid value %q: must be a %d-bit integer", wording.Clip(text, 50), v.Type().Bits())
 		}
 		v.SetInt(n)
 	default:
-		panic("BUG: a query cannot carry " + v.Type().String())
+		panic("BUG: unsupported query parameter type " + v.Type().String())
 	}
 	return nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Whatever a query says, it is read or refused.
+// FuzzQuery verifies that any query string is either parsed or rejected.
 func FuzzQuery(f *testing.F) {
 	for _, q := range []string{
 		"q=a&limit=5&desc=true", "partitions=1&partitions=2&offset=9223372036854775807", "position=newest&until=-1", "limit=x", "sort=rows",

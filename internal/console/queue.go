@@ -13,17 +13,17 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// maxQueuePartitions is the maximum number of a share group's partitions whose coordinators are asked.
+// maxQueuePartitions is the maximum number of partitions for which a share group's state is requested.
 const maxQueuePartitions = 200
 
-// queue returns what a share group knows of single records.
+// queue returns the number of acquired, released and archived records in each partition of a share group.
 func (c *call) queue() (view.Queue, error) {
 	k, s, _, err := c.findGroup()
 	if err != nil {
 		return view.Queue{}, err
 	}
 	if s.Kind != kindShare {
-		return view.Queue{}, failure.Invalid("group", "This is no share group.")
+		return view.Queue{}, failure.Invalid("group", "The group is not a share group.")
 	}
 	partitions := slices.SortedFunc(maps.Keys(s.Commits), sampler.ComparePartitions)
 	partitions = partitions[:min(len(partitions), maxQueuePartitions)]
@@ -35,10 +35,10 @@ func (c *call) queue() (view.Queue, error) {
 		k.Denials.Record(key, k.Now(), err)
 	}
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		v.Problem = "What came back or was given up is only told to users with CLUSTER_ACTION on the cluster."
+		v.Problem = "You need CLUSTER_ACTION on the cluster to see released and archived records."
 	} else if err != nil {
 		f, _ := failure.Explain(err)
-		v.Problem = "It is not known what came back or was given up: " + f.Message
+		v.Problem = "Failed to count released and archived records: " + f.Message
 	}
 	for _, p := range partitions {
 		row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}

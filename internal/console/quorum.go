@@ -2,7 +2,7 @@ package console
 
 import "github.com/brolga-io/brolga/internal/console/view"
 
-// quorumCommand returns the command that shows the same information.
+// quorumCommand returns the kafka-metadata-quorum command that shows the same information.
 func (k *cluster) quorumCommand() string {
 	c := &command{}
 	return c.add("kafka-metadata-quorum", "--bootstrap-server").add(k.Bootstrap[0]).add("describe", "--replication").String()
@@ -44,7 +44,7 @@ func quorumNode(id int32, at, end, fetched, caughtUp int64) view.QuorumNode {
 	return n
 }
 
-// optionalMillis converts a timestamp that may be unknown.
+// optionalMillis converts a timestamp, returning nil if it is negative (unknown).
 func optionalMillis(ms int64) *view.Millis {
 	if ms < 0 {
 		return nil

@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/internal/placement"
 )
 
-// listReassignments returns the reassignments in progress, of some topics or of all.
+// listReassignments returns the ongoing reassignments of the given topics, or of all topics if none is given.
 func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]kadm.ListPartitionReassignmentsResponse, error) {
 	key := sampler.DenialKey{Request: "ListPartitionReassignments"}
 	if err := k.Denials.Recent(key, k.Now()); err != nil {
@@ -56,7 +56,7 @@ func (c *call) reassignments() (view.Reassignments, error) {
 		v.Moves = append(v.Moves, reassignmentView(m, d, k.Meta.Newest.Load()))
 	}
 	if len(v.Moves) > 0 {
-		k.LogDirs.PollNow() // the progress is derived from their sizes
+		k.LogDirs.PollNow() // progress is derived from the replica sizes
 	}
 	return v, nil
 }
@@ -87,8 +87,8 @@ func reassignmentView(m kadm.ListPartitionReassignmentsResponse, d *sampler.LogD
 	return v
 }
 
-// planReassignment proposes an even distribution of topics over brokers and racks. The same
-// request leads to the same plan, so that replicas that were moved stay where they are.
+// planReassignment proposes an assignment that spreads topics evenly across brokers and racks. The plan is
+// deterministic, so repeating a request does not move replicas again.
 func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -103,7 +103,7 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 		return view.Plan{}, err
 	}
 	if len(in.Topics) == 0 {
-		return view.Plan{}, failure.Invalid("topics", "Name at least one topic.")
+		return view.Plan{}, failure.Invalid("topics", "Select at least one topic.")
 	}
 	const sizesAge = 5 * time.Second
 	d := k.LogDirs.Fresh(c, k.Now, sizesAge)
@@ -126,12 +126,13 @@ func (c *call) planReassignment(in view.PlanQuery) (view.Plan, error) {
 			factor = t.ReplicationFactor
 		}
 		if factor < 1 || factor > len(brokers) {
-			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("From 1 to %d: that many brokers are chosen.", len(brokers)))
+			return view.Plan{}, failure.Invalid("replicationFactor", fmt.Sprintf("The replication factor must be between 1 and %d, the number "+
+				"of selected brokers.", len(brokers)))
 		}
 		for number, p := range t.Partitions {
 			after := placer.Place(factor)
 			if after[0] == p.Replicas[0] && len(after) == len(p.Replicas) && len(without(after, p.Replicas)) == 0 {
-				continue // only in another order
+				continue // only the order of the followers differs
 			}
 			v.Partitions = append(v.Partitions, view.PlannedMove{Topic: name, Partition: int32(number), Before: p.Replicas, After: after})
 			plan.Partitions = append(plan.Partitions, view.NewReplicas{Topic: name, Partition: int32(number), Replicas: after})
@@ -159,10 +160,10 @@ func chooseBrokers(m *sampler.Metadata, chosen []int32) ([]placement.Broker, err
 		}
 	}
 	if len(chosen) > 0 && len(brokers) < len(chosen) {
-		return nil, failure.Invalid("brokers", "Not all of these brokers are up.")
+		return nil, failure.Invalid("brokers", "Some of the selected brokers are offline.")
 	}
 	if len(brokers) == 0 {
-		return nil, failure.Invalid("brokers", "No broker is up.")
+		return nil, failure.Invalid("brokers", "No brokers are online.")
 	}
 	return brokers, nil
 }
@@ -181,7 +182,7 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 		return view.Reassigned{}, err
 	}
 	result := view.Reassigned{Done: view.Done{DryRun: c.dryRun, Command: reassignCommand(k, in),
-		Message: fmt.Sprintf("%s would be moved.", wording.Count(len(in.Partitions), "partition"))}}
+		Message: fmt.Sprintf("%s will be reassigned.", wording.Count(len(in.Partitions), "partition"))}}
 	if c.dryRun {
 		return result, nil
 	}
@@ -213,9 +214,9 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
-	result.Message = fmt.Sprintf("The move of %s has begun.", wording.Count(begun, "partition"))
+	result.Message = fmt.Sprintf("Reassignment of %s started.", wording.Count(begun, "partition"))
 	if len(in.Partitions[0].Replicas) == 0 {
-		result.Message = fmt.Sprintf("The move of %s is stopped.", wording.Count(begun, "partition"))
+		result.Message = fmt.Sprintf("Reassignment of %s canceled.", wording.Count(begun, "partition"))
 	}
 	c.logChange(k, view.Event{Topic: in.Partitions[0].Topic, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
@@ -224,11 +225,11 @@ func (c *call) reassign(in view.Reassign) (view.Reassigned, error) {
 
 func checkReassign(m *sampler.Metadata, in view.Reassign) error {
 	if in.Throttle < 0 {
-		return failure.Invalid("throttle", "At least 0: no limit.")
+		return failure.Invalid("throttle", "The throttle must not be negative. Use 0 for no throttle.")
 	}
 	const maxPartitions = 10_000
 	if len(in.Partitions) == 0 || len(in.Partitions) > maxPartitions {
-		return failure.Invalid("partitions", fmt.Sprintf("From 1 to %d partitions.", maxPartitions))
+		return failure.Invalid("partitions", fmt.Sprintf("Select between 1 and %d partitions.", maxPartitions))
 	}
 	for i, p := range in.Partitions {
 		t, err := m.Topic(p.Topic)
@@ -237,15 +238,15 @@ func checkReassign(m *sampler.Metadata, in view.Reassign) error {
 		}
 		field := fmt.Sprintf("partitions.%d.replicas", i)
 		if p.Partition < 0 || int(p.Partition) >= len(t.Partitions) {
-			return failure.Invalid("partitions", fmt.Sprintf("%s has no partition %d.", t.Name, p.Partition))
+			return failure.Invalid("partitions", fmt.Sprintf("Topic %s has no partition %d.", t.Name, p.Partition))
 		}
 		sorted := slices.Sorted(slices.Values(p.Replicas))
 		if len(slices.Compact(sorted)) != len(p.Replicas) {
-			return failure.Invalid(field, "A broker stands there twice.")
+			return failure.Invalid(field, "The replica list contains a duplicate broker.")
 		}
 		for _, id := range p.Replicas {
 			if b, ok := m.Broker(id); !ok || !b.Online {
-				return failure.Invalid(field, fmt.Sprintf("Broker %d is not up.", id))
+				return failure.Invalid(field, fmt.Sprintf("Broker %d is not online.", id))
 			}
 		}
 	}
@@ -271,7 +272,7 @@ func reassignmentJSON(in view.Reassign) string {
 	})
 	b, err := json.Marshal(plan)
 	if err != nil {
-		panic("BUG: " + err.Error()) // numbers and text can always be encoded
+		panic("BUG: " + err.Error()) // numbers and strings always encode successfully
 	}
 	return string(b)
 }

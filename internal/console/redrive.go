@@ -16,12 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// redrive sends dead letters back, at least once: what was written before a connection was lost or
-// a broker failed may be written again. What was sent is remembered after each batch.
+// redrive produces dead letters back to their original topics. Delivery is at least once: progress is committed after
+// each batch, so a batch interrupted by a lost connection or a broker failure may be produced again.
 func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) error {
 	const maxRecords = 1000
 	if len(in.Records) > maxRecords {
-		return failure.Invalid("records", fmt.Sprintf("At most %d records.", maxRecords))
+		return failure.Invalid("records", fmt.Sprintf("At most %d records can be selected.", maxRecords))
 	}
 	p, err := c.planStrictQuery(view.MessageQuery{
 		Position: view.PositionOldest, Search: in.Search, Isolation: view.ReadCommitted, Deserializers: in.Deserializers,
@@ -33,7 +33,7 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	var warnings []string
 	if j.memory, err = p.k.loadRedriveMemory(c, p.topic.Name, p.bounds); err != nil {
 		f, _ := failure.Explain(err)
-		warnings = append(warnings, "It is not known what was sent back before: "+f.Message)
+		warnings = append(warnings, "Failed to determine which records were already redriven: "+f.Message)
 	}
 	if j.metadata, err = p.k.Metadata(c); err != nil {
 		return err
@@ -56,9 +56,9 @@ func (c *call) redrive(in view.Redrive, write func(view.RedriveEvent) error) err
 	}
 	if j.forgotten != nil {
 		f, _ := failure.Explain(j.forgotten)
-		warnings = append(warnings, "It could not be noted that they were sent back: "+f.Message)
+		warnings = append(warnings, "Failed to save the redrive progress: "+f.Message)
 	} else if !j.memory.whole {
-		warnings = append(warnings, "Too many single records were sent back to remember each of them.")
+		warnings = append(warnings, "Too many individual records were redriven to track all of them.")
 	}
 	end := view.RedriveEnd{Done: view.Done{DryRun: c.dryRun, Warnings: warnings, Command: j.command()}, RedriveProgress: j.now()}
 	end.Message = j.message()
@@ -75,7 +75,7 @@ type redriveJob struct {
 	p        *queryPlan
 	in       view.Redrive
 	send     func(view.RedriveEvent) error
-	client   *kgo.Client // nil if nothing is to be written
+	client   *kgo.Client // nil in a dry run
 	memory   *redriveMemory
 	metadata *sampler.Metadata
 
@@ -85,17 +85,17 @@ type redriveJob struct {
 	targets    map[string]int64
 	reasons    map[string]int64
 	reported   time.Time
-	forgotten  error // why the memory could not be saved
+	forgotten  error // first error from saving the progress
 }
 
-// letter is a dead letter and the record that is sent back.
+// letter pairs the position of a dead letter with the record to produce to its original topic.
 type letter struct {
 	partition int32
 	offset    int64
 	back      *kgo.Record
 }
 
-// Limits of a batch.
+// Maximum number of records and bytes in a batch.
 const (
 	redriveBatch      = 500
 	redriveBatchBytes = 8 << 20
@@ -127,7 +127,7 @@ func (j *redriveJob) runAll() error {
 	if !s.progress.Complete {
 		return &failure.Error{
 			Status: 503, Code: failure.CodeTimedOut, Message: fmt.Sprintf("Stopped after %s.", wording.Count(int(j.progress.Seen), "record")),
-			Hint: "Start it again: it goes on where it stopped.",
+			Hint: "Run the redrive again to continue where it stopped.",
 		}
 	}
 	return nil
@@ -168,29 +168,29 @@ func (j *redriveJob) fail(err error) {
 	}
 }
 
-// restore returns the record as it was before it failed. Its timestamp is new, because retention
-// would delete an old one at once.
+// restore reconstructs the original record from a dead letter. The record gets a new timestamp, because retention could
+// delete a record with an old one immediately.
 func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	if r.Attrs.IsControl() {
-		return nil, failure.Invalid("", "It is the marker of a transaction.")
+		return nil, failure.Invalid("", "The record is a transaction marker.")
 	}
 	o := deadletter.Of(r.Headers)
 	if o == nil {
-		return nil, failure.Invalid("", "No header says where it comes from.")
+		return nil, failure.Invalid("", "The record has no header that identifies its original topic.")
 	}
 	t, err := j.metadata.Topic(o.Topic)
 	if err != nil {
-		return nil, failure.NotFound("There is no topic " + wording.Clip(validUTF8(o.Topic), 249) + " any more.")
+		return nil, failure.NotFound("The original topic " + wording.Clip(validUTF8(o.Topic), 249) + " no longer exists.")
 	}
 	if t.Name == j.p.topic.Name {
-		return nil, failure.Invalid("", "It comes from this topic.")
+		return nil, failure.Invalid("", "The original topic is the dead letter topic itself.")
 	}
 	back := &kgo.Record{Topic: t.Name, Key: r.Key, Value: r.Value, Headers: deadletter.Without(r.Headers), Timestamp: j.c.s.now()}
 	if o.By == "share" && r.Key == nil && r.Value == nil {
-		// Without errors.deadletterqueue.copy.record.enable the content is only at the origin.
+		// Unless errors.deadletterqueue.copy.record.enable is set, the key and value exist only in the original topic.
 		original, err := j.c.readRecord(j.p.k, t, o.Partition, o.Offset)
 		if err != nil {
-			return nil, failure.NotFound("It has no content, and its original is gone.")
+			return nil, failure.NotFound("The dead letter has no payload, and the original record no longer exists.")
 		}
 		back.Key, back.Value, back.Headers = original.Key, original.Value, original.Headers
 	}
@@ -202,7 +202,7 @@ func (j *redriveJob) restore(r *kgo.Record) (*kgo.Record, error) {
 	return back, nil
 }
 
-// flush sends the batch and notes what was written.
+// flush produces the batch and saves the progress.
 func (j *redriveJob) flush() error {
 	if len(j.batch) == 0 {
 		return nil
@@ -219,7 +219,7 @@ func (j *redriveJob) flush() error {
 	for i, l := range batch {
 		records[i] = l.back
 	}
-	// Who cancels still gets to know what was written.
+	// Finish the batch even if the request is canceled, so that the progress reflects what was written.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(j.c), produceTimeout)
 	defer cancel()
 	failed := map[*kgo.Record]error{}
@@ -247,7 +247,7 @@ func (j *redriveJob) flush() error {
 		j.forgotten = err
 	}
 	if written == 0 {
-		return explainProduceError(first) // the rest would fare no better
+		return explainProduceError(first) // the remaining batches would fail too
 	}
 	return j.c.Err()
 }
@@ -266,7 +266,7 @@ func (j *redriveJob) now() view.RedriveProgress {
 	return p
 }
 
-// sortedCounts returns the counts, the largest first.
+// sortedCounts returns the counts in descending order.
 func sortedCounts(counts map[string]int64) []view.TopicCount {
 	var all []view.TopicCount
 	for name, n := range counts {
@@ -282,19 +282,19 @@ func sortedCounts(counts map[string]int64) []view.TopicCount {
 }
 
 func (j *redriveJob) message() string {
-	verb := map[bool]string{true: "would be sent back", false: "sent back"}[j.c.dryRun]
-	text := fmt.Sprintf("%s of %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.topic.Name, verb)
+	verb := map[bool]string{true: "will be redriven", false: "redriven"}[j.c.dryRun]
+	text := fmt.Sprintf("%s from %s %s.", wording.Count(int(j.progress.Sent), "record"), j.p.topic.Name, verb)
 	if j.progress.Before > 0 {
-		text += fmt.Sprintf(" %d were sent back before.", j.progress.Before)
+		text += fmt.Sprintf(" %d already redriven.", j.progress.Before)
 	}
 	if j.progress.Failed > 0 {
-		text += fmt.Sprintf(" %d cannot be sent back.", j.progress.Failed)
+		text += fmt.Sprintf(" %d cannot be redriven.", j.progress.Failed)
 	}
 	return text
 }
 
-// command returns the command that sends one record back. The tools cannot take each of several
-// to its own topic.
+// command returns the command line that redrives a single record. It returns "" for several records, because the Kafka
+// tools cannot route each to its own topic.
 func (j *redriveJob) command() string {
 	if len(j.in.Records) != 1 || len(j.targets) != 1 {
 		return ""

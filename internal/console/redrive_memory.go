@@ -12,20 +12,20 @@ import (
 	"github.com/brolga-io/brolga/internal/console/sampler"
 )
 
-// redriveMemory knows which records of a topic were sent back. The cluster keeps it, as offsets
-// committed by a group without members, so that all consoles share it.
+// redriveMemory tracks which records of a dead letter topic have been redriven. It is stored as the committed offsets
+// of a group without members, so all consoles share it.
 type redriveMemory struct {
 	k     *cluster
 	topic string
 	at    map[int32]*deadletter.Offsets
 	dirty map[int32]bool
-	whole bool // everything fits into the metadata
+	whole bool // false if the offset metadata had to be truncated
 }
 
-// redriveGroup returns the group that remembers what was sent back from a topic.
+// redriveGroup returns the name of the group that stores a topic's redrive progress.
 func redriveGroup(topic string) string { return "sent-back." + topic }
 
-// loadRedriveMemory reads the memory for partitions.
+// loadRedriveMemory fetches the redrive progress of the partitions in bounds.
 func (k *cluster) loadRedriveMemory(ctx context.Context, topic string, bounds map[int32]sampler.Bounds) (*redriveMemory, error) {
 	m := &redriveMemory{k: k, topic: topic, at: map[int32]*deadletter.Offsets{}, dirty: map[int32]bool{}, whole: true}
 	answers, err := k.Admin.FetchOffsets(ctx, redriveGroup(topic))
@@ -59,7 +59,8 @@ func (m *redriveMemory) add(partition int32, offset int64) {
 	m.dirty[partition] = true
 }
 
-// save commits what was added, also if the request was cancelled: those records are sent.
+// save commits the offsets added since the last save. It ignores cancellation of ctx, because the records have already
+// been produced.
 func (m *redriveMemory) save(ctx context.Context) error {
 	if len(m.dirty) == 0 {
 		return nil

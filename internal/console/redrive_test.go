@@ -9,7 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// letters writes n dead letters of a Connect sink, from the partitions of orders in turn.
+// letters writes n dead letters in the format of a Connect sink, with origins that alternate between the partitions of
+// orders.
 func (w *world) letters(topic string, n int) {
 	w.t.Helper()
 	var records []*kgo.Record
@@ -24,7 +25,7 @@ func (w *world) letters(topic string, n int) {
 	}
 }
 
-// redrive runs a redrive to its end.
+// redrive runs a redrive to completion.
 func (w *world) redrive(query string, in view.Redrive) view.RedriveEnd {
 	w.t.Helper()
 	status, text := w.send("POST", "topics/orders-dlq/redrive"+query, in)

@@ -25,7 +25,7 @@ func (c *call) resetGroup(in view.Reset) (view.ResetResult, error) {
 		return view.ResetResult{}, err
 	}
 	if c.pathValue("group") == "" {
-		return view.ResetResult{}, failure.Invalid("", "The group needs a name.")
+		return view.ResetResult{}, failure.Invalid("", "Group name is required.")
 	}
 	k.AwaitRefresh(c, k.Groups, k.Meta)
 	g, _, err := c.latestGroups(k)
@@ -92,7 +92,7 @@ func (c *call) resetPartitions(k *cluster, s *sampler.Group, in view.Reset) ([]s
 			set[p] = true
 		}
 		if len(set) == 0 {
-			return nil, failure.Invalid("scope", "The group has no committed offsets: name the topics.")
+			return nil, failure.Invalid("scope", "The group has no committed offsets. Select the topics to reset.")
 		}
 	}
 	for _, part := range scope {
@@ -134,7 +134,7 @@ func (r *reset) findOffsets() error {
 			continue
 		}
 		if inside := clamp(offset, r.bounds[p]); inside != offset {
-			r.notes[p] = fmt.Sprintf("%d is not in the log; its nearer end is taken.", offset)
+			r.notes[p] = fmt.Sprintf("Offset %d is out of range, so the nearest valid offset is used.", offset)
 			offset = inside
 		}
 		r.after[p] = offset
@@ -167,19 +167,19 @@ func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
 		}), nil
 	case view.ResetOffset:
 		if in.Offset == nil {
-			return nil, failure.Invalid("offset", "Say the offset.")
+			return nil, failure.Invalid("offset", "An offset is required.")
 		}
 		return r.forEach(func(sampler.TopicPartition) int64 { return int64(*in.Offset) }), nil
 	case view.ResetShift:
 		return r.shiftedOffsets()
 	case view.ResetTime:
 		if in.Timestamp == nil || *in.Timestamp < 0 {
-			return nil, failure.Invalid("timestamp", "Say the time.")
+			return nil, failure.Invalid("timestamp", "A timestamp is required.")
 		}
 		return r.offsetsForTime(int64(*in.Timestamp))
 	case view.ResetDuration:
 		if in.DurationMs == nil || *in.DurationMs < 0 {
-			return nil, failure.Invalid("durationMs", "Say how long ago.")
+			return nil, failure.Invalid("durationMs", "A duration is required.")
 		}
 		return r.offsetsForTime(max(0, r.c.s.now().UnixMilli()-int64(*in.DurationMs)))
 	case view.ResetGroup:
@@ -191,7 +191,7 @@ func (r *reset) targetOffsets() (map[sampler.TopicPartition]int64, error) {
 		}
 		return want, nil
 	}
-	return nil, failure.Invalid("to", "It is none of "+strings.Join(in.To.Values(), ", ")+".")
+	return nil, failure.Invalid("to", "The reset target must be one of "+strings.Join(in.To.Values(), ", ")+".")
 }
 
 func (r *reset) forEach(offset func(sampler.TopicPartition) int64) map[sampler.TopicPartition]int64 {
@@ -204,21 +204,21 @@ func (r *reset) forEach(offset func(sampler.TopicPartition) int64) map[sampler.T
 
 func (r *reset) shiftedOffsets() (map[sampler.TopicPartition]int64, error) {
 	if r.in.Shift == nil {
-		return nil, failure.Invalid("shift", "Say by how many records.")
+		return nil, failure.Invalid("shift", "The number of records to shift by is required.")
 	}
 	want := map[sampler.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		c, ok := r.s.Commits[p]
 		if !ok {
-			return nil, failure.Invalid("scope", fmt.Sprintf("%s-%d has no committed offset to be shifted.", p.Topic, p.Partition))
+			return nil, failure.Invalid("scope", fmt.Sprintf("Partition %s-%d has no committed offset to shift.", p.Topic, p.Partition))
 		}
 		want[p] = c.Offset + int64(*r.in.Shift)
 	}
 	return want, nil
 }
 
-// offsetsForTime returns the offsets of the first records since a timestamp, or the end if
-// there are none.
+// offsetsForTime returns the offset of the first record at or after timestamp in each partition, or the end offset if
+// there is none.
 func (r *reset) offsetsForTime(timestamp int64) (map[sampler.TopicPartition]int64, error) {
 	want := map[sampler.TopicPartition]int64{}
 	for p, l := range r.listOffsets(timestamp) {
@@ -227,7 +227,7 @@ func (r *reset) offsetsForTime(timestamp int64) (map[sampler.TopicPartition]int6
 			return nil, failure.OfPartition(p.Topic, p.Partition, l.Err)
 		case l.Offset < 0:
 			want[p] = r.bounds[p].End
-			r.notes[p] = "Nothing is that new: the end is taken."
+			r.notes[p] = "No records at or after this time, so the end offset is used."
 		default:
 			want[p] = l.Offset
 		}
@@ -242,23 +242,23 @@ func (r *reset) offsetsOfGroup() (map[sampler.TopicPartition]int64, error) {
 	}
 	other := g.Get(r.in.FromGroup)
 	if other == nil {
-		return nil, failure.Invalid("fromGroup", "There is no such group.")
+		return nil, failure.Invalid("fromGroup", "Group not found.")
 	}
 	want := map[sampler.TopicPartition]int64{}
 	for _, p := range r.partitions {
 		if c, ok := other.Commits[p]; ok {
 			want[p] = c.Offset
 		} else {
-			r.notes[p] = "The other group has no committed offset here: this one stays as it is."
+			r.notes[p] = "The source group has no committed offset for this partition, so the offset is unchanged."
 		}
 	}
 	if len(want) == 0 {
-		return nil, failure.Invalid("fromGroup", "That group has no committed offsets in these partitions.")
+		return nil, failure.Invalid("fromGroup", "The source group has no committed offsets for these partitions.")
 	}
 	return want, nil
 }
 
-// result combines the old and new offsets.
+// result builds the response from the old and new offsets.
 func (r *reset) result() view.ResetResult {
 	v := view.ResetResult{Done: view.Done{DryRun: r.c.dryRun, Command: r.command()}}
 	for _, p := range r.partitions {
@@ -289,7 +289,7 @@ func (r *reset) result() view.ResetResult {
 		}
 		v.Partitions = append(v.Partitions, row)
 	}
-	v.Message = fmt.Sprintf("%s would be set: %d records read again, %d skipped.",
+	v.Message = fmt.Sprintf("%s will be reset: %d records will be consumed again and %d skipped.",
 		wording.Count(len(r.after), "committed offset"), v.Reread, v.Skip)
 	return v
 }
@@ -318,7 +318,7 @@ func (r *reset) commit(v *view.ResetResult) error {
 	if failed > 0 && failed == len(r.after) {
 		return problems[slices.SortedFunc(maps.Keys(problems), sampler.ComparePartitions)[0]]
 	}
-	v.Message = fmt.Sprintf("%s set: %d records will be read again, %d skipped.",
+	v.Message = fmt.Sprintf("%s reset: %d records will be consumed again and %d skipped.",
 		wording.Count(len(r.after)-failed, "committed offset"), v.Reread, v.Skip)
 	r.c.logChange(r.k, view.Event{Group: r.s.Name, Sentence: "Group " + r.s.Name + ": " + v.Message})
 	r.k.AwaitRefresh(r.c, r.k.Groups)

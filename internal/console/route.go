@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// route is a row of the table of routes: its description and its handler.
+// route is an entry in the route table: its API description and its handler.
 type route struct {
 	spec.Route
 	serve func(*call) error
@@ -53,7 +53,7 @@ func (t *routeTable) del(path, id, doc string, e endpoint) *spec.Route {
 	return t.add(http.MethodDelete, path, id, doc, e)
 }
 
-// typeOf returns a type for the description, or nil for the empty struct.
+// typeOf returns the reflect.Type of T for the API description, or nil if T is the empty struct.
 func typeOf[T any]() reflect.Type {
 	if t := reflect.TypeFor[T](); t != reflect.TypeFor[struct{}]() {
 		return t
@@ -61,7 +61,7 @@ func typeOf[T any]() reflect.Type {
 	return nil
 }
 
-// noInput adds a route that responds without a query.
+// noInput returns an endpoint that takes neither query parameters nor a body.
 func noInput[A any](fn func(*call) (A, error)) endpoint {
 	return endpoint{form: spec.JSON, answer: typeOf[A](), serve: func(c *call) error {
 		a, err := fn(c)
@@ -69,7 +69,7 @@ func noInput[A any](fn func(*call) (A, error)) endpoint {
 	}}
 }
 
-// withQuery adds a route with query parameters.
+// withQuery returns an endpoint that takes query parameters.
 func withQuery[Q, A any](fn func(*call, Q) (A, error)) endpoint {
 	return endpoint{form: spec.JSON, query: typeOf[Q](), answer: typeOf[A](), serve: func(c *call) error {
 		var q Q
@@ -81,7 +81,7 @@ func withQuery[Q, A any](fn func(*call, Q) (A, error)) endpoint {
 	}}
 }
 
-// withBody adds a route with a request body that does not change the cluster.
+// withBody returns an endpoint that takes a request body but does not modify the cluster.
 func withBody[B, A any](fn func(*call, B) (A, error)) endpoint {
 	return endpoint{form: spec.JSON, body: typeOf[B](), answer: typeOf[A](), serve: func(c *call) error {
 		var b B
@@ -93,22 +93,21 @@ func withBody[B, A any](fn func(*call, B) (A, error)) endpoint {
 	}}
 }
 
-// change is like say for a request that changes something, unless it has dryRun.
+// change returns a mutating endpoint that takes a request body and supports the dryRun parameter.
 func change[B, A any](fn func(*call, B) (A, error)) endpoint {
 	e := withBody(fn)
 	e.changes, e.query = true, typeOf[view.DryRun]()
 	return e
 }
 
-// changeWithoutBody adds a route that changes something and needs no request body.
+// changeWithoutBody returns a mutating endpoint that takes no request body.
 func changeWithoutBody[A any](fn func(*call) (A, error)) endpoint {
 	e := noInput(fn)
 	e.changes, e.query = true, typeOf[view.DryRun]()
 	return e
 }
 
-// ndjson adds a route that responds with one JSON object per line, as soon as each is
-// available.
+// ndjson returns an endpoint that streams its response as one JSON object per line.
 func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endpoint {
 	e := endpoint{form: spec.NDJSON, body: typeOf[B](), answer: typeOf[E](), changes: changes}
 	if changes {
@@ -125,7 +124,7 @@ func ndjson[B, E any](changes bool, fn func(*call, B, func(E) error) error) endp
 	return e
 }
 
-// events adds a route that sends server-sent events until the client disconnects.
+// events returns an endpoint that sends server-sent events until the client disconnects.
 func events[Q, E any](fn func(*call, Q, *eventWriter) error) endpoint {
 	return endpoint{form: spec.SSE, query: typeOf[Q](), answer: typeOf[E](), serve: func(c *call) error {
 		var q Q
@@ -136,7 +135,7 @@ func events[Q, E any](fn func(*call, Q, *eventWriter) error) endpoint {
 	}}
 }
 
-// download adds a route that responds with a file to save.
+// download returns an endpoint that responds with a file attachment.
 func download[Q any](form spec.Form, fn func(*call, Q) error) endpoint {
 	return endpoint{form: form, query: typeOf[Q](), serve: func(c *call) error {
 		var q Q

@@ -8,7 +8,7 @@ import (
 // apiRoot is the path of the API below the console's base path.
 const apiRoot = "/api/v1"
 
-// Spec returns the table of routes for generating the description of the API.
+// Spec returns the API root path and the route table, from which the OpenAPI document is generated.
 func Spec() (root string, routes []spec.Route) {
 	for _, r := range table() {
 		routes = append(routes, r.Route)
@@ -40,99 +40,105 @@ func table() []route {
 
 func (t *routeTable) session() {
 	t.tag = "session"
-	t.get("/meta", "getMeta", "Who is asking, what may be done, which limits hold.", noInput((*call).meta))
-	t.post("/login", "login", "Log in; sets a cookie. Ten failures a minute lock the name for a minute.",
+	t.get("/meta", "getMeta", "Get the current user, the enabled features and the request limits.", noInput((*call).meta))
+	t.post("/login", "login", "Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a "+
+		"minute.",
 		withBody((*call).login)).Changes = false
-	t.post("/logout", "logout", "Log out; ends the streams of the session.", changeWithoutBody((*call).logout)).Changes = false
+	t.post("/logout", "logout", "Log out and close the session's streams.", changeWithoutBody((*call).logout)).Changes = false
 }
 
 func (t *routeTable) clusters() {
 	t.tag = "clusters"
-	t.get("/clusters", "listClusters", "All clusters and whether they answer.", noInput((*call).listClusters))
-	t.post("/clusters", "addCluster", "Add a cluster and keep it. With dryRun only try to connect.", change((*call).addCluster))
-	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the page.", changeWithoutBody((*call).removeCluster))
+	t.get("/clusters", "listClusters", "List all clusters and their connection status.", noInput((*call).listClusters))
+	t.post("/clusters", "addCluster", "Add a cluster and save it. With dryRun, only test the connection.", change((*call).addCluster))
+	t.del("/clusters/{cluster}", "removeCluster", "Remove a cluster that was added in the "+
+		"console.", changeWithoutBody((*call).removeCluster))
 	const c = "/clusters/{cluster}"
-	t.get(c+"/overview", "getOverview", "How the cluster is, in words and numbers.", noInput((*call).overview))
-	t.get(c+"/history", "getClusterHistory", "What was read and written lately, how late groups are, how long requests take.",
+	t.get(c+"/overview", "getOverview", "Get the cluster's health and summary statistics.", noInput((*call).overview))
+	t.get(c+"/history", "getClusterHistory", "Get the recent history of throughput, consumer lag and request latency.",
 		withQuery((*call).clusterHistory))
-	t.get(c+"/events", "listEvents", "What was noticed lately, newest first.", withQuery((*call).listEvents))
-	t.get(c+"/connect", "getConnect", "How to reach the cluster with one's own client.", noInput((*call).connect))
+	t.get(c+"/events", "listEvents", "List recent cluster events, newest first.", withQuery((*call).listEvents))
+	t.get(c+"/connect", "getConnect", "Get the addresses and code examples for connecting a client.", noInput((*call).connect))
 }
 
 func (t *routeTable) topics() {
 	t.tag = "topics"
 	const c = "/clusters/{cluster}"
-	t.get(c+"/topics", "listTopics", "A page of topics: search, sort and paging are the server's.", withQuery((*call).listTopics))
-	t.get(c+"/topics.csv", "exportTopics", "All topics that match, as CSV.", download[view.TopicQuery](spec.CSV, (*call).exportTopics))
-	t.get(c+"/topic-defaults", "getTopicDefaults", "What the form for a new topic needs.", noInput((*call).topicDefaults))
+	t.get(c+"/topics", "listTopics", "List topics, with server-side search, sorting and pagination.", withQuery((*call).listTopics))
+	t.get(c+"/topics.csv", "exportTopics", "Export all matching topics as CSV.", download[view.TopicQuery](spec.CSV, (*call).exportTopics))
+	t.get(c+"/topic-defaults", "getTopicDefaults", "Get the default settings for a new topic.", noInput((*call).topicDefaults))
 	t.post(c+"/topics", "createTopic", "Create a topic.", change((*call).createTopic))
-	t.post(c+"/topics/bulk", "bulkTopics", "Do one thing to several topics.", change((*call).bulkTopics))
+	t.post(c+"/topics/bulk", "bulkTopics", "Delete, purge or reconfigure multiple topics.", change((*call).bulkTopics))
 }
 
 func (t *routeTable) topic() {
 	t.tag = "topic"
 	const c = "/clusters/{cluster}/topics/{topic}"
-	t.get(c, "getTopic", "One topic with its partitions.", noInput((*call).topic))
+	t.get(c, "getTopic", "Get a topic and its partitions.", noInput((*call).topic))
 	t.del(c, "deleteTopic", "Delete a topic.", changeWithoutBody((*call).deleteTopic))
-	t.post(c+"/clone", "cloneTopic", "Create a topic like this one, without its records.", change((*call).cloneTopic))
-	t.post(c+"/purge", "purgeTopic", "Delete every record of a topic.", changeWithoutBody((*call).purgeTopic))
-	t.get(c+"/configs", "getTopicConfigs", "The configs in force, with sources and documentation.", noInput((*call).topicConfigs))
-	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset configs, all or none.", change((*call).changeTopicConfigs))
-	t.post(c+"/partitions", "addPartitions", "Raise the number of partitions.", change((*call).addPartitions))
-	t.post(c+"/delete-records", "deleteRecords", "Delete the beginning of partitions.", change((*call).deleteRecords))
-	t.post(c+"/elect-leaders", "electLeaders", "Make partitions choose a leader.", change((*call).electLeaders))
-	t.get(c+"/groups", "getTopicGroups", "The groups that read a topic.", withQuery((*call).topicGroups))
-	t.get(c+"/producers", "getTopicProducers", "Idempotent and transactional producers that leaders remember.",
+	t.post(c+"/clone", "cloneTopic", "Create an empty topic with the same settings as this one.", change((*call).cloneTopic))
+	t.post(c+"/purge", "purgeTopic", "Delete all records in a topic.", changeWithoutBody((*call).purgeTopic))
+	t.get(c+"/configs", "getTopicConfigs", "Get a topic's effective configs, with their sources and "+
+		"documentation.", noInput((*call).topicConfigs))
+	t.patch(c+"/configs", "changeTopicConfigs", "Set and unset topic configs atomically.", change((*call).changeTopicConfigs))
+	t.post(c+"/partitions", "addPartitions", "Increase the number of partitions.", change((*call).addPartitions))
+	t.post(c+"/delete-records", "deleteRecords", "Delete the records before an offset or timestamp.", change((*call).deleteRecords))
+	t.post(c+"/elect-leaders", "electLeaders", "Trigger a preferred or unclean leader election.", change((*call).electLeaders))
+	t.get(c+"/groups", "getTopicGroups", "List the groups that consume a topic.", withQuery((*call).topicGroups))
+	t.get(c+"/producers", "getTopicProducers", "List the topic's active idempotent and transactional producers.",
 		noInput((*call).topicProducers))
 }
 
 func (t *routeTable) messages() {
 	t.tag = "messages"
 	const c = "/clusters/{cluster}/topics/{topic}"
-	t.get(c+"/messages", "listMessages", "A page of messages, merged over partitions by time.", withQuery((*call).listMessages))
-	t.post(c+"/messages/scan", "scanMessages", "Search: messages as they are found, progress, an end. Close the connection to cancel.",
+	t.get(c+"/messages", "listMessages", "List records, merged across partitions by timestamp.", withQuery((*call).listMessages))
+	t.post(c+"/messages/scan", "scanMessages", "Search records. Streams matches, progress events and a final result. Close the "+
+		"connection to cancel.",
 		ndjson[view.MessageQuery, view.ScanEvent](false, (*call).scanMessages))
-	t.get(c+"/messages/export", "exportMessages", "The messages of a query as a file.",
+	t.get(c+"/messages/export", "exportMessages", "Export the records that match a query as a file.",
 		download[view.ExportQuery](spec.File, (*call).exportMessages))
-	t.get(c+"/messages/tail", "tailMessages", "Follow a topic by server push; steer it with controlTail.",
+	t.get(c+"/messages/tail", "tailMessages", "Stream new records as server-sent events. Use controlTail to pause and resume.",
 		events[view.TailQuery, view.TailEvent]((*call).tailMessages))
-	t.post("/tails/{stream}", "controlTail", "Pause a tail or let it go on.", withBody((*call).controlTail)).Changes = false
-	t.get(c+"/messages/{partition}/{offset}", "getMessage", "One message in full.", withQuery((*call).fullMessage))
-	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "The bytes of key, value or header-<n>, whole.",
+	t.post("/tails/{stream}", "controlTail", "Pause or resume a live tail.", withBody((*call).controlTail)).Changes = false
+	t.get(c+"/messages/{partition}/{offset}", "getMessage", "Get a single record in full.", withQuery((*call).fullMessage))
+	t.get(c+"/messages/{partition}/{offset}/{part}", "downloadPayload", "Download the raw bytes of a record's key, value or header-<n>.",
 		download[struct{}](spec.File, (*call).downloadPayload))
-	t.post(c+"/messages", "produceMessages", "Write messages.", change((*call).produce))
-	t.post(c+"/messages/resend", "resendMessages", "Write messages that exist once more.", change((*call).resend))
-	t.post(c+"/messages/copy", "copyMessages", "Copy the messages of a query to another topic: progress, then an end. "+
-		"Close the connection to stop.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
-	t.get(c+"/searches", "listSearches", "The saved searches of a topic.", noInput((*call).listSearches))
-	t.post(c+"/searches", "saveSearch", "Save a search for everybody who uses the console.", change((*call).saveSearch))
+	t.post(c+"/messages", "produceMessages", "Produce records.", change((*call).produce))
+	t.post(c+"/messages/resend", "resendMessages", "Produce copies of existing records.", change((*call).resend))
+	t.post(c+"/messages/copy", "copyMessages", "Copy the records that match a query to another topic. Streams progress events and a "+
+		"final result. Close the connection to cancel.", ndjson[view.CopyRange, view.CopyEvent](true, (*call).copyMessages))
+	t.get(c+"/searches", "listSearches", "List the saved searches for a topic.", noInput((*call).listSearches))
+	t.post(c+"/searches", "saveSearch", "Save a search and share it with all console users.", change((*call).saveSearch))
 	t.del(c+"/searches/{search}", "removeSearch", "Remove a saved search.", changeWithoutBody((*call).removeSearch))
-	t.post("/filters/check", "checkFilter", "Check a filter, maybe on a message.", withBody((*call).checkFilter)).Changes = false
+	t.post("/filters/check", "checkFilter", "Validate a filter and optionally test it against a "+
+		"record.", withBody((*call).checkFilter)).Changes = false
 }
 
 func (t *routeTable) groups() {
 	t.tag = "groups"
 	const c = "/clusters/{cluster}/groups"
-	t.get(c, "listGroups", "A page of groups.", withQuery((*call).listGroups))
-	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "All groups that match, as CSV.",
+	t.get(c, "listGroups", "List groups.", withQuery((*call).listGroups))
+	t.get("/clusters/{cluster}/groups.csv", "exportGroups", "Export all matching groups as CSV.",
 		download[view.GroupQuery](spec.CSV, (*call).exportGroups))
-	t.post(c+"/delete", "deleteGroups", "Delete several groups without members.", change((*call).deleteGroups))
-	t.get(c+"/{group}", "getGroup", "One group with members, committed offsets and why it is behind.", noInput((*call).group))
-	t.del(c+"/{group}", "deleteGroup", "Delete a group without members.", changeWithoutBody((*call).deleteGroup))
+	t.post(c+"/delete", "deleteGroups", "Delete multiple empty groups.", change((*call).deleteGroups))
+	t.get(c+"/{group}", "getGroup", "Get a group with its members, committed offsets and lag diagnosis.", noInput((*call).group))
+	t.del(c+"/{group}", "deleteGroup", "Delete an empty group.", changeWithoutBody((*call).deleteGroup))
 	t.get(c+"/{group}/history", "getGroupHistory", "How the group did lately.", withQuery((*call).groupHistory))
-	t.get(c+"/{group}/queue", "getGroupQueue", "What members of a share group hold, what came back from them, what was given up.",
+	t.get(c+"/{group}/queue", "getGroupQueue", "Get the acquired, released and archived record counts of a share group.",
 		noInput((*call).queue))
-	t.post(c+"/{group}/reset", "resetGroup", "Move the group's committed offsets; with dryRun show before and after.",
+	t.post(c+"/{group}/reset", "resetGroup", "Reset a group's offsets. With dryRun, preview the old and new offsets.",
 		change((*call).resetGroup))
-	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Remove the group's committed offsets in a topic.",
+	t.post(c+"/{group}/delete-offsets", "deleteGroupOffsets", "Delete a group's committed offsets for a topic.",
 		change((*call).deleteGroupOffsets))
 }
 
 func (t *routeTable) transactions() {
 	t.tag = "transactions"
 	const c = "/clusters/{cluster}/transactions"
-	t.get(c, "listTransactions", "A page of transactions, the oldest open one first.", withQuery((*call).listTransactions))
-	t.get(c+"/{producer}", "getTransaction", "The transaction of a producer id, with its partitions and who waits for its end.",
+	t.get(c, "listTransactions", "List transactions, by default with the oldest open transaction "+
+		"first.", withQuery((*call).listTransactions))
+	t.get(c+"/{producer}", "getTransaction", "Get a producer's transaction, with its partitions and the groups that it blocks.",
 		noInput((*call).transaction))
 	t.post(c+"/{producer}/abort", "abortTransaction", "Abort an open transaction and fence its producer.", change((*call).abortTransaction))
 }
@@ -140,45 +146,52 @@ func (t *routeTable) transactions() {
 func (t *routeTable) brokers() {
 	t.tag = "brokers"
 	const c = "/clusters/{cluster}"
-	t.get(c+"/brokers", "listBrokers", "All brokers.", noInput((*call).listBrokers))
-	t.get(c+"/brokers/{broker}", "getBroker", "One broker with its log directories.", noInput((*call).broker))
-	t.get(c+"/brokers/{broker}/partitions", "listBrokerPartitions", "Leaders and replicas on a broker.", withQuery((*call).brokerPartitions))
-	t.get(c+"/brokers/{broker}/configs", "getBrokerConfigs", "The configs in force on a broker.", noInput((*call).brokerConfigs))
-	t.patch(c+"/brokers/{broker}/configs", "changeBrokerConfigs", "Set and unset dynamic configs of a broker; of all with the broker default.",
+	t.get(c+"/brokers", "listBrokers", "List brokers.", noInput((*call).listBrokers))
+	t.get(c+"/brokers/{broker}", "getBroker", "Get a broker and its log directories.", noInput((*call).broker))
+	t.get(c+"/brokers/{broker}/partitions", "listBrokerPartitions", "List the partition replicas on a "+
+		"broker.", withQuery((*call).brokerPartitions))
+	t.get(c+"/brokers/{broker}/configs", "getBrokerConfigs", "Get a broker's effective configs.", noInput((*call).brokerConfigs))
+	t.patch(c+"/brokers/{broker}/configs", "changeBrokerConfigs", "Set and unset dynamic broker configs. Use \"default\" as the broker "+
+		"to change the cluster-wide defaults.",
 		change((*call).changeBrokerConfigs))
-	t.get(c+"/quorum", "getQuorum", "The controllers and who follows them.", noInput((*call).quorum))
-	t.get(c+"/reassignments", "listReassignments", "Replicas on the move, with progress.", noInput((*call).reassignments))
-	t.post(c+"/reassignments/plan", "planReassignment", "Spread topics evenly over brokers, on paper.",
+	t.get(c+"/quorum", "getQuorum", "Get the voters and observers of the metadata quorum.", noInput((*call).quorum))
+	t.get(c+"/reassignments", "listReassignments", "List ongoing partition reassignments and their "+
+		"progress.", noInput((*call).reassignments))
+	t.post(c+"/reassignments/plan", "planReassignment", "Generate a plan that spreads topics evenly across brokers, without executing it.",
 		withBody((*call).planReassignment)).Changes = false
-	t.post(c+"/reassignments", "reassign", "Move replicas, or stop a move.", change((*call).reassign))
+	t.post(c+"/reassignments", "reassign", "Start or cancel partition reassignments.", change((*call).reassign))
 }
 
 func (t *routeTable) access() {
 	t.tag = "access"
 	const c = "/clusters/{cluster}"
-	t.get(c+"/access", "getAccess", "Who may do something, and the rule that decides.", withQuery((*call).access))
+	t.get(c+"/access", "getAccess", "Check which principals may perform an operation, and which rule applies.", withQuery((*call).access))
 	t.get(c+"/permissions", "getPermissions", "List the operations that the current user is denied.", withQuery((*call).permissions))
-	t.get(c+"/acls", "listAcls", "A page of ACLs.", withQuery((*call).listACLs))
+	t.get(c+"/acls", "listAcls", "List ACLs.", withQuery((*call).listACLs))
 	t.post(c+"/acls", "addAcl", "Add an ACL.", change((*call).addACL))
 	t.post(c+"/acls/remove", "removeAcl", "Remove an ACL.", change((*call).removeACL))
-	t.get(c+"/users", "listUsers", "The users with a password for SCRAM.", noInput((*call).listUsers))
-	t.post(c+"/users", "setPassword", "Create a user or change its password.", change((*call).setPassword))
-	t.del(c+"/users/{user}", "deleteUser", "Delete a user's passwords.", changeWithoutBody((*call).deleteUser))
+	t.get(c+"/users", "listUsers", "List the users that have SCRAM credentials.", noInput((*call).listUsers))
+	t.post(c+"/users", "setPassword", "Create a user or change a user's password.", change((*call).setPassword))
+	t.del(c+"/users/{user}", "deleteUser", "Delete a user's SCRAM credentials.", changeWithoutBody((*call).deleteUser))
 }
 
 func (t *routeTable) learn() {
 	t.tag = "learn"
-	t.get("/learn/partitioner", "getPartitioner", "Where a key goes and why, number by number.", withQuery((*call).partitioner))
-	t.get("/clusters/{cluster}/learn", "getLearnFacts", "What the cluster shows of the tour's steps.", withQuery((*call).learnFacts))
+	t.get("/learn/partitioner", "getPartitioner", "Compute the partition for a key, step by step.", withQuery((*call).partitioner))
+	t.get("/clusters/{cluster}/learn", "getLearnFacts", "Get the cluster state that tracks progress through the guided "+
+		"tour.", withQuery((*call).learnFacts))
 	t.tag = "lab"
-	t.get("/lab", "getLab", "The brokers of the lab.", noInput((*call).labStatus)).Lab = true
-	t.post("/lab/brokers/{broker}", "controlLab", "Stop, start, pause a broker of the lab.", change((*call).labControl)).Lab = true
+	t.get("/lab", "getLab", "List the brokers of the lab.", noInput((*call).labStatus)).Lab = true
+	t.post("/lab/brokers/{broker}", "controlLab", "Start, stop, kill, pause or resume a lab "+
+		"broker.", change((*call).labControl)).Lab = true
 }
 
 func (t *routeTable) streams() {
 	t.tag = "streams"
-	t.get("/stream", "openStream", "The push channel of a browser: snapshots, then deltas, at most four a second.",
+	t.get("/stream", "openStream", "Open a push channel that sends a snapshot of each subscription, followed by up to four deltas per "+
+		"second.",
 		events[struct{}, view.StreamEvent]((*call).openStream))
-	t.post("/look", "look", "What subscriptions show now: for pages that cannot share a stream.", withBody((*call).look)).Changes = false
-	t.post("/stream/{stream}", "subscribe", "Change what a stream shows.", withBody((*call).subscribe)).Changes = false
+	t.post("/look", "look", "Get a one-time snapshot of subscriptions, for pages that cannot share a "+
+		"stream.", withBody((*call).look)).Changes = false
+	t.post("/stream/{stream}", "subscribe", "Change the subscriptions of a stream.", withBody((*call).subscribe)).Changes = false
 }

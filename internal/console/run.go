@@ -17,21 +17,21 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// usage is printed after an invalid command line.
+// usage is printed for --help and after an invalid command line.
 const usage = `USAGE: brolga console --bootstrap host:9092[,host:9092…] [options]
 
-  --bootstrap LIST     brokers of a cluster; once for each cluster
-  --name NAME          name of the cluster before it
-  --connect URL        Kafka Connect of the cluster before it, as http://connect:8083; name=URL gives it a name
-  --listener URL       where the console is (http://localhost:8080), with a path if it lies below one
-  --certificate FILE   key and certificate (PEM) for a listener with https; renewed without a restart
-  --users-file FILE    who may log in: name:bcrypt-hash[:read-only], one a line
-  --read-only          show everything, change nothing
-  --allowed-host NAME  a name by which the console may be asked, beside localhost and addresses
-  --state-file FILE    keeps the clusters that are added in the page
-  --ui-dir DIR         serve the pages from a directory
+  --bootstrap LIST     bootstrap servers of a cluster; repeat for each cluster
+  --name NAME          display name of the preceding cluster
+  --connect URL        Kafka Connect URL of the preceding cluster, as http://connect:8083 or name=URL
+  --listener URL       address to listen on, with an optional base path (default http://localhost:8080)
+  --certificate FILE   PEM key and certificate for an https listener; reloaded when the file changes
+  --users-file FILE    console users, one name:bcrypt-hash[:read-only] per line
+  --read-only          reject all changes
+  --allowed-host NAME  host name to accept in addition to localhost and IP addresses
+  --state-file FILE    file that stores the clusters added in the console
+  --ui-dir DIR         serve the UI from a directory instead of the embedded files
 
-Clusters are also taken from KAFKA_CLUSTERS_0_NAME, KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and so on.
+Clusters can also be defined with KAFKA_CLUSTERS_0_NAME, KAFKA_CLUSTERS_0_BOOTSTRAPSERVERS and related variables.
 brolga console hash-password reads a password from standard input and prints its hash.`
 
 // arguments are the parsed arguments of brolga console.
@@ -40,8 +40,8 @@ type arguments struct {
 	listener string
 }
 
-// Run runs `brolga console`, which serves the console for other clusters. It runs until
-// SIGTERM or SIGINT and returns the exit code.
+// Run implements `brolga console`, which serves a standalone console for remote clusters. It runs until SIGTERM or
+// SIGINT and returns the exit code.
 func Run(args []string, stdout, stderr io.Writer) int {
 	if len(args) == 1 && args[0] == "hash-password" {
 		return hashPassword(os.Stdin, stdout, stderr)
@@ -85,21 +85,21 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 	flags.Func("bootstrap", "", func(v string) error {
 		servers := splitServers(v)
 		if len(servers) == 0 {
-			return errors.New("it is empty")
+			return errors.New("must not be empty")
 		}
 		a.Clusters = append(a.Clusters, ClusterOptions{Name: servers[0], Source: view.SourceCommandLine, Bootstrap: servers})
 		return nil
 	})
 	flags.Func("name", "", func(v string) error {
 		if len(a.Clusters) == 0 {
-			return errors.New("it stands behind a --bootstrap")
+			return errors.New("must follow --bootstrap")
 		}
 		a.Clusters[len(a.Clusters)-1].Name = v
 		return nil
 	})
 	flags.Func("connect", "", func(v string) error {
 		if len(a.Clusters) == 0 {
-			return errors.New("it stands behind a --bootstrap")
+			return errors.New("must follow --bootstrap")
 		}
 		at, err := connectors.Parse(v)
 		if err != nil {
@@ -123,7 +123,7 @@ func parseArguments(args, environ []string, getenv func(string) string) (argumen
 		return a, err
 	}
 	if flags.NArg() > 0 {
-		return a, fmt.Errorf("%q is one argument too many", flags.Arg(0))
+		return a, fmt.Errorf("unexpected argument %q", flags.Arg(0))
 	}
 	env, err := EnvironmentClusters(environ)
 	if err != nil {
@@ -148,7 +148,7 @@ func hashPassword(in io.Reader, stdout, stderr io.Writer) int {
 	line, err := bufio.NewReader(in).ReadString('\n')
 	password := strings.TrimRight(line, "\r\n")
 	if err != nil && !errors.Is(err, io.EOF) || password == "" {
-		fmt.Fprintln(stderr, "There is no password on standard input.")
+		fmt.Fprintln(stderr, "No password was provided on standard input.")
 		return 1
 	}
 	hash, err := HashPassword([]byte(password))

@@ -55,8 +55,8 @@ const reportEvery = 250 * time.Millisecond
 // errStopScan is returned by a callback to end the scan.
 var errStopScan = errors.New("enough")
 
-// run calls each for every record until it returns errStopScan, all records have been read, or
-// the budget is used up.
+// run calls each for every matching record until each returns errStopScan, all records have been read, or the budget is
+// exhausted.
 func (s *scan) run(ctx context.Context, each func(*kgo.Record) error) error {
 	s.begun = s.now()
 	for {
@@ -115,8 +115,8 @@ func (s *scan) before(a, b *kgo.Record) bool {
 	return a.Timestamp.After(b.Timestamp)
 }
 
-// fetchMissing reads until every partition that is not at its end has a record, because otherwise it
-// is unknown which comes next.
+// fetchMissing fetches until every unfinished partition has a buffered record. The merge needs one from each partition
+// to determine which comes next.
 func (s *scan) fetchMissing(ctx context.Context) error {
 	for {
 		var positions []sampler.FetchFrom
@@ -148,7 +148,8 @@ func (s *scan) fetchMissing(ctx context.Context) error {
 	}
 }
 
-// skipDeleted continues after records that were deleted in the meantime.
+// skipDeleted finishes a reader whose offsets were deleted during the scan, and reports whether that was the cause of
+// its error.
 func (s *scan) skipDeleted(r *partitionReader) bool {
 	if !errors.Is(r.err, kerr.OffsetOutOfRange) {
 		return false
@@ -206,7 +207,7 @@ func (s *scan) matches(r *kgo.Record) bool {
 	return hit
 }
 
-// cursor returns where a later scan can continue. It returns false if there is nothing left.
+// cursor returns the position at which a later scan can resume, and whether any records remain.
 func (s *scan) cursor() (cursor, bool) {
 	c := cursor{Forward: s.forward, At: map[int32]int64{}, Stop: map[int32]int64{}}
 	left := false

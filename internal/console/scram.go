@@ -96,13 +96,13 @@ func (k *cluster) saslMechanisms(ctx context.Context) (enabled []string) {
 	return enabled
 }
 
-// iterations is how often SCRAM hashes a password: what kafka-configs uses.
+// iterations is the SCRAM iteration count. It matches the default of kafka-configs.
 const iterations = 4096
 
-// shownPassword stands for the password in a command line, which others may read.
+// shownPassword is the placeholder for a password in a displayed command line.
 const shownPassword = "PASSWORD"
 
-// setPassword creates a user or changes its password.
+// setPassword creates a user or changes a user's password.
 func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -115,15 +115,15 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 	mechanism := scramMechanism(in.Mechanism)
 	switch {
 	case in.Name == "":
-		return view.Done{}, failure.Invalid("name", "A user needs a name.")
+		return view.Done{}, failure.Invalid("name", "User name is required.")
 	case mechanism == 0:
-		return view.Done{}, failure.Invalid("mechanism", "Choose a mechanism.")
+		return view.Done{}, failure.Invalid("mechanism", "Select a mechanism.")
 	case in.Password == "":
-		return view.Done{}, failure.Invalid("password", "A password is missing.")
+		return view.Done{}, failure.Invalid("password", "Password is required.")
 	case len(in.Password) > maxClusterPassword:
-		return view.Done{}, failure.Invalid("password", fmt.Sprintf("At most %d bytes.", maxClusterPassword))
+		return view.Done{}, failure.Invalid("password", fmt.Sprintf("The password must be at most %d bytes long.", maxClusterPassword))
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("%s has a new password for %s.", in.Name, in.Mechanism),
+	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism),
 		Command: k.userCommand(in.Name, "--add-config", fmt.Sprintf("%s=[password=%s]", in.Mechanism, shownPassword)).String()}
 	if !slices.Contains(enabled, in.Mechanism) {
 		done.Warnings = []string{fmt.Sprintf("%s cannot log in with %s until it is added to sasl.enabled.mechanisms.", in.Name, in.Mechanism)}
@@ -135,12 +135,12 @@ func (c *call) setPassword(in view.NewPassword) (view.Done, error) {
 	if err := alterUsers(k.Admin.AlterUserSCRAMs(c, nil, []kadm.UpsertSCRAM{change})); err != nil {
 		return view.Done{}, err
 	}
-	c.logChange(k, view.Event{Sentence: fmt.Sprintf("User %s got a new password for %s.", in.Name, in.Mechanism)})
+	c.logChange(k, view.Event{Sentence: fmt.Sprintf("Password of user %s set for %s.", in.Name, in.Mechanism)})
 	c.s.people.recheck(in.Name)
 	return done, nil
 }
 
-// deleteUser removes all passwords of a user, which are all there is of it. Its ACLs stay.
+// deleteUser deletes all SCRAM credentials of a user. The user's ACLs are not removed.
 func (c *call) deleteUser() (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -156,9 +156,9 @@ func (c *call) deleteUser() (view.Done, error) {
 	}
 	mechanisms := all[name].CredInfos
 	if len(mechanisms) == 0 {
-		return view.Done{}, failure.NotFound("There is no user " + name + ".")
+		return view.Done{}, failure.NotFound("User not found: " + name + ".")
 	}
-	var commands []string // one each: Kafka refuses two changes of a user in a request
+	var commands []string // one per mechanism: Kafka rejects two changes to the same user in one request
 	for _, i := range mechanisms {
 		commands = append(commands, k.userCommand(name, "--delete-config", i.Mechanism.String()).String())
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// storedSearch is a saved search as stored in the file with the clusters.
+// storedSearch is a saved search as stored in the state file.
 type storedSearch struct {
 	Cluster string `json:"cluster"`
 	Topic   string `json:"topic"`
@@ -24,8 +24,8 @@ const (
 	longestSearch    = 8 << 10
 )
 
-// searchedCluster returns the cluster in the path. Searches are shared and tell about messages, so
-// whoever may not see the topic gets none.
+// searchedCluster returns the cluster in the request path. Saved searches are shared and can reveal record contents, so
+// it fails if the user cannot see the topic.
 func (c *call) searchedCluster() (*cluster, error) {
 	k, err := c.findCluster()
 	if err == nil && (k.Login != nil || k.Visit != nil) {
@@ -42,7 +42,7 @@ func (c *call) listSearches() (view.SavedSearches, error) {
 	return view.SavedSearches{Searches: c.s.clusters.searchesOf(k.Name, c.pathValue("topic"))}, nil
 }
 
-// saveSearch saves a search and replaces one of the same name.
+// saveSearch saves a search, replacing any search with the same name.
 func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
 	k, err := c.searchedCluster()
 	if err != nil {
@@ -52,15 +52,16 @@ func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
 	in.Name = strings.TrimSpace(in.Name)
 	switch {
 	case in.Name == "" || len(in.Name) > longestName:
-		return view.Done{}, failure.Invalid("name", fmt.Sprintf("A search needs a name of at most %d letters.", longestName))
+		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Search name is required and must be at most %d characters "+
+			"long.", longestName))
 	case len(in.Query) > longestSearch:
 		return view.Done{}, failure.Invalid("query", "The search is too long.")
 	}
 	if c.dryRun {
-		return view.Done{DryRun: true, Message: "The search can be saved."}, nil
+		return view.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
 	err = c.s.clusters.changeSearches(k.Name, c.pathValue("topic"), in.Name, &in)
-	return view.Done{Message: "The search " + in.Name + " is saved for everybody here."}, err
+	return view.Done{Message: "Search " + in.Name + " was saved for all console users."}, err
 }
 
 func (c *call) removeSearch() (view.Done, error) {
@@ -70,12 +71,12 @@ func (c *call) removeSearch() (view.Done, error) {
 	}
 	name := c.pathValue("search")
 	if !slices.ContainsFunc(c.s.clusters.searchesOf(k.Name, c.pathValue("topic")), func(s view.SavedSearch) bool { return s.Name == name }) {
-		return view.Done{}, failure.NotFound("There is no such search.")
+		return view.Done{}, failure.NotFound("Saved search not found.")
 	}
 	if c.dryRun {
-		return view.Done{DryRun: true, Message: "The search can be removed."}, nil
+		return view.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
-	return view.Done{Message: "The search " + name + " is removed."}, c.s.clusters.changeSearches(k.Name, c.pathValue("topic"), name, nil)
+	return view.Done{Message: "Search " + name + " was removed."}, c.s.clusters.changeSearches(k.Name, c.pathValue("topic"), name, nil)
 }
 
 // searchesOf returns the saved searches of a topic, sorted by name.
@@ -92,7 +93,7 @@ func (cs *clusters) searchesOf(cluster, topic string) []view.SavedSearch {
 	return all
 }
 
-// changeSearches replaces the search with a name. nil deletes it.
+// changeSearches replaces the named search with now, or deletes it if now is nil.
 func (cs *clusters) changeSearches(cluster, topic, name string, now *view.SavedSearch) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
@@ -109,7 +110,7 @@ func (cs *clusters) changeSearches(cluster, topic, name string, now *view.SavedS
 	}
 	if now != nil {
 		if len(after) >= maxSearches || ofTopic >= maxTopicSearches {
-			return failure.TooMany("There are as many saved searches as there may be. Remove one.")
+			return failure.TooMany("The limit for saved searches has been reached. Remove a search first.")
 		}
 		after = append(after, storedSearch{cluster, topic, *now})
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// A saved search is available to everybody, even after a restart.
+// TestSearchesAreKept verifies that a saved search is available to all users and survives a restart.
 func TestSearchesAreKept(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "state.json")
 	w := newWorld(t, func(o *Options) { o.StateFile = file })

@@ -20,7 +20,7 @@ type Server struct {
 	o        Options
 	log      *slog.Logger
 	now      func() time.Time
-	routes   func() *http.ServeMux // made for the first request, not at the start
+	routes   func() *http.ServeMux // built lazily on the first request
 	pages    *ui.Pages
 	users    *users
 	sessions *sessions
@@ -86,7 +86,7 @@ func New(o Options) (*Server, error) {
 	return s, nil
 }
 
-// Serve accepts connections from a listener until Close.
+// Serve starts accepting connections from l in the background, until Close is called.
 func (s *Server) Serve(l net.Listener) {
 	s.begun.Do(func() {
 		s.clusters.start()
@@ -100,21 +100,21 @@ func (s *Server) Serve(l net.Listener) {
 
 func (s *Server) run(l net.Listener) {
 	defer close(s.done)
-	_ = s.http.Serve(l) // always an error, because the server was closed
+	_ = s.http.Serve(l) // always returns an error once the server is closed
 }
 
 // Close ends all streams and connections and waits for the console's goroutines.
 func (s *Server) Close() {
 	s.stop()
 	s.http.Close()
-	s.begun.Do(func() { close(s.done) }) // never served
+	s.begun.Do(func() { close(s.done) }) // Serve was never called
 	<-s.done
 	s.people.wait()
 	s.clusters.close()
 }
 
-// Listen starts a console at http://host:port/path, or with https, and returns its URL for
-// users. If it cannot listen there, the error is ErrListen.
+// Listen starts a console at http[s]://host:port[/path] and returns the URL to show to users. If it cannot listen on
+// the address, the error wraps ErrListen.
 func Listen(address string, o Options) (s *Server, where string, err error) {
 	host, path, err := ParseListener(address)
 	if err != nil {
@@ -123,7 +123,7 @@ func Listen(address string, o Options) (s *Server, where string, err error) {
 	if !isSecured(address) {
 		o.TLS = nil
 	} else if o.TLS == nil {
-		return nil, "", fmt.Errorf("%s needs a certificate", address)
+		return nil, "", fmt.Errorf("console listener %s requires a certificate", address)
 	}
 	if o.BasePath == "" {
 		o.BasePath = path

@@ -17,15 +17,15 @@ const (
 	pageSize           = 500
 	previewBytes       = 256
 	maxProduceMessages = 100_000
-	maxProduceBytes    = 1 << 30 // of all copies
+	maxProduceBytes    = 1 << 30 // total of all copies
 	maxFilterBytes     = 4 << 10
 	maxStreamsPerUser  = 20
 )
 
-// loginTimeout limits the check of a password with a cluster.
+// loginTimeout is the timeout for verifying a password against a cluster.
 const loginTimeout = 30 * time.Second
 
-// meta returns what the page has to know about the console first.
+// meta returns the console settings that the UI loads at startup.
 func (c *call) meta() (view.Meta, error) {
 	m := view.Meta{
 		Version: c.s.o.Version, KafkaVersion: version.Kafka,
@@ -48,20 +48,21 @@ func (c *call) meta() (view.Meta, error) {
 
 func (c *call) login(in view.Credentials) (view.Session, error) {
 	if !c.s.LoginRequired() {
-		return view.Session{}, failure.Invalid("", "Nobody needs to log in here.")
+		return view.Session{}, failure.Invalid("", "This console does not require a login.")
 	}
 	byUser, byAddress := "user "+wording.Clip(in.User, 100), addressKey(c.identity.ip)
 	if !c.s.lockout.begin(byUser, byAddress) {
-		return view.Session{}, failure.TooMany("Too many failed tries. Wait a minute.")
+		return view.Session{}, failure.TooMany("Too many failed login attempts. Try again in a minute.")
 	}
-	refused := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "User or password is wrong."}
+	refused := &failure.Error{Status: http.StatusUnauthorized, Code: failure.CodeUnauthenticated, Message: "Invalid user name or " +
+		"password."}
 	u, person, ok, err := c.checkPassword(in)
 	c.s.lockout.end(!ok && err == nil, byUser, byAddress)
 	if err != nil {
 		return view.Session{}, err
 	}
 	if !ok {
-		c.s.log.Warn("A login to the console failed", "user", wording.Clip(in.User, 100), "address", c.identity.address)
+		c.s.log.Warn("Console login failed", "user", wording.Clip(in.User, 100), "address", c.identity.address)
 		return view.Session{}, refused
 	}
 	if c.identity.session != nil {
@@ -71,16 +72,15 @@ func (c *call) login(in view.Credentials) (view.Session, error) {
 	if person != nil {
 		context.AfterFunc(n.ctx, func() { c.s.people.leave(person) })
 	}
-	c.s.log.Info("Logged in to the console", "user", wording.Clip(in.User, 100), "address", c.identity.address)
+	c.s.log.Info("Console login succeeded", "user", wording.Clip(in.User, 100), "address", c.identity.address)
 	c.setCookie(n.token, int(sessionTime.Seconds()))
 	return view.Session{User: in.User, ReadOnly: u.readOnly || c.s.o.ReadOnly}, nil
 }
 
-// LoginRequired reports whether people have to say who they are.
+// LoginRequired reports whether users must authenticate.
 func (s *Server) LoginRequired() bool { return s.clusters.secured() != nil || s.users.required() }
 
-// checkPassword checks a password with the cluster or, if that knows no logins, with the file of
-// users.
+// checkPassword verifies a password against the secured cluster or, if there is none, against the users file.
 func (c *call) checkPassword(in view.Credentials) (u user, p *person, ok bool, err error) {
 	if k := c.s.clusters.secured(); k != nil {
 		// A client that disconnects must not cancel the check: a broker delays only failures, so the

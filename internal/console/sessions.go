@@ -16,13 +16,13 @@ type sessions struct {
 	byToken map[string]*session
 }
 
-// session is a login. Its streams end with its context.
+// session is the session of a logged-in user. Its streams are closed when its context is canceled.
 type session struct {
 	token string
 	user  string
-	until time.Time // sessionTime after the login
-	seen  time.Time // the last request
-	// person has the connections, if people log in with their user of the cluster.
+	until time.Time // expiry: the login time plus sessionTime
+	seen  time.Time // time of the last request
+	// person holds the user's cluster connections. It is nil for users from the users file.
 	person *person
 	ctx    context.Context
 	end    context.CancelFunc
@@ -33,7 +33,7 @@ const (
 	sessionTime    = 12 * time.Hour
 	idleTime       = time.Hour // without a request or an open page
 	maxSessions    = 1000
-	maxPasswordLen = 72 // bcrypt's
+	maxPasswordLen = 72 // bcrypt's limit
 )
 
 func newSessions(now func() time.Time) *sessions {
@@ -85,7 +85,7 @@ func (s *sessions) closeLocked(n *session) {
 	n.end()
 }
 
-// closeOf ends all sessions of a person.
+// closeOf ends all sessions of a user.
 func (s *sessions) closeOf(p *person) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -96,7 +96,7 @@ func (s *sessions) closeOf(p *person) {
 	}
 }
 
-// expire ends the sessions whose time is over.
+// expire ends the sessions that have expired or been idle for too long.
 func (s *sessions) expire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,8 +111,8 @@ func (s *sessions) expireLocked() {
 	}
 }
 
-// dropOldestLocked ends the oldest session of the user who has the most, so that one user cannot
-// log out the others.
+// dropOldestLocked ends the oldest session of the user with the most sessions, so that one user cannot force others
+// out.
 func (s *sessions) dropOldestLocked() {
 	count := map[string]int{}
 	for _, n := range s.byToken {
@@ -127,7 +127,7 @@ func (s *sessions) dropOldestLocked() {
 	s.closeLocked(oldest)
 }
 
-// identify returns the sender of a request.
+// identify returns the identity of the caller of a request.
 func (s *Server) identify(r *http.Request) identity {
 	who := identity{address: hostOnly(r.RemoteAddr)}
 	if ip, err := netip.ParseAddr(who.address); err == nil {

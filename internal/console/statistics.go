@@ -19,11 +19,11 @@ import (
 func (t *routeTable) statistics() {
 	t.tag = "topic"
 	t.post("/clusters/{cluster}/topics/{topic}/statistics", "countRecords",
-		"Read a topic and describe its records: sizes, keys, times. Close the connection to stop.",
+		"Scan a topic and compute statistics on record sizes, keys and timestamps. Close the connection to cancel.",
 		ndjson[view.StatisticsQuery, view.StatisticsEvent](false, (*call).countRecords))
 }
 
-// counting is a count in progress.
+// counting is the state of a statistics scan.
 type counting struct {
 	decoder    recordDecoder
 	begun      time.Time
@@ -34,7 +34,7 @@ type counting struct {
 	partitions map[int32]*view.PartitionCount
 }
 
-// countingPartitions is the number of partitions read at a time: it limits the memory.
+// countingPartitions is the number of partitions fetched at a time. It bounds memory use.
 const countingPartitions = 16
 
 func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEvent) error) error {
@@ -43,7 +43,7 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 		return err
 	}
 	if q.Newest < 0 {
-		return failure.Invalid("newest", "At least 0.")
+		return failure.Invalid("newest", "The number of records must not be negative.")
 	}
 	all, err := choosePartitions(t, nil)
 	if err != nil {
@@ -94,7 +94,8 @@ func (c *call) countRecords(q view.StatisticsQuery, write func(view.StatisticsEv
 	return write(view.StatisticsEvent{End: &end})
 }
 
-// read counts what follows at some positions, and returns those that are not at their end.
+// read fetches and counts the records at the given positions. It returns the next position of each partition that has
+// more records.
 func (n *counting) read(
 	ctx context.Context, fetch *sampler.Fetcher, positions []sampler.FetchFrom, bounds map[int32]sampler.Bounds,
 ) ([]sampler.FetchFrom, error) {
@@ -111,7 +112,7 @@ func (n *counting) read(
 		case f.Err != nil:
 			return nil, failure.OfPartition(fetch.Topic.Name, at.Partition, f.Err)
 		case f.Next <= at.Offset:
-			f.Next = end // nothing is left there but what compaction has removed
+			f.Next = end // compaction has removed the remaining records
 		}
 		for _, r := range f.Records {
 			if r.Offset < end {
@@ -159,7 +160,7 @@ func (n *counting) add(r *kgo.Record) {
 	p.Bytes += view.Int64(len(r.Key) + len(r.Value) + headers)
 }
 
-// statistics returns what is known so far.
+// statistics returns the results so far.
 func (n *counting) statistics(now time.Time) view.Statistics {
 	const topKeys = 20
 	v := n.v

@@ -18,34 +18,33 @@ const (
 	maxSubs        = 400 // in all tabs of a browser
 )
 
-// pushStream is an open push channel. Only its own goroutine uses it. There is no queue: each
-// time the client has received the previous updates, the current state of its subscriptions is
-// compared with what was sent last. So a slow client gets updates less often and costs
-// nothing.
+// pushStream is an open push channel, used only by its own goroutine. It has no queue: once the client has received the
+// previous updates, the current state of each subscription is compared with the state last sent. A slow client
+// therefore receives updates less often and uses no extra memory.
 type pushStream struct {
 	c       *call
 	out     *eventWriter
 	seq     int64
 	subs    []*subscription
 	dropped int64
-	waited  time.Duration // for the client, in this round
+	waited  time.Duration // time spent writing to the client during this push
 	tails   streamTails
-	next    time.Time // of the next periodic push
+	next    time.Time // time of the next periodic push
 }
 
 // subscription is a view that a channel keeps up to date.
 type subscription struct {
 	view.Subscription
-	cluster *cluster // the view at the last update
+	cluster *cluster // the user's cluster view at the last update
 	changes int64    // the cluster's change counter at the last update
 	updated time.Time
-	sent    any // as it was sent; nil if nothing has been sent
+	sent    any // last state sent; nil if nothing has been sent
 	problem string
 	charged int64 // bytes reserved for sent
 }
 
-// refreshEvery is how often a subscription is updated without known changes, because ages and
-// trends change by themselves.
+// refreshEvery is the interval at which a subscription is refreshed when no change is known, because ages and trends
+// change over time.
 const refreshEvery = 2 * time.Second
 
 // openStream serves a push channel until the client disconnects.
@@ -105,7 +104,7 @@ func (ch *pushStream) send(e view.StreamEvent) error {
 	return err
 }
 
-// subscribeRequest changes the subscriptions of a channel and returns them.
+// subscribeRequest asks a channel's goroutine to change its subscriptions and reply with their names.
 type subscribeRequest struct {
 	view.Subscribe
 	answer chan []string
@@ -130,8 +129,10 @@ func (ch *pushStream) updateSubscriptions(request any) {
 	}
 	for _, f := range s.Follow {
 		if !ch.tails.add(f) {
-			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream follows at most %d topics. Close one.", maxStreamsPerUser)))
-			_ = ch.send(view.StreamEvent{Tail: &view.TailPush{Sub: f.Name, Event: view.TailEvent{Error: &p}}}) // the next push fails too
+			_, p := ch.c.explainError(failure.TooMany(fmt.Sprintf("A stream can tail at most %d topics. Close a live tail "+
+				"first.", maxStreamsPerUser)))
+			// a write error surfaces on the next push
+			_ = ch.send(view.StreamEvent{Tail: &view.TailPush{Sub: f.Name, Event: view.TailEvent{Error: &p}}})
 		}
 	}
 	for _, add := range s.Add {
@@ -147,16 +148,16 @@ func (ch *pushStream) updateSubscriptions(request any) {
 	s.answer <- names
 }
 
-// subscribe changes what a stream shows.
+// subscribe changes the subscriptions of a stream.
 func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 	const longestName, maxSubscriptionBytes, maxFollowBytes = 100, 1 << 10, 16 << 10
 	if len(in.Add) > maxSubs || len(in.Remove) > 2*maxSubs || len(in.Follow) > maxSubs {
-		return view.Subscribed{}, failure.Invalid("add", fmt.Sprintf("A stream shows at most %d things.", maxSubs))
+		return view.Subscribed{}, failure.Invalid("add", fmt.Sprintf("A stream can have at most %d subscriptions.", maxSubs))
 	}
 	for i, f := range in.Follow {
 		if f.Name == "" || len(f.Name) > longestName {
 			return view.Subscribed{}, failure.Invalid(fmt.Sprintf("follow.%d.name", i),
-				fmt.Sprintf("A name of at most %d letters is missing.", longestName))
+				fmt.Sprintf("Name is required and must be at most %d characters long.", longestName))
 		}
 		if err := checkRetained(fmt.Sprintf("follow.%d", i), f, maxFollowBytes); err != nil {
 			return view.Subscribed{}, err
@@ -166,9 +167,10 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 		field := fmt.Sprintf("add.%d", i)
 		switch {
 		case s.Name == "" || len(s.Name) > longestName:
-			return view.Subscribed{}, failure.Invalid(field+".name", fmt.Sprintf("A name of at most %d letters is missing.", longestName))
+			return view.Subscribed{}, failure.Invalid(field+".name", fmt.Sprintf("Name is required and must be at most %d characters "+
+				"long.", longestName))
 		case !slices.Contains(s.Kind.Values(), string(s.Kind)):
-			return view.Subscribed{}, failure.Invalid(field+".kind", "There is no such kind.")
+			return view.Subscribed{}, failure.Invalid(field+".kind", "Unknown subscription kind.")
 		}
 		if err := checkRetained(field, s, maxSubscriptionBytes); err != nil {
 			return view.Subscribed{}, err
@@ -186,7 +188,7 @@ func (c *call) subscribe(in view.Subscribe) (view.Subscribed, error) {
 	}
 }
 
-// push sends the changes.
+// push sends an update for each subscription that has changed.
 func (ch *pushStream) push() error {
 	ch.waited = 0
 	begun := ch.c.s.now()
@@ -206,7 +208,7 @@ func (ch *pushStream) push() error {
 	return nil
 }
 
-// reportDropped tells the client how many updates it has missed.
+// reportDropped notifies the client of the number of updates it has missed.
 func (ch *pushStream) reportDropped(n int64) error {
 	if len(ch.subs) == 0 {
 		return nil
@@ -215,7 +217,7 @@ func (ch *pushStream) reportDropped(n int64) error {
 	return ch.send(view.StreamEvent{Dropped: &view.Dropped{Events: view.Int64(ch.dropped)}})
 }
 
-// update sends what has changed in a subscription since the last time.
+// update sends the changes to a subscription since its last update.
 func (ch *pushStream) update(s *subscription) error {
 	changes := int64(0)
 	k := ch.c.find(s.Cluster)
@@ -271,12 +273,12 @@ func (ch *pushStream) charge(s *subscription, bytes int64) error {
 func checkRetained(field string, v any, limit int) error {
 	b, err := json.Marshal(v)
 	if err == nil && len(b) > limit {
-		return failure.Invalid(field, fmt.Sprintf("It is larger than %d bytes.", limit))
+		return failure.Invalid(field, fmt.Sprintf("The subscription exceeds %d bytes.", limit))
 	}
 	return err
 }
 
-// cost estimates the size of operations as JSON.
+// cost estimates the JSON size of ops.
 func cost(ops []view.Op) int {
 	n := 0
 	for _, op := range ops {
@@ -285,7 +287,7 @@ func cost(ops []view.Op) int {
 	return n
 }
 
-// sendProblem reports once why there is no data.
+// sendProblem sends a subscription's error, unless the same error was just sent.
 func (ch *pushStream) sendProblem(s *subscription, err error) error {
 	_, p := ch.c.forSubscription(s.Subscription).explainError(err)
 	if p.Message == s.problem {
@@ -362,7 +364,7 @@ func (c *call) subscriptionView(s view.Subscription) (any, error) {
 	case view.SubTransaction:
 		return c.transaction()
 	}
-	return nil, failure.Invalid("kind", "There is no such kind.")
+	return nil, failure.Invalid("kind", "Unknown subscription kind.")
 }
 
 // valueOrZero returns the value, or the zero value for nil.

@@ -10,9 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// streamTails are the tails that share a push channel. Each has its own goroutine and waits
-// until the channel's goroutine takes its events. So if the client is slow, a tail drops
-// messages instead of storing them.
+// streamTails holds the tails that share a push channel. Each tail runs in its own goroutine and blocks until the
+// channel's goroutine receives its events, so a tail drops records instead of queuing them for a slow client.
 type streamTails struct {
 	ctx     context.Context
 	c       *call
@@ -25,7 +24,7 @@ func newStreamTails(ctx context.Context, c *call) streamTails {
 	return streamTails{ctx: ctx, c: c, events: make(chan view.TailPush), stop: map[string]context.CancelFunc{}, running: &sync.WaitGroup{}}
 }
 
-// add starts a tail and ends one of the same name. It returns false if the stream has too many.
+// add starts a tail, replacing any tail with the same name. It returns false if the stream has reached its limit.
 func (ts streamTails) add(f view.Follow) bool {
 	ts.remove(f.Name)
 	if len(ts.stop) >= maxStreamsPerUser {
@@ -40,7 +39,7 @@ func (ts streamTails) add(f view.Follow) bool {
 		for ctx.Err() == nil && !c.sessionEnded() {
 			if err := c.follow(f.Query, out); err != nil {
 				_, p := c.explainError(err)
-				_ = out.send(view.TailEvent{Error: &p}) // the client has disconnected
+				_ = out.send(view.TailEvent{Error: &p}) // fails only if the client has disconnected
 			}
 			_ = sleep(ctx, tailRetry)
 		}
@@ -48,8 +47,7 @@ func (ts streamTails) add(f view.Follow) bool {
 	return true
 }
 
-// tailRetry is the pause before another attempt to start a tail, for example because the topic
-// does not exist yet.
+// tailRetry is the delay before retrying a tail that failed to start, for example because the topic does not exist yet.
 const tailRetry = 2 * time.Second
 
 func (ts streamTails) remove(name string) {
@@ -67,7 +65,7 @@ func (ts streamTails) end() {
 	ts.running.Wait()
 }
 
-// sharedTail is the output of a tail without a connection of its own.
+// sharedTail is the output of a tail that is multiplexed over a push channel.
 type sharedTail struct {
 	ctx    context.Context
 	name   string
@@ -87,10 +85,10 @@ func (s sharedTail) send(e view.TailEvent) error {
 	}
 }
 
-// look returns once what a stream would send continuously.
+// look returns a one-time snapshot of each requested subscription.
 func (c *call) look(in view.Look) (view.Looks, error) {
 	if len(in.At) > maxSubs {
-		return view.Looks{}, failure.Invalid("at", fmt.Sprintf("At most %d things at once.", maxSubs))
+		return view.Looks{}, failure.Invalid("at", fmt.Sprintf("At most %d subscriptions can be requested at a time.", maxSubs))
 	}
 	var all view.Looks
 	for _, s := range in.At {
@@ -102,7 +100,7 @@ func (c *call) look(in view.Look) (view.Looks, error) {
 		}
 		data, err := c.subscriptionData(s)
 		if err == nil {
-			err = c.memory.add(2 * int64(len(data))) // it is encoded once more
+			err = c.memory.add(2 * int64(len(data))) // the response encodes it a second time
 		}
 		if err != nil {
 			_, p := c.forSubscription(s).explainError(err)

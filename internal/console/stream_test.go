@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// apply applies a delta to a value, like the page.
+// apply applies a delta to a value, as the UI does.
 func apply(t rapid.TB, to any, ops []view.Op) any {
 	for _, op := range ops {
 		var value any
@@ -75,7 +75,7 @@ func anything(depth int) *rapid.Generator[any] {
 		}), 0, 3), func(m map[string]any) any { return m }))
 }
 
-// A delta converts the old value to the new one, whatever has changed.
+// TestDiffApplies verifies that applying the diff of two arbitrary values to the first yields the second.
 func TestDiffApplies(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		was, now := anything(3).Draw(t, "was"), anything(3).Draw(t, "now")
@@ -94,7 +94,7 @@ func TestDiffApplies(t *testing.T) {
 	})
 }
 
-// A stream sends a snapshot, followed by the changes.
+// TestStream verifies that a stream sends a snapshot followed by deltas.
 func TestStream(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -141,7 +141,7 @@ func TestStream(t *testing.T) {
 	}
 }
 
-// Every kind of subscription returns the same as its route.
+// TestEveryKindIsShown verifies that every subscription kind returns the same data as its route.
 func TestEveryKindIsShown(t *testing.T) {
 	w := newWorld(t, func(o *Options) { o.Lab = &labStub{} })
 	w.topic("t", 1)
@@ -176,7 +176,7 @@ func (s *slowReader) Write(b []byte) (int, error) {
 
 func (s *slowReader) SetWriteDeadline(time.Time) error { return nil }
 
-// A slow client is told how many updates it has missed, and nothing is stored for it.
+// TestSlowReader verifies that a slow client is notified of missed updates and that nothing is queued for it.
 func TestSlowReader(t *testing.T) {
 	w := &slowReader{ResponseRecorder: *httptest.NewRecorder(), now: time.UnixMilli(0)}
 	c := &call{Context: t.Context(), w: w, route: &route{}, s: &Server{now: func() time.Time { return w.now }, clusters: &clusters{}},

@@ -29,7 +29,8 @@ func newStreams() *streams {
 	return &streams{byID: map[string]*stream{}, byUser: map[string]int{}}
 }
 
-// owner returns who a stream belongs to: the user or, without logins, the IP address.
+// owner returns the key that identifies the owner of a stream: the user name, or the client address if there is no
+// session.
 func (c *call) owner() string {
 	if c.identity.session != nil {
 		return "user " + c.identity.name
@@ -45,9 +46,9 @@ func (ss *streams) open(c *call) (*stream, func(), error) {
 	owner := c.owner()
 	switch {
 	case len(ss.byID) >= maxStreams:
-		return nil, nil, failure.TooMany("The console serves as many live pages as it can. Close one.")
+		return nil, nil, failure.TooMany("The console has reached its limit of open streams. Close a browser tab.")
 	case ss.byUser[owner] >= maxStreamsPerUser:
-		return nil, nil, failure.TooMany("You have as many live pages open as one may. Close one.")
+		return nil, nil, failure.TooMany("You have reached your limit of open streams. Close a browser tab.")
 	}
 	ctx, cancel := context.WithCancel(c.Context)
 	if c.identity.session != nil {
@@ -75,19 +76,19 @@ func (c *call) sessionEnded() bool {
 	return c.identity.session != nil && c.s.sessions.find(c.identity.session.token) == nil
 }
 
-// sendToStream passes a request to the goroutine of a stream of the same owner.
+// sendToStream passes a request to the goroutine of the stream in the request path, which must belong to the caller.
 func (c *call) sendToStream(request any) error {
 	c.s.streams.mu.Lock()
 	s := c.s.streams.byID[c.pathValue("stream")]
 	c.s.streams.mu.Unlock()
 	if s == nil || s.owner != c.owner() {
-		return failure.NotFound("There is no such stream; it has ended.")
+		return failure.NotFound("Stream not found. It may have been closed.")
 	}
 	select {
 	case s.requests <- request:
 		return nil
 	case <-s.ctx.Done():
-		return failure.NotFound("The stream has ended.")
+		return failure.NotFound("The stream has been closed.")
 	case <-c.Done():
 		return c.Err()
 	}

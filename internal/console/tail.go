@@ -25,8 +25,8 @@ const (
 	maxPendingBytes = 4 << 20
 )
 
-// tail follows a topic. It polls with a sampler.Fetcher, which bounds the memory for decoded
-// records. Only its own goroutine uses it.
+// tail streams the new records of a topic. It polls with a sampler.Fetcher, which bounds the memory for decoded
+// records. A tail is used only by its own goroutine.
 type tail struct {
 	c      *call
 	k      *cluster
@@ -39,13 +39,13 @@ type tail struct {
 	query  *queryPlan
 
 	pending []view.Message
-	charged int64 // messageBytes of the messages that have not been sent
+	charged int64 // total messageBytes of the unsent records
 	status  view.TailStatus
 	before  view.Int64 // status.Seen one second ago
-	problem string     // the error that was sent last, if no message has come since
+	problem string     // last error sent; cleared when a record arrives
 }
 
-// tailOutput receives the events of a tail. It is a connection of its own or a push channel.
+// tailOutput receives the events of a tail. It is either a dedicated connection or a shared push channel.
 type tailOutput interface {
 	begin() error
 	send(view.TailEvent) error
@@ -57,7 +57,7 @@ func (c *call) tailMessages(q view.TailQuery, out *eventWriter) error {
 	return c.follow(q, ownTail{out})
 }
 
-// ownTail is the output of a tail with a connection of its own.
+// ownTail is the output of a tail that has a dedicated connection.
 type ownTail struct{ *eventWriter }
 
 func (o ownTail) send(e view.TailEvent) error {
@@ -68,7 +68,7 @@ func (o ownTail) send(e view.TailEvent) error {
 	return o.event("", b)
 }
 
-// follow runs a tail. It only returns an error if the tail could not be started.
+// follow runs a tail. It returns an error only if the tail could not be started.
 func (c *call) follow(q view.TailQuery, out tailOutput) error {
 	p, err := c.planQuery(view.MessageQuery{
 		Position: view.PositionNewest, Partitions: q.Partitions, Filter: q.Filter, Search: q.Search, Isolation: q.Isolation, Fields: q.Fields,
@@ -108,14 +108,14 @@ func (c *call) follow(q view.TailQuery, out tailOutput) error {
 // burstSeconds is the size of a burst, as a multiple of the limit per second.
 const burstSeconds = 10
 
-// newTailLimiter limits how many messages are sent to the client per second, and allows a burst
-// after a pause.
+// newTailLimiter returns a limiter for the records sent to the client per second. It allows a burst after an idle
+// period.
 func newTailLimiter(perSecond int, now func() time.Time) *ratelimit.Limiter {
 	burst := min(perSecond*burstSeconds, maxTailRate)
 	return ratelimit.New(now, float64(perSecond), time.Duration(burst)*time.Second/time.Duration(perSecond))
 }
 
-// sendRecent sends some existing messages.
+// sendRecent sends up to n of the most recent existing records.
 func (t *tail) sendRecent(p *queryPlan, n int) error {
 	if n <= 0 {
 		return nil
@@ -142,7 +142,7 @@ func (t *tail) sendRecent(p *queryPlan, n int) error {
 	return t.out.send(view.TailEvent{Messages: newest})
 }
 
-// follow receives new messages and sends them at its own pace.
+// follow polls for new records and sends them in periodic batches until the stream ends.
 func (t *tail) follow(st *stream) error {
 	poll := time.NewTimer(0)
 	defer poll.Stop()
@@ -182,10 +182,10 @@ func (t *tail) follow(st *stream) error {
 	}
 }
 
-// afterError is the pause after a failed fetch.
+// afterError is the backoff after a failed fetch.
 const afterError = time.Second
 
-// poll fetches new records and returns the pause before the next poll.
+// poll fetches new records and returns the delay before the next poll.
 func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	if t.status.Paused {
 		return pushEvery, nil
@@ -208,7 +208,7 @@ func (t *tail) poll(ctx context.Context) (time.Duration, error) {
 	return afterError, nil
 }
 
-// fetch reads all partitions once, and returns the error of one that has failed.
+// fetch reads every partition once. If any partitions fail, it returns one of their errors.
 func (t *tail) fetch(ctx context.Context) error {
 	k, _, topic, err := t.c.findTopic() // the user's permissions may have changed
 	if err != nil {
@@ -273,7 +273,7 @@ func (t *tail) addRecovered(ctx context.Context, topic *sampler.Topic) {
 	}
 }
 
-// add filters new messages. If there is no room, they replace the oldest.
+// add filters new records and appends the matches to pending. If pending is full, the oldest records are dropped.
 func (t *tail) add(records []*kgo.Record) {
 	most := max(1, t.limit.Available())
 	for _, r := range records {
@@ -304,10 +304,10 @@ func (t *tail) add(records []*kgo.Record) {
 	}
 }
 
-// pendingFactor accounts for the JSON form of pending messages.
+// pendingFactor accounts for the JSON encoding of pending records.
 const pendingFactor = 3
 
-// reserve reserves the memory for a message until dropPending, or returns false.
+// reserve reserves memory for a record until dropPending is called. It returns false if the budget is exhausted.
 func (t *tail) reserve(m *view.Message) bool {
 	n := messageBytes(m)
 	if t.charged+n > maxPendingBytes || t.c.memory.add(pendingFactor*n) != nil {
@@ -333,7 +333,7 @@ func (t *tail) flush() error {
 	return t.out.send(view.TailEvent{Messages: batch})
 }
 
-// control pauses or continues the tail.
+// control pauses or resumes the tail.
 func (t *tail) control(request any) {
 	in, ok := request.(view.TailControl)
 	if !ok {
@@ -345,7 +345,7 @@ func (t *tail) control(request any) {
 	t.status.Paused = in.Paused
 }
 
-// skip continues with the latest messages and drops those that were not shown.
+// skip drops the pending records and resumes at the end of the log.
 func (t *tail) skip() {
 	t.dropPending()
 	t.seekToEnd(slices.Collect(maps.Keys(t.next))...)
@@ -372,9 +372,9 @@ func (c *call) controlTail(in view.TailControl) (view.Done, error) {
 	if err := c.sendToStream(in); err != nil {
 		return view.Done{}, err
 	}
-	word := "goes on"
+	word := "was resumed"
 	if in.Paused {
-		word = "is paused"
+		word = "was paused"
 	}
 	return view.Done{Message: "The tail " + word + "."}, nil
 }

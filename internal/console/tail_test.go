@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// Tails share a stream with a browser's subscriptions. A burst after a pause is shown
-// completely.
+// TestTailsInAStream verifies that tails share a stream with subscriptions and that a burst after a pause is delivered
+// in full.
 func TestTailsInAStream(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 3)
@@ -67,8 +67,8 @@ func TestTailsInAStream(t *testing.T) {
 	w.refused("POST", "/api/v1/stream/"+id, view.Subscribe{Follow: []view.Follow{{}}}, 400, "INVALID_REQUEST")
 }
 
-// TestTailWithoutARight: somebody who may no longer read the topic is told so once, and the broker is
-// not asked again without a pause.
+// TestTailWithoutARight verifies that a user who loses READ on the topic gets one error and that the tail backs off
+// between retries.
 func TestTailWithoutARight(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)
@@ -126,7 +126,7 @@ func TestAllowance(t *testing.T) {
 	}
 }
 
-// A client that cannot use a shared stream polls and gets the same messages.
+// TestLook verifies that a client that polls instead of using a shared stream gets the same data.
 func TestLook(t *testing.T) {
 	w := newWorld(t)
 	w.topic("t", 1)

@@ -16,8 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// The configs that throttle replication (KIP-73): the rate of a broker, and to which replicas it
-// applies.
+// The replication throttle configs (KIP-73): the rate per broker and the throttled replicas per topic.
 const (
 	leaderRate       = "leader.replication.throttled.rate"
 	followerRate     = "follower.replication.throttled.rate"
@@ -28,11 +27,11 @@ const (
 func (t *routeTable) throttles() {
 	t.tag = "brokers"
 	const c = "/clusters/{cluster}/throttle"
-	t.get(c, "getThrottle", "The limit for moves of replicas.", noInput((*call).throttle))
-	t.post(c, "changeThrottle", "Change or remove the limit for moves of replicas.", change((*call).changeThrottle))
+	t.get(c, "getThrottle", "Get the reassignment throttle.", noInput((*call).throttle))
+	t.post(c, "changeThrottle", "Change or remove the reassignment throttle.", change((*call).changeThrottle))
 }
 
-// throttle returns the limit that is set on brokers.
+// throttle returns the lowest replication throttle set on any broker, and the brokers that have a throttle.
 func (c *call) throttle() (view.Throttle, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -74,8 +73,7 @@ func (c *call) throttle() (view.Throttle, error) {
 	return v, nil
 }
 
-// setThrottle limits the traffic of moves that are about to begin, as kafka-reassign-partitions
-// --throttle does.
+// setThrottle throttles the reassignments that are about to start, as kafka-reassign-partitions --throttle does.
 func (k *cluster) setThrottle(ctx context.Context, m *sampler.Metadata, in view.Reassign) error {
 	from, to := map[string][]string{}, map[string][]string{}
 	brokers := map[int32]bool{}
@@ -112,8 +110,8 @@ func (k *cluster) setRates(ctx context.Context, brokers []int32, bytesPerSecond 
 	return nil
 }
 
-// changeThrottle changes the limit on the brokers that have one, or removes it there and from all
-// topics.
+// changeThrottle changes the rate on the brokers that have a throttle. A rate of 0 removes the throttle from those
+// brokers and from all topics.
 func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -124,9 +122,9 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 	case err != nil:
 		return view.Done{}, err
 	case in.BytesPerSecond < 0:
-		return view.Done{}, failure.Invalid("bytesPerSecond", "At least 1, or 0 for no limit.")
+		return view.Done{}, failure.Invalid("bytesPerSecond", "The throttle must not be negative. Use 0 to remove it.")
 	case len(now.Brokers) == 0 && in.BytesPerSecond > 0:
-		return view.Done{}, failure.Invalid("", "No broker has a limit: it is set with a move.")
+		return view.Done{}, failure.Invalid("", "No broker has a throttle. Set one when starting a reassignment.")
 	}
 	names := make([]string, len(now.Brokers))
 	for i, id := range now.Brokers {
@@ -134,7 +132,7 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 	}
 	if in.BytesPerSecond > 0 {
 		limit := text(in.BytesPerSecond)
-		done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Moves copy at most %s bytes a second.", limit)}
+		done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("Reassignment throttle set to %s bytes per second.", limit)}
 		done.Command = k.forEachBroker(names, view.ConfigChange{Set: map[string]string{leaderRate: limit, followerRate: limit}})
 		if !c.dryRun {
 			if err := k.setRates(c, now.Brokers, int64(in.BytesPerSecond)); err != nil {
@@ -144,7 +142,8 @@ func (c *call) changeThrottle(in view.NewThrottle) (view.Done, error) {
 		}
 		return done, nil
 	}
-	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The limit for moves was removed from %s.", wording.Count(len(names), "broker"))}
+	done := view.Done{DryRun: c.dryRun, Message: fmt.Sprintf("The reassignment throttle was removed from "+
+		"%s.", wording.Count(len(names), "broker"))}
 	unset := view.ConfigChange{Unset: []string{leaderRate, followerRate}}
 	done.Command = k.forEachBroker(names, unset)
 	if c.dryRun {

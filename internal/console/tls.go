@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// CertificateFile returns the settings for a file with a key and its certificate in the PEM
-// format. A new certificate in the file is used at once.
+// CertificateFile loads a PEM file that contains a key and its certificate, and returns a function that provides the
+// current TLS configuration. The file is reloaded whenever it changes.
 func CertificateFile(path string) (func() *tls.Config, error) {
 	c := &certificateFile{path: path}
 	return c.current, c.load()
@@ -23,7 +23,7 @@ type certificateFile struct {
 }
 
 func (c *certificateFile) current() *tls.Config {
-	_ = c.load() // the old certificate stays if there is no new one
+	_ = c.load() // on error, keep the previous certificate
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.settings

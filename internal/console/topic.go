@@ -57,7 +57,7 @@ func (c *call) addMoves(k *cluster, t *sampler.Topic, v *view.Topic) {
 	defer cancel()
 	moves, err := k.listReassignments(ctx, t.Name)
 	if err != nil {
-		return // the page is complete without them
+		return // the page is still useful without reassignment details
 	}
 	for _, m := range moves {
 		if m.Topic != t.Name || int(m.Partition) >= len(v.PartitionList) {
@@ -71,8 +71,8 @@ func (c *call) addMoves(k *cluster, t *sampler.Topic, v *view.Topic) {
 	}
 }
 
-// addTopicConfigs adds the configs for the page's header. The page does without them if the
-// user is not authorised.
+// addTopicConfigs adds the configs shown in the page header. They are omitted if the user is not authorized to describe
+// them.
 func (c *call) addTopicConfigs(k *cluster, v *view.Topic) {
 	row := []view.TopicRow{v.TopicRow}
 	k.addPolicies(c, row)
@@ -80,7 +80,7 @@ func (c *call) addTopicConfigs(k *cluster, v *view.Topic) {
 	v.MinISR = k.MinISR(c, v.Name)
 }
 
-// topicID formats an id like Kafka's tools, or returns "" if there is none.
+// topicID formats a topic ID as the Kafka tools do. It returns "" for the zero ID.
 func topicID(id [16]byte) string {
 	if id == [16]byte{} {
 		return ""
@@ -101,7 +101,7 @@ func partitionView(t *sampler.Topic, number int32, e *sampler.Ends, d *sampler.L
 	}
 	switch {
 	case p.Leader < 0:
-		v.Problem = "It has no leader: nothing can be read or written."
+		v.Problem = "The partition has no leader and is unavailable for reads and writes."
 	case ends.Err != nil:
 		f, _ := failure.Explain(ends.Err)
 		v.Problem = f.Message
@@ -134,7 +134,7 @@ func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
 		return view.Done{}, err
 	}
 	done := view.Done{Command: k.alterConfigsCommand(in, "--entity-type", "topics", "--entity-name", t.Name).String(), DryRun: c.dryRun,
-		Message: fmt.Sprintf("%s of %s can be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)}
+		Message: fmt.Sprintf("%s of %s will be changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)}
 	if !c.dryRun {
 		done.Message = fmt.Sprintf("%s of %s changed.", wording.Count(len(in.Set)+len(in.Unset), "config"), t.Name)
 		c.logChange(k, view.Event{Topic: t.Name, Sentence: done.Message})
@@ -143,7 +143,7 @@ func (c *call) changeTopicConfigs(in view.ConfigChange) (view.Done, error) {
 	return done, nil
 }
 
-// addPartitions adds partitions. Afterwards keys are assigned to other partitions.
+// addPartitions increases a topic's partition count, which changes the mapping of keys to partitions.
 func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -151,7 +151,8 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 	}
 	if in.Total <= len(t.Partitions) {
 		return view.Done{}, failure.Invalid("total",
-			fmt.Sprintf("%s has %s already; the number can only grow.", t.Name, wording.Count(len(t.Partitions), "partition")))
+			fmt.Sprintf("Topic %s already has %s. The partition count can only be "+
+				"increased.", t.Name, wording.Count(len(t.Partitions), "partition")))
 	}
 	update := k.Admin.UpdatePartitions
 	if c.dryRun {
@@ -165,10 +166,10 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 		return view.Done{}, withWords(r.Err, r.ErrMessage)
 	}
 	done := view.Done{Command: k.command("kafka-topics", "--alter", "--topic", t.Name, "--partitions", strconv.Itoa(in.Total)).String(),
-		DryRun: c.dryRun, Message: fmt.Sprintf("%s can have %s.", t.Name, wording.Count(in.Total, "partition")),
-		Warnings: []string{"Records with a key go to other partitions from then on; those that are there stay where they are."}}
+		DryRun: c.dryRun, Message: fmt.Sprintf("Topic %s will have %s.", t.Name, wording.Count(in.Total, "partition")),
+		Warnings: []string{"Keys may map to different partitions after this change. Existing records are not moved."}}
 	if !c.dryRun {
-		done.Message = fmt.Sprintf("%s has %s now.", t.Name, wording.Count(in.Total, "partition"))
+		done.Message = fmt.Sprintf("Topic %s now has %s.", t.Name, wording.Count(in.Total, "partition"))
 		c.logObservedChange(k, history.PartitionsAdded, done.Message, t.Name)
 		k.AwaitRefresh(c, k.Meta)
 		k.AwaitRefresh(c, k.Ends)
@@ -176,8 +177,7 @@ func (c *call) addPartitions(in view.AddPartitions) (view.Done, error) {
 	return done, nil
 }
 
-// electLeaders triggers an election of the preferred replicas or, with unclean, of any
-// available one.
+// electLeaders triggers a preferred leader election, or an unclean election if in.Unclean is set.
 func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -191,7 +191,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	result := view.Elected{Done: view.Done{DryRun: c.dryRun}}
 	if in.Unclean {
 		how, word = kadm.ElectLiveReplica, "unclean"
-		result.Warnings = append(result.Warnings, "Records that only the lost replicas had are gone for good.")
+		result.Warnings = append(result.Warnings, "Records that exist only on the offline replicas will be permanently lost.")
 	}
 	line := k.command("kafka-leader-election", "--election-type", word, "--topic", t.Name)
 	if len(partitions) == 1 {
@@ -199,7 +199,7 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 	}
 	result.Command = line.String()
 	if c.dryRun {
-		result.Message = fmt.Sprintf("A leader of %s would be elected.", wording.Count(len(partitions), "partition"))
+		result.Message = fmt.Sprintf("A leader election will be triggered for %s.", wording.Count(len(partitions), "partition"))
 		return result, nil
 	}
 	set := kadm.TopicsSet{}
@@ -221,13 +221,13 @@ func (c *call) electLeaders(in view.Election) (view.Elected, error) {
 		}
 		result.Partitions = append(result.Partitions, row)
 	}
-	result.Message = fmt.Sprintf("Leaders of %s elected; %d had the right one.", wording.Count(moved, "partition"), asItWas)
+	result.Message = fmt.Sprintf("Elected new leaders for %s; %d needed no election.", wording.Count(moved, "partition"), asItWas)
 	c.logChange(k, view.Event{Topic: t.Name, Sentence: result.Message})
 	k.AwaitRefresh(c, k.Meta)
 	return result, nil
 }
 
-// topicProducers returns the producers that the leaders remember.
+// topicProducers returns the active producers reported by the partition leaders.
 func (c *call) topicProducers() (view.ProducerList, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {

@@ -26,17 +26,17 @@ var topicName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile
 
 const maxTopicName = 249
 
-// checkTopicName returns an error for an invalid name before a broker does.
+// checkTopicName validates a topic name locally, before any request is sent to a broker.
 func checkTopicName(name string) error {
 	switch {
 	case name == "":
-		return failure.Invalid("name", "A topic needs a name.")
+		return failure.Invalid("name", "Topic name is required.")
 	case name == "." || name == "..":
-		return failure.Invalid("name", "A topic cannot be called . or ..")
+		return failure.Invalid("name", "The topic name cannot be \".\" or \"..\".")
 	case len(name) > maxTopicName:
-		return failure.Invalid("name", fmt.Sprintf("The name has %d letters; %d are allowed.", len(name), maxTopicName))
+		return failure.Invalid("name", fmt.Sprintf("The name is %d characters long; the maximum is %d.", len(name), maxTopicName))
 	case !topicName().MatchString(name):
-		return failure.Invalid("name", "Allowed are letters, digits, dot, underscore and hyphen.")
+		return failure.Invalid("name", "The name may contain only letters, digits, periods, underscores and hyphens.")
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (c *call) createTopic(in view.NewTopic) (view.Done, error) {
 	}
 	done := view.Done{Command: line.addMap("--config", in.Configs).String(), DryRun: c.dryRun, Warnings: topicWarnings(in)}
 	if c.dryRun {
-		done.Message = fmt.Sprintf("Topic %s can be created.", in.Name)
+		done.Message = fmt.Sprintf("Topic %s will be created.", in.Name)
 		return done, nil
 	}
 	done.Message = fmt.Sprintf("Topic %s was created.", in.Name)
@@ -89,14 +89,15 @@ func checkNewTopic(in view.NewTopic) error {
 	const mostPartitions = 100_000
 	switch {
 	case in.Partitions < -1 || in.Partitions > mostPartitions:
-		return failure.Invalid("partitions", fmt.Sprintf("From 1 to %d partitions, or -1 for the broker's default.", mostPartitions))
+		return failure.Invalid("partitions", fmt.Sprintf("The partition count must be between 1 and %d, or -1 for the broker "+
+			"default.", mostPartitions))
 	case in.ReplicationFactor < -1:
-		return failure.Invalid("replicationFactor", "At least 1 replica, or -1 for the broker's default.")
+		return failure.Invalid("replicationFactor", "The replication factor must be at least 1, or -1 for the broker default.")
 	}
 	for _, name := range slices.Sorted(maps.Keys(in.Configs)) {
 		d, ok := config.Topic(name)
 		if !ok {
-			continue // left to the broker
+			continue // the broker validates unknown configs
 		}
 		if _, err := d.Parse(in.Configs[name]); err != nil {
 			return failure.Invalid("configs."+name, err.Error())
@@ -109,10 +110,10 @@ func checkNewTopic(in view.NewTopic) error {
 func topicWarnings(in view.NewTopic) []string {
 	var all []string
 	if strings.Contains(in.Name, ".") || strings.Contains(in.Name, "_") {
-		all = append(all, "Metrics write . and _ alike: best use only one of them in names of topics.")
+		all = append(all, "Periods and underscores can collide in metric names. Use one or the other in topic names, but not both.")
 	}
 	if isr, err := strconv.Atoi(in.Configs["min.insync.replicas"]); err == nil && in.ReplicationFactor > 0 && isr > int(in.ReplicationFactor) {
-		all = append(all, fmt.Sprintf("min.insync.replicas is %d with a replication factor of %d: nothing could be written with acks=all.",
+		all = append(all, fmt.Sprintf("min.insync.replicas is %d but the replication factor is %d, so writes with acks=all would fail.",
 			isr, in.ReplicationFactor))
 	}
 	return all
@@ -133,14 +134,13 @@ func (k *cluster) sendCreate(ctx context.Context, in view.NewTopic, validate boo
 		return kmsg.CreateTopicsResponseTopic{}, err
 	}
 	if len(resp.Topics) != 1 {
-		return kmsg.CreateTopicsResponseTopic{}, fmt.Errorf("CreateTopics answered for %d topics, not one", len(resp.Topics))
+		return kmsg.CreateTopicsResponseTopic{}, fmt.Errorf("CreateTopics returned %d topics, expected 1", len(resp.Topics))
 	}
 	r := resp.Topics[0]
 	return r, withConfigField(failure.OfBroker(r.ErrorCode, r.ErrorMessage), view.ConfigChange{Set: in.Configs})
 }
 
-// topicDefaults lets the controller validate a topic that is never created, and returns the
-// defaults from its response.
+// topicDefaults sends a validate-only CreateTopics request and returns the defaults from the response.
 func (c *call) topicDefaults() (view.TopicDefaults, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -167,7 +167,7 @@ func (c *call) topicDefaults() (view.TopicDefaults, error) {
 		if value, ok := inForce[def.Name]; ok {
 			doc.Default = value
 		} else if len(inForce) > 0 {
-			continue // this cluster does not know the config
+			continue // this cluster does not support the config
 		}
 		d.Configs = append(d.Configs, doc)
 	}
@@ -207,7 +207,8 @@ func (c *call) cloneTopic(in view.CloneTopic) (view.Done, error) {
 	})
 }
 
-// awaitTopic waits until the metadata contains a topic.
+// awaitTopic waits until a new topic appears in the metadata with all its partitions online, for a bounded number of
+// refreshes.
 func (k *cluster) awaitTopic(ctx context.Context, name string) {
 	const rounds = 20
 	for range rounds {

@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// findTopic returns the cluster and the topic in the path.
+// findTopic looks up the cluster and the topic named in the request path.
 func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -26,7 +26,7 @@ func (c *call) findTopic() (*cluster, *sampler.Metadata, *sampler.Topic, error) 
 	}
 	t, err := m.Topic(c.pathValue("topic"))
 	if err != nil {
-		// It may be newer than the cached metadata.
+		// The topic may be newer than the cached metadata.
 		k.AwaitRefresh(c, k.Meta)
 		if m = k.Meta.Newest.Load(); m != nil {
 			t, err = m.Topic(c.pathValue("topic"))
@@ -43,10 +43,10 @@ func (c *call) deleteTopic() (view.Done, error) {
 	done := view.Done{Command: k.command("kafka-topics", "--delete", "--topic", topicPattern(t.Name)).String(), DryRun: c.dryRun,
 		Message: fmt.Sprintf("Topic %s was deleted.", t.Name)}
 	if t.IsInternal() {
-		done.Warnings = append(done.Warnings, "This is one of Kafka's own topics: committed offsets or transactions are in it.")
+		done.Warnings = append(done.Warnings, "This is an internal topic that stores committed offsets or transaction state.")
 	}
 	if c.dryRun {
-		done.Message = fmt.Sprintf("Topic %s with all its records would be deleted.", t.Name)
+		done.Message = fmt.Sprintf("Topic %s and all its records will be permanently deleted.", t.Name)
 		return done, nil
 	}
 	if err := c.removeTopic(k, t.Name); err != nil {
@@ -63,13 +63,12 @@ func (c *call) removeTopic(k *cluster, name string) error {
 	return problems[name]
 }
 
-// purgeTopic deletes all records.
+// purgeTopic deletes all records in a topic.
 func (c *call) purgeTopic() (view.DeletedRecords, error) {
 	return c.deleteRecords(view.DeleteRecords{All: true})
 }
 
-// bulkTopics performs an action on several topics, one after the other. An error does not stop
-// the rest.
+// bulkTopics applies an action to several topics in sequence, continuing after errors.
 func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -78,11 +77,11 @@ func (c *call) bulkTopics(in view.BulkTopics) (view.BulkResult, error) {
 	const maxTopics = 1000
 	switch {
 	case len(in.Topics) == 0:
-		return view.BulkResult{}, failure.Invalid("topics", "No topic is named.")
+		return view.BulkResult{}, failure.Invalid("topics", "Select at least one topic.")
 	case len(in.Topics) > maxTopics:
-		return view.BulkResult{}, failure.Invalid("topics", fmt.Sprintf("At most %d topics at once.", maxTopics))
+		return view.BulkResult{}, failure.Invalid("topics", fmt.Sprintf("At most %d topics can be selected.", maxTopics))
 	case !slices.Contains(in.Action.Values(), string(in.Action)):
-		return view.BulkResult{}, failure.Invalid("action", "The action is delete, purge or config.")
+		return view.BulkResult{}, failure.Invalid("action", "The action must be delete, purge or config.")
 	}
 	if in.Action == view.ActionDelete {
 		return c.deleteTopics(k, in.Topics)
@@ -127,7 +126,7 @@ func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (string, err
 	return done.Command, err
 }
 
-// deleteRecords advances the start of partitions.
+// deleteRecords advances the log start offsets of a topic's partitions.
 func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
@@ -162,10 +161,10 @@ func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error)
 		result.Partitions = append(result.Partitions, row)
 	}
 	if c.dryRun {
-		result.Message = fmt.Sprintf("%s would be deleted.", wording.Count(int(records), "record"))
+		result.Message = fmt.Sprintf("%s will be permanently deleted.", wording.Count(int(records), "record"))
 		return result, nil
 	}
-	result.Message = fmt.Sprintf("%s of %s deleted.", wording.Count(int(records), "record"), t.Name)
+	result.Message = fmt.Sprintf("%s deleted from %s.", wording.Count(int(records), "record"), t.Name)
 	c.logChange(k, view.Event{Topic: t.Name, Sentence: result.Message})
 	k.RefreshStarts()
 	k.AwaitRefresh(c, k.Ends)

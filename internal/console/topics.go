@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// listTopics responds from the cached data. Only the cleanup policies of a page may have to be
-// requested.
+// listTopics returns a page of topics from cached data. Only the cleanup policies of the listed topics may require a
+// request to the cluster.
 func (c *call) listTopics(q view.TopicQuery) (view.TopicPage, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -66,10 +66,10 @@ func containsAll(text string, words []string) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) })
 }
 
-// readers returns the groups with committed offsets in a topic.
+// readers lists the groups that have committed offsets in a topic.
 type readers struct {
 	names []string
-	lag   int64 // the largest
+	lag   int64 // largest lag of any of the groups
 }
 
 func readersByTopic(g *sampler.Groups, e *sampler.Ends) map[string]*readers {
@@ -143,7 +143,7 @@ func sortTopics(rows []view.TopicRow, by view.TopicSort, desc bool) {
 		if desc {
 			slices.Reverse(rows)
 		}
-		return // they come by name
+		return // the rows are already sorted by name
 	}
 	slices.SortStableFunc(rows, func(a, b view.TopicRow) int {
 		if desc {
@@ -175,7 +175,7 @@ func (c *call) exportTopics(q view.TopicQuery) error {
 	return ignoreDisconnect(w.Error())
 }
 
-// newCSV starts a response with a table as a file.
+// newCSV starts a response that the browser saves as a CSV file.
 func (c *call) newCSV(name string) *csv.Writer {
 	h := c.w.Header()
 	h.Set("Content-Type", "text/csv; charset=utf-8")
@@ -183,7 +183,7 @@ func (c *call) newCSV(name string) *csv.Writer {
 	return csv.NewWriter(c.w)
 }
 
-// addPolicies adds the cleanup policies.
+// addPolicies sets the cleanup policy of each row.
 func (k *cluster) addPolicies(ctx context.Context, rows []view.TopicRow) {
 	names := make([]string, len(rows))
 	for i, r := range rows {

@@ -15,8 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// deleteTopics deletes several topics with one request. One that cannot be deleted does not stop
-// the rest.
+// deleteTopics deletes several topics with one request. A failure for one topic does not affect the others.
 func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error) {
 	m, err := k.Metadata(c)
 	if err != nil {
@@ -54,7 +53,8 @@ func (c *call) deleteTopics(k *cluster, topics []string) (view.BulkResult, error
 	}
 	if internal > 0 && c.dryRun {
 		result.Warnings = append(result.Warnings,
-			fmt.Sprintf("Among them: %s of Kafka's own. Committed offsets or transactions are in them.", wording.Count(internal, "topic")))
+			fmt.Sprintf("The selection includes %s used internally for committed offsets or transaction "+
+				"state.", wording.Count(internal, "topic")))
 	}
 	for _, name := range names {
 		item := view.ItemResult{Name: name, OK: problems[name] == nil}
@@ -72,7 +72,7 @@ func topicPattern(names ...string) string {
 	return strings.ReplaceAll(strings.Join(names, ","), ".", `\.`)
 }
 
-// removeTopics deletes topics, waits until they are gone and adds what failed to problems.
+// removeTopics deletes topics, waits for them to disappear from the metadata, and records the failures in problems.
 func (c *call) removeTopics(k *cluster, names []string, problems map[string]error) error {
 	req := kmsg.NewPtrDeleteTopicsRequest()
 	req.TimeoutMillis = 10_000
@@ -106,7 +106,7 @@ func (c *call) removeTopics(k *cluster, names []string, problems map[string]erro
 	return nil
 }
 
-// awaitTopicsGone waits until the metadata no longer contains topics.
+// awaitTopicsGone waits until the named topics disappear from the metadata, for a bounded number of refreshes.
 func (k *cluster) awaitTopicsGone(ctx context.Context, names []string) {
 	const rounds = 20
 	for range rounds {

@@ -91,7 +91,7 @@ func TestDeleteRecords(t *testing.T) {
 	}
 	dry := get[view.DeletedRecords](w, "POST", "topics/t/delete-records?dryRun=true",
 		view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
-	if !strings.Contains(dry.Message, "5 records would") || !strings.Contains(dry.Command, `"offset":5`) || starts() != "[0 0]" {
+	if !strings.Contains(dry.Message, "5 records will") || !strings.Contains(dry.Command, `"offset":5`) || starts() != "[0 0]" {
 		t.Errorf("dry run %+v", dry)
 	}
 	get[view.DeletedRecords](w, "POST", "topics/t/delete-records", view.DeleteRecords{Offsets: []view.BeforeOffset{{Partition: 1, Offset: 5}}})
@@ -114,7 +114,7 @@ func TestDeleteRecords(t *testing.T) {
 	}
 }
 
-// many is a cluster with many topics, as the pollers would know it.
+// many returns a cluster whose cached metadata contains n topics.
 func many(n int) (*cluster, *sampler.Metadata) {
 	m := &sampler.Metadata{Topics: map[string]*sampler.Topic{}, Brokers: []sampler.Broker{{ID: 1, Online: true}}}
 	e := &sampler.Ends{Topics: map[string][]sampler.PartitionEnds{}}
@@ -156,7 +156,7 @@ func TestTopicRows(t *testing.T) {
 	}
 }
 
-// Responding with a page of 10,000 topics takes much less than a tenth of a second.
+// TestTenThousandTopicsAreFast verifies the response time of the topic list in a cluster with 10,000 topics.
 func TestTenThousandTopicsAreFast(t *testing.T) {
 	if os.Getenv("BROLGA_TEST_FULL") != "1" {
 		t.Skip("measures elapsed time; runs with BROLGA_TEST_FULL=1")

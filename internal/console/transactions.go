@@ -15,7 +15,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// latestTransactions returns the open transactions, or an error if they are not known.
+// latestTransactions returns the latest snapshot of open transactions, or an error if none is available.
 func (c *call) latestTransactions(k *cluster) (*sampler.Transactions, error) {
 	if t := k.LatestTransactions(c); t != nil {
 		return t, nil
@@ -80,7 +80,7 @@ func findTxns(all []*sampler.Transaction, q view.TransactionQuery) []*sampler.Tr
 	return found
 }
 
-// sortTxns sorts by a column, those without an open transaction last.
+// sortTxns sorts rows by a column. When sorting by age, producers without an open transaction come last.
 func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 	column := func(a, b *sampler.Transaction) int {
 		switch by {
@@ -112,8 +112,8 @@ func sortTxns(rows []*sampler.Transaction, by view.TransactionSort, desc bool) {
 	})
 }
 
-// transactionView returns a transaction with at most maxPartitions of its partitions, or only
-// those of a topic.
+// transactionView converts a transaction for the API, listing at most maxPartitions partitions. If topic is not empty,
+// only its partitions are listed.
 func transactionView(
 	s *sampler.Transaction, t *sampler.Transactions, topic string, maxPartitions int,
 	blocking map[sampler.TopicPartition]sampler.BlockingTransaction, waitCtx map[sampler.TopicPartition][]string,
@@ -143,17 +143,16 @@ func transactionView(
 	return v
 }
 
-// producerID parses the producer id in the path.
+// producerID parses the producer ID in the request path.
 func (c *call) producerID() (int64, error) {
 	id, err := strconv.ParseInt(c.pathValue("producer"), 10, 64)
 	if err != nil || id < 0 {
-		return 0, failure.NotFound("There is no such producer id.")
+		return 0, failure.NotFound("Producer ID not found.")
 	}
 	return id, nil
 }
 
-// transaction returns a transaction with all details. If none is open, it is the producer's
-// last one.
+// transaction returns the details of a producer's open transaction, or of its last transaction if none is open.
 func (c *call) transaction() (view.Transaction, error) {
 	k, err := c.findCluster()
 	if err != nil {
@@ -178,7 +177,7 @@ func (c *call) transaction() (view.Transaction, error) {
 	return transactionView(s, t, "", maxPartitions, blocking, c.waitingGroups(k, blocking)), nil
 }
 
-// waitingGroups returns the groups that wait for open transactions.
+// waitingGroups returns, for each partition, the groups that are blocked by an open transaction.
 func (c *call) waitingGroups(
 	k *cluster, blocking map[sampler.TopicPartition]sampler.BlockingTransaction,
 ) map[sampler.TopicPartition][]string {

@@ -44,7 +44,7 @@ func TestOpenTransactions(t *testing.T) {
 	w.topic("t", 3)
 	w.topic("other", 1)
 	w.fill("t", 3, 30, func(int) string { return "x" })
-	w.consume("Pizza", "t", 30) // its member stays
+	w.consume("Pizza", "t", 30) // the consumer remains a member of the group
 	if page := get[view.TransactionPage](w, "GET", "transactions", nil); page.Total != 0 || len(page.Transactions) != 0 {
 		t.Errorf("before there was one: %+v", page)
 	}
@@ -84,7 +84,7 @@ func TestOpenTransactions(t *testing.T) {
 		return why.Producer != nil
 	})
 	if *why.Producer != shop.ProducerID ||
-		!strings.Contains(why.Sentence, "Held up by the transaction shop of producer "+text(shop.ProducerID)+" for 3 minutes, in t-0, t-2.") {
+		!strings.Contains(why.Sentence, "Held up by transaction shop of producer "+text(shop.ProducerID)+" for 3 minutes, in t-0, t-2.") {
 		t.Errorf("why %+v", why)
 	}
 
@@ -116,8 +116,8 @@ func TestOpenTransactions(t *testing.T) {
 	w.refused("GET", "transactions/77777777", nil, 404, "TRANSACTIONAL_ID_NOT_FOUND")
 }
 
-// A committed offset is before the marker of the last transaction, and therefore before the
-// last stable offset. A group that still has records to read is not waiting for a transaction.
+// TestWaitingBehindMarkers verifies that a group counts as blocked when only transaction markers lie between its
+// committed offset and the last stable offset, but not while it still has records to read.
 func TestWaitingBehindMarkers(t *testing.T) {
 	clock := &shifted{}
 	w := newWorld(t, clock.use)
@@ -143,8 +143,8 @@ func TestWaitingBehindMarkers(t *testing.T) {
 	}
 }
 
-// A transaction that no coordinator knows is aborted directly in its partitions, but only
-// after it is certain that no coordinator is going to end it.
+// TestHangingTransaction verifies that a transaction unknown to any coordinator is aborted directly in its partitions,
+// but only once no coordinator can still complete it.
 func TestHangingTransaction(t *testing.T) {
 	clock := &shifted{}
 	w := newWorld(t, clock.use)

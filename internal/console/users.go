@@ -12,12 +12,11 @@ import (
 	"golang.org/x/crypto/bcrypt"
 )
 
-// users are the users in a file with one name:bcrypt-hash per line, followed by :read-only for
-// those who may not change anything. Changes of the file apply from the next login on.
+// users holds the contents of the users file. Each line has the form name:bcrypt-hash, with an optional :read-only
+// suffix. Changes to the file take effect without a restart.
 type users struct {
 	path string
-	// checking limits how many passwords are hashed at the same time, because each keeps a CPU
-	// busy for a while.
+	// checking limits the number of concurrent password checks, because bcrypt is CPU-intensive.
 	checking chan struct{}
 
 	mu      sync.Mutex
@@ -30,7 +29,7 @@ type user struct {
 	readOnly bool
 }
 
-// maxUsersBytes is the maximum size of the file.
+// maxUsersBytes is the maximum size of the users file.
 const maxUsersBytes = 1 << 20
 
 // unknownUserHash is the hash of a random password. It is checked for unknown users, so that the
@@ -51,7 +50,7 @@ func (u *users) required() bool { return u.path != "" }
 func (u *users) load() error {
 	info, err := os.Stat(u.path)
 	if err != nil {
-		return fmt.Errorf("the console's users: %w", err)
+		return fmt.Errorf("failed to read the console users file: %w", err)
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -59,15 +58,15 @@ func (u *users) load() error {
 		return nil
 	}
 	if info.Size() > maxUsersBytes {
-		return fmt.Errorf("the console's users: %s is larger than %d bytes", u.path, maxUsersBytes)
+		return fmt.Errorf("console users file %s is larger than %d bytes", u.path, maxUsersBytes)
 	}
 	b, err := os.ReadFile(u.path)
 	if err != nil {
-		return fmt.Errorf("the console's users: %w", err)
+		return fmt.Errorf("failed to read the console users file: %w", err)
 	}
 	byName, err := parseUsers(b)
 	if err != nil {
-		return fmt.Errorf("the console's users: %s: %w", u.path, err)
+		return fmt.Errorf("invalid console users file %s: %w", u.path, err)
 	}
 	u.byName, u.changed = byName, info.ModTime()
 	return nil
@@ -84,15 +83,15 @@ func parseUsers(b []byte) (map[string]user, error) {
 		fields := strings.Split(line, ":")
 		switch {
 		case len(fields) < 2 || len(fields) > 3 || fields[0] == "":
-			return nil, fmt.Errorf("line %d is not name:hash or name:hash:read-only", n)
+			return nil, fmt.Errorf("line %d: expected name:hash or name:hash:read-only", n)
 		case len(fields) == 3 && fields[2] != "read-only":
-			return nil, fmt.Errorf("line %d ends in something other than read-only", n)
+			return nil, fmt.Errorf("line %d: the third field must be read-only", n)
 		}
 		if _, err := bcrypt.Cost([]byte(fields[1])); err != nil {
-			return nil, fmt.Errorf("line %d has no bcrypt hash (brolga console hash-password makes one)", n)
+			return nil, fmt.Errorf("line %d: invalid bcrypt hash (generate one with brolga console hash-password)", n)
 		}
 		if _, twice := byName[fields[0]]; twice {
-			return nil, fmt.Errorf("line %d names a user for the second time", n)
+			return nil, fmt.Errorf("line %d: duplicate user", n)
 		}
 		byName[fields[0]] = user{[]byte(fields[1]), len(fields) == 3}
 	}
@@ -117,8 +116,7 @@ func (u *users) checkPassword(name, password string) (user, bool, error) {
 	return found, known && err == nil, nil
 }
 
-// find reports whether a user still exists. If the file becomes unreadable, nobody else can
-// log in, but sessions stay valid.
+// find looks up a user by name. If the file becomes unreadable, new logins fail but existing sessions remain valid.
 func (u *users) find(name string) (user, bool) {
 	_ = u.load() // reported at the next login
 	u.mu.Lock()
@@ -127,7 +125,7 @@ func (u *users) find(name string) (user, bool) {
 	return found, ok
 }
 
-// HashPassword returns the hash for a line of the file.
+// HashPassword returns the bcrypt hash of a password, for use in the users file.
 func HashPassword(password []byte) (string, error) {
 	b, err := bcrypt.GenerateFromPassword(password, bcrypt.DefaultCost)
 	return string(b), err

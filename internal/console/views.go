@@ -17,35 +17,35 @@ import (
 // client address, because ACLs can depend on the address.
 type userViews struct {
 	s       *Server
-	ctx     context.Context // the views are closed when it ends
+	ctx     context.Context // the views are closed when it is canceled
 	id      string
 	options ClusterOptions
 	limit   int
 
 	mu  sync.Mutex
-	all []*userView // the most recently used is last
+	all []*userView // ordered from least to most recently used
 }
 
 // userView is a cluster as one principal sees it from one address.
 type userView struct {
 	from        netip.Addr
 	visitor     sampler.Visitor
-	permissions [sha256.Size]byte // when cluster was opened
+	permissions [sha256.Size]byte // hash of the principal's permissions when cluster was opened
 	cluster     *cluster
 	close       context.CancelFunc
 }
 
 const (
-	// maxUserAddresses and maxAnonymousAddresses limit the views of a principal. One more replaces
-	// the least recently used.
+	// maxUserAddresses and maxAnonymousAddresses limit the number of views per principal. Beyond the limit, the least
+	// recently used view is evicted.
 	maxUserAddresses      = 4
 	maxAnonymousAddresses = 32
 	// staleViewGrace is how long running requests can still use the connections of a replaced view.
 	staleViewGrace = 10 * time.Second
 )
 
-// at returns the cluster as it is seen from an address. If the principal's permissions have
-// changed, everything that was cached is discarded.
+// at returns the view of the cluster for a client address. If the principal's permissions have changed, the old view
+// and its cached data are discarded.
 func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	vs.mu.Lock()
 	defer vs.mu.Unlock()
@@ -81,7 +81,7 @@ func (vs *userViews) at(from netip.Addr) (*cluster, error) {
 	return k, nil
 }
 
-// visiting returns the options for the connections of a user at an address.
+// visiting returns the connection options for a user at a client address.
 func visiting(o ClusterOptions, from netip.Addr) (ClusterOptions, sampler.Visitor) {
 	var v sampler.Visitor = remoteVisitor{from}
 	if o.Visit != nil {
@@ -108,5 +108,6 @@ func (v remoteVisitor) Dial(ctx context.Context, network, address string) (net.C
 	return sampler.DialFrom(ctx, v.from, network, address)
 }
 
-// Permissions implements sampler.Visitor. The ACLs are unknown, so cached responses only expire.
+// Permissions implements sampler.Visitor. The ACLs of a remote cluster are unknown, so cached responses expire by age
+// only.
 func (remoteVisitor) Permissions() [sha256.Size]byte { return [sha256.Size]byte{} }

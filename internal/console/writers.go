@@ -41,8 +41,8 @@ func (l *lineWriter) write(event any) error {
 	return l.control.Flush()
 }
 
-// finish ends the response. An error before the first line becomes an ordinary failure, a
-// later one the last line.
+// finish ends the response. An error before the first line is returned as a regular error response; a later error is
+// written as the last line.
 func (l *lineWriter) finish(err error) error {
 	if err == nil || !l.begun || l.c.Err() != nil {
 		return err
@@ -62,7 +62,7 @@ func newEventWriter(c *call) *eventWriter {
 	return &eventWriter{c: c, control: http.NewResponseController(c.w)}
 }
 
-// begin sends the header, so that the client knows that it is connected.
+// begin sends the response headers and a comment, so that the client sees the connection as open.
 func (e *eventWriter) begin() error {
 	h := e.c.w.Header()
 	h.Set("Content-Type", "text/event-stream; charset=utf-8")
@@ -71,7 +71,7 @@ func (e *eventWriter) begin() error {
 	return e.write([]byte(": hello\n\n"))
 }
 
-// event sends an event. If id is empty, it has none.
+// event sends an event. The id field is omitted if id is empty.
 func (e *eventWriter) event(id string, data []byte) error {
 	b := make([]byte, 0, len(data)+len(id)+16)
 	if id != "" {
@@ -81,7 +81,7 @@ func (e *eventWriter) event(id string, data []byte) error {
 	return e.write(b)
 }
 
-// heartbeat prevents proxies from closing a stream without events.
+// heartbeat sends a comment to keep proxies from closing an idle stream.
 func (e *eventWriter) heartbeat() error { return e.write([]byte(": still here\n\n")) }
 
 func (e *eventWriter) write(b []byte) error {

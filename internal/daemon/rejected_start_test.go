@@ -139,7 +139,7 @@ var rejectedStarts = []struct {
 	{"metrics listener", "metrics.listener", func(v *volume) { v.set("metrics.listener=9404") }},
 	{"console listener", "console.listener", func(v *volume) { v.set("console.listener=8080") }},
 	{"console users", "missing.users", func(v *volume) { v.set("console.listener=http://127.0.0.1:0", "console.users.file=$/missing.users") }},
-	{"console state", "list of clusters", func(v *volume) {
+	{"console state", "console state file", func(v *volume) {
 		v.set("console.listener=http://127.0.0.1:0")
 		v.write("a/"+consoleClusters, `{"version":9}`)
 	}},

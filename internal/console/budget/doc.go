@@ -1,2 +1,2 @@
-// Package budget limits the memory that all requests of a console use together.
+// Package budget limits the total memory used by the requests of a console.
 package budget

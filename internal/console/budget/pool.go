@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/failure"
 )
 
-// Pool is a number of bytes that requests share. It is safe for concurrent use.
+// Pool is a memory budget, in bytes, shared by requests. It is safe for concurrent use.
 type Pool struct {
 	limit      int64
 	used       atomic.Int64
@@ -19,11 +19,11 @@ type Pool struct {
 // New returns a pool of limit bytes.
 func New(limit int64) *Pool { return &Pool{limit: limit} }
 
-// ErrExhausted is the error (HTTP 429) of a request that does not fit into a pool.
-var ErrExhausted = failure.TooMany("The console does not have enough memory for this request now. " +
-	"Try again, or request less: fewer partitions, messages or subscriptions.")
+// ErrExhausted is returned, with HTTP status 429, when a pool cannot satisfy a reservation.
+var ErrExhausted = failure.TooMany("The console does not have enough memory for this request. Try again later, or request fewer " +
+	"partitions, records or subscriptions.")
 
-// Acquire takes n bytes, or returns ErrExhausted. It does not wait.
+// Acquire reserves n bytes or returns ErrExhausted. It never blocks.
 func (p *Pool) Acquire(n int64) error {
 	for {
 		used := p.used.Load()
@@ -36,15 +36,15 @@ func (p *Pool) Acquire(n int64) error {
 	}
 }
 
-// Release returns n bytes.
+// Release returns n bytes to the pool.
 func (p *Pool) Release(n int64) { p.used.Add(-n) }
 
-// Used returns the number of bytes that are taken.
+// Used returns the number of reserved bytes.
 func (p *Pool) Used() int64 { return p.used.Load() }
 
-// Buffer returns an empty buffer with a capacity of size bytes. It and overhead more bytes are
-// charged to the pool until the garbage collector frees the buffer, so slices of it can be kept
-// anywhere. If the pool is full, Buffer collects garbage before it returns ErrExhausted.
+// Buffer returns an empty buffer with a capacity of size bytes. The pool is charged size+overhead bytes until the
+// garbage collector frees the buffer, so callers may retain slices of it freely. If the pool is full, Buffer forces a
+// garbage collection before returning ErrExhausted.
 func (p *Pool) Buffer(size, overhead int64) ([]byte, error) {
 	const minSize = 64 // the runtime may combine smaller objects and never run their cleanups
 	size = max(size, minSize)

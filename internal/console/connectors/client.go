@@ -13,16 +13,16 @@ import (
 	"time"
 )
 
-// Cluster is a Kafka Connect cluster: any of its workers answers for all.
+// Cluster is a Kafka Connect cluster, reached through any one of its workers.
 type Cluster struct {
 	Name     string
-	URL      string // without a user
+	URL      string // without credentials
 	User     string // for basic authentication, or ""
 	Password string
 }
 
-// Parse reads the address of a cluster: a URL, with a user if it needs one, and maybe a name before
-// it, as in "etl=https://user:password@connect:8083".
+// Parse parses the address of a Connect cluster: a URL with optional credentials and an optional name prefix, as in
+// "etl=https://user:password@connect:8083".
 func Parse(s string) (Cluster, error) {
 	name, address, named := strings.Cut(s, "=")
 	if !named || strings.Contains(name, ":") {
@@ -30,7 +30,7 @@ func Parse(s string) (Cluster, error) {
 	}
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return Cluster{}, errors.New("the address of a Connect cluster is http://host:port, with name= before it if it shall have one")
+		return Cluster{}, errors.New("invalid Connect cluster address: expected http://host:port or name=http://host:port")
 	}
 	c := Cluster{Name: name, User: u.User.Username()}
 	c.Password, _ = u.User.Password()
@@ -42,7 +42,7 @@ func Parse(s string) (Cluster, error) {
 	return c, nil
 }
 
-// ParseList reads addresses with commas between them.
+// ParseList parses a comma-separated list of addresses in the format accepted by Parse.
 func ParseList(s string) ([]Cluster, error) {
 	var all []Cluster
 	for one := range strings.SplitSeq(s, ",") {
@@ -58,7 +58,7 @@ func ParseList(s string) ([]Cluster, error) {
 	return all, nil
 }
 
-// Error is what a worker refuses, in its own words.
+// Error is an error response from a Connect worker.
 type Error struct {
 	Status  int
 	Message string
@@ -66,7 +66,7 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 
-// Worker is the answer of a worker about itself.
+// Worker is the response of a worker's root endpoint.
 type Worker struct {
 	Version   string `json:"version"`
 	ClusterID string `json:"kafka_cluster_id"`
@@ -93,7 +93,7 @@ type Task struct {
 	Trace  string `json:"trace"`
 }
 
-// Worker returns who answers.
+// Worker returns the version and Kafka cluster ID of the worker that handles the request.
 func (c Cluster) Worker(ctx context.Context) (w Worker, err error) {
 	return w, c.do(ctx, http.MethodGet, "/", &w)
 }
@@ -106,19 +106,19 @@ func (c Cluster) List(ctx context.Context) (all map[string]Connector, err error)
 // Request is a request that changes a connector.
 type Request struct{ Method, Path string }
 
-// Restart restarts a connector and its tasks, or only what has failed.
+// Restart returns the request that restarts a connector and its tasks, or only the failed ones.
 func Restart(connector string, onlyFailed bool) Request {
 	return Request{
 		http.MethodPost, "/connectors/" + url.PathEscape(connector) + "/restart?includeTasks=true&onlyFailed=" + strconv.FormatBool(onlyFailed),
 	}
 }
 
-// RestartTask restarts one task.
+// RestartTask returns the request that restarts one task.
 func RestartTask(connector string, task int) Request {
 	return Request{http.MethodPost, fmt.Sprintf("/connectors/%s/tasks/%d/restart", url.PathEscape(connector), task)}
 }
 
-// Put pauses, resumes or stops a connector.
+// Put returns the request that applies verb (pause, resume or stop) to a connector.
 func Put(connector, verb string) Request {
 	return Request{http.MethodPut, "/connectors/" + url.PathEscape(connector) + "/" + verb}
 }
@@ -164,7 +164,7 @@ func (c Cluster) do(ctx context.Context, method, path string, into any) error {
 		return nil
 	}
 	if err := json.Unmarshal(b, into); err != nil {
-		return fmt.Errorf("this is no Kafka Connect: %w", err)
+		return fmt.Errorf("invalid Kafka Connect response: %w", err)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package connectors asks Kafka Connect clusters about their connectors, over Connect's REST API.
+// Package connectors is a client for the Kafka Connect REST API.
 //
-// Connect knows no users of Kafka. Who calls this decides who may see and do what.
+// Connect does not authorize Kafka principals, so the caller is responsible for access control.
 package connectors

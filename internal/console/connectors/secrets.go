@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// Hidden replaces secrets.
+// Hidden is the placeholder for a redacted secret.
 const Hidden = "hidden"
 
 // secretWords matches parts of the names of secrets, in config keys and inside values.
@@ -30,9 +30,9 @@ func isSecret(key, value string) bool {
 	return value != "" && !providerReference().MatchString(value) && (secretKey().MatchString(key) || secretText().MatchString(value))
 }
 
-// HideSecrets returns a config in which Hidden replaces every value whose key names a secret or that
-// contains one, as a JDBC URL, a JSON key file or an HTTP header can. A value that is only a
-// reference to a config provider stays.
+// HideSecrets returns a copy of config with secrets replaced by Hidden. A value is secret if its key suggests so or if
+// it embeds a secret, as a JDBC URL, a JSON key file or an HTTP header can. Values that only reference a config
+// provider are kept.
 func HideSecrets(config map[string]string) map[string]string {
 	shown := make(map[string]string, len(config))
 	for key, value := range config {

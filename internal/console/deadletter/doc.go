@@ -1,7 +1,7 @@
-// Package deadletter knows what is written into the headers of a dead letter, a record that could
-// not be processed: by sinks of Kafka Connect (DeadLetterQueueReporter), by Spring Kafka
-// (DeadLetterPublishingRecoverer), by share groups (KIP-1191) and by Kafka Streams (KIP-1034).
+// Package deadletter parses the headers of dead letters, which are records that could not be processed. It supports the
+// formats of Kafka Connect sinks (DeadLetterQueueReporter), Spring Kafka (DeadLetterPublishingRecoverer), share groups
+// (KIP-1191) and Kafka Streams (KIP-1034).
 //
-// Offsets is the memory of what was sent back. It fits into the metadata of a committed offset, so
-// it is kept by the cluster and shared by all who work with it.
+// Offsets tracks which dead letters have been redriven. It fits in the metadata of a committed offset, so the cluster
+// stores it and all consoles share it.
 package deadletter

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// Offsets is a set of offsets of a partition: all below Next, and the ranges above it.
+// Offsets is a set of offsets in a partition: all offsets below Next, plus a list of ranges above it.
 type Offsets struct {
 	Next   int64
-	ranges []offsetRange // sorted, apart from each other and from Next
+	ranges []offsetRange // sorted; not adjacent to each other or to Next
 }
 
 // offsetRange contains the offsets from first to last.
@@ -60,7 +60,7 @@ func compare(a, b int64) int {
 	return 0
 }
 
-// StartAt forgets what is below the first offset of the log: it counts as in the set.
+// StartAt adds all offsets below start, the log start offset, to the set.
 func (o *Offsets) StartAt(start int64) {
 	o.Next = max(o.Next, start)
 	for len(o.ranges) > 0 && o.ranges[0].first <= o.Next {
@@ -69,7 +69,7 @@ func (o *Offsets) StartAt(start int64) {
 	}
 }
 
-// Count returns how many offsets from start on are in the set.
+// Count returns the number of offsets in the set that are at or above start.
 func (o *Offsets) Count(start int64) int64 {
 	n := max(0, o.Next-start)
 	for _, r := range o.ranges {
@@ -81,11 +81,11 @@ func (o *Offsets) Count(start int64) int64 {
 // MaxMetadata is the default of offset.metadata.max.bytes.
 const MaxMetadata = 4096
 
-// mark begins a text of Metadata.
+// mark is the prefix of the text that Metadata returns.
 const mark = "sent back:"
 
-// Metadata returns the ranges above Next as text: gaps and lengths in base 36. whole is false if
-// some did not fit; those with the highest offsets are missing.
+// Metadata encodes the ranges above Next as base-36 gaps and lengths. If the text would exceed MaxMetadata, the highest
+// ranges are omitted and whole is false.
 func (o *Offsets) Metadata() (text string, whole bool) {
 	var b strings.Builder
 	b.WriteString(mark)
@@ -104,7 +104,7 @@ func (o *Offsets) Metadata() (text string, whole bool) {
 	return b.String(), true
 }
 
-// ParseOffsets returns the set of a committed offset with its metadata.
+// ParseOffsets decodes the set stored in a committed offset and its metadata.
 func ParseOffsets(next int64, metadata string) *Offsets {
 	o := &Offsets{Next: max(0, next)}
 	text, ok := strings.CutPrefix(metadata, mark)
@@ -117,7 +117,7 @@ func ParseOffsets(next int64, metadata string) *Offsets {
 		skip, err := strconv.ParseInt(gap, 36, 64)
 		n, err2 := strconv.ParseInt("0"+length, 36, 64)
 		if err != nil || err2 != nil || skip < 0 || at+skip+n < at {
-			return o // what somebody else has written
+			return o // not written by Metadata
 		}
 		o.add(offsetRange{at + skip, at + skip + n})
 		at += skip + n

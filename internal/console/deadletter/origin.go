@@ -8,25 +8,25 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Origin says where a dead letter comes from and why it is one.
+// Origin describes the original position of a dead letter and the error that caused it.
 type Origin struct {
 	By        string // connect, spring, share or streams
 	Topic     string
 	Partition int32  // -1 if unknown
 	Offset    int64  // -1 if unknown
 	Reader    string // connector or group
-	Error     string // class of the exception
+	Error     string // exception class
 	Message   string
 	Trace     string
-	Attempts  int // deliveries, 0 if unknown
+	Attempts  int // delivery attempts; 0 if unknown
 }
 
-// family is how one kind of software names its headers, all with the same prefix.
+// family describes the dead letter headers of one framework, which share a prefix.
 type family struct {
 	by, prefix                        string
 	topic, partition, offset          string
 	reader, class, message, trace, at string
-	more                              string // prefix of other headers that would be wrong at the origin
+	more                              string // prefix of additional headers to strip on redrive
 }
 
 func families() []family {
@@ -43,8 +43,8 @@ func families() []family {
 	}
 }
 
-// Of returns the origin that the headers of a record name, or nil. If a record has failed several
-// times, the last header of a name is the newest.
+// Of returns the origin described by a record's headers, or nil if there is none. If the record has failed several
+// times, the last header with each name is used.
 func Of(headers []kgo.RecordHeader) *Origin {
 	for _, f := range families() {
 		at := map[string][]byte{}
@@ -69,7 +69,8 @@ func Of(headers []kgo.RecordHeader) *Origin {
 	return nil
 }
 
-// number decodes a number written as text or, by Spring, as big-endian bytes of a size.
+// number decodes a number written as decimal text or, as Spring does, as size big-endian bytes. It returns -1 if b is
+// neither.
 func number(b []byte, size int) int64 {
 	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil && n >= 0 {
 		return n
@@ -83,8 +84,8 @@ func number(b []byte, size int) int64 {
 	return -1
 }
 
-// Without returns the headers that the record had before it failed. Otherwise a second failure
-// would be taken for the first, and Spring would not try it again.
+// Without returns headers with the dead letter headers removed. If they were kept, a second failure would be mistaken
+// for the first, and Spring would not retry the record.
 func Without(headers []kgo.RecordHeader) []kgo.RecordHeader {
 	var kept []kgo.RecordHeader
 next:

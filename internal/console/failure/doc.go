@@ -1,4 +1,3 @@
-// Package failure is what the console answers when something goes wrong: an HTTP
-// status, a code, and words for the person at the page. Explain makes one of any
-// error, a broker's and a broken connection's too.
+// Package failure defines the console's error responses: an HTTP status, an error code and a user-facing message.
+// Explain converts any error to this form, including broker and network errors.
 package failure

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// Codes of the console's own failures; all others are Kafka's names of errors.
+// Error codes that originate in the console. All other codes are Kafka error names.
 const (
 	CodeInvalid         = "INVALID_REQUEST"
 	CodeNotFound        = "NOT_FOUND"
@@ -26,7 +26,7 @@ const (
 	CodeInternal        = "INTERNAL"
 )
 
-// Error is an error whose words are for the person at the page.
+// Error is an error with an HTTP status and a user-facing message.
 type Error struct {
 	Status  int
 	Code    string
@@ -39,33 +39,33 @@ type Error struct {
 
 func (f *Error) Error() string { return f.Code + ": " + f.Message }
 
-// Problem is the failure as the page gets it.
+// Problem returns the error in its API form.
 func (f *Error) Problem() view.Problem {
 	return view.Problem{Code: f.Code, Message: f.Message, Field: f.Field, Hint: f.Hint}
 }
 
-// Invalid says what is wrong with a field of a request, "" for the whole.
+// Invalid returns a 400 error for a request field, or for the whole request if field is empty.
 func Invalid(field, message string) error {
 	return &Error{Status: http.StatusBadRequest, Code: CodeInvalid, Message: message, Field: field}
 }
 
-// NotFound says what does not exist.
+// NotFound returns a 404 error.
 func NotFound(message string) error {
 	return &Error{Status: http.StatusNotFound, Code: CodeNotFound, Message: message}
 }
 
-// Forbidden says why something may not be done.
+// Forbidden returns a 403 error.
 func Forbidden(message string) error {
 	return &Error{Status: http.StatusForbidden, Code: CodeForbidden, Message: message}
 }
 
-// TooMany says what there is no room for now.
+// TooMany returns a 429 error, for a limit that has been reached.
 func TooMany(message string) error {
 	return &Error{Status: http.StatusTooManyRequests, Code: CodeTooMany, Message: message}
 }
 
-// Explain turns any error into a failure. ok is false where the cause is not for
-// the page: it belongs in the log, under the id.
+// Explain converts any error to a user-facing Error. ok is false for an unexpected error, whose cause the caller should
+// log instead of showing it to the user.
 func Explain(err error) (f *Error, ok bool) {
 	var own *Error
 	var kafka *kerr.Error
@@ -76,21 +76,21 @@ func Explain(err error) (f *Error, ok bool) {
 		return ofKafka(kafka), true
 	case errors.Is(err, context.DeadlineExceeded):
 		return &Error{Status: http.StatusGatewayTimeout, Code: CodeTimedOut,
-			Message: "The cluster did not answer in time.", Hint: "Look at the overview: a broker may be down."}, true
+			Message: "The request to the cluster timed out.", Hint: "A broker may be offline. Check the Overview page."}, true
 	case errors.Is(err, context.Canceled):
-		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut, Message: "The request was cancelled."}, true
+		return &Error{Status: http.StatusServiceUnavailable, Code: CodeTimedOut, Message: "The request was canceled."}, true
 	case Unsupported(err):
 		return &Error{Status: http.StatusNotImplemented, Code: "UNSUPPORTED_VERSION",
-			Message: "The cluster is too old for this: its brokers do not know the request."}, true
+			Message: "The brokers in this cluster do not support this request."}, true
 	case Unreachable(err):
-		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster does not answer: " + reachProblem(err),
-			Hint: "Check that its brokers run and that this console can reach the addresses that they advertise."}, true
+		return &Error{Status: http.StatusBadGateway, Code: CodeOffline, Message: "The cluster is unreachable: " + reachProblem(err),
+			Hint: "Check that the brokers are running and that the console can reach their advertised addresses."}, true
 	}
 	return &Error{Status: http.StatusInternalServerError, Code: CodeInternal,
-		Message: "Something went wrong in the console itself.", Hint: "The cause is in the server's log, under this id."}, false
+		Message: "Internal console error.", Hint: "Search the server log for this error ID to find the cause."}, false
 }
 
-// ofKafka words what a broker answered.
+// ofKafka converts a Kafka error to an Error with a matching HTTP status.
 func ofKafka(e *kerr.Error) *Error {
 	status := http.StatusBadRequest
 	switch e {
@@ -123,7 +123,7 @@ func NeedOnTopic(operation, topic string) error {
 	return f
 }
 
-// Denied reports whether an error means that the user lacks a right.
+// Denied reports whether err is an authorization error.
 func Denied(err error) bool {
 	if err == nil {
 		return false
@@ -132,7 +132,8 @@ func Denied(err error) bool {
 	return ok && f.Status == http.StatusForbidden
 }
 
-// OfBroker is a broker's error with the broker's own words, where it has any.
+// OfBroker converts a Kafka error code to an error, using the broker's error message if there is one. It returns nil
+// for code 0.
 func OfBroker(code int16, words *string) error {
 	err := kerr.ErrorForCode(code)
 	var kafka *kerr.Error
@@ -146,7 +147,7 @@ func OfBroker(code int16, words *string) error {
 	return f
 }
 
-// OfPartition names the partition in which something failed.
+// OfPartition returns the user-facing form of err, prefixed with the partition in which it occurred.
 func OfPartition(topic string, partition int32, err error) error {
 	f, _ := Explain(err)
 	if f.NamesACL {

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/wording"
 )
 
-// Unreachable tells errors of connections from all others.
+// Unreachable reports whether err is a connection error.
 func Unreachable(err error) bool {
 	var network net.Error
 	var op *net.OpError
@@ -18,8 +18,8 @@ func Unreachable(err error) bool {
 		strings.Contains(err.Error(), "unable to dial") || strings.Contains(err.Error(), "broker closed")
 }
 
-// Unsupported tells a request that the brokers do not know. The library does
-// not export these errors.
+// Unsupported reports whether err means that the brokers do not support a request. It matches the message, because the
+// client library does not export these errors.
 func Unsupported(err error) bool {
 	text := err.Error()
 	return strings.Contains(text, "broker is too old") || strings.Contains(text, "request key is unknown")
@@ -31,9 +31,9 @@ func reachProblem(err error) string {
 	var op *net.OpError
 	switch {
 	case errors.As(err, &dns):
-		return "the name " + wording.Clip(dns.Name, 100) + " cannot be resolved."
+		return "cannot resolve host " + wording.Clip(dns.Name, 100) + "."
 	case errors.As(err, &op) && op.Addr != nil:
-		return "no connection to " + op.Addr.String() + " (" + op.Err.Error() + ")."
+		return "cannot connect to " + op.Addr.String() + " (" + op.Err.Error() + ")."
 	}
 	return wording.Clip(err.Error(), 200)
 }

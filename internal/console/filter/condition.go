@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// compareNode compares two operands. If an operand has several values, one match is enough.
+// compareNode compares two operands. If an operand has several values, the condition holds if any of them matches.
 type compareNode struct {
 	a, b operand
 	op   string
@@ -67,7 +67,7 @@ func (n compareNode) String() string {
 	return "(" + n.a.String() + " " + n.op + " " + n.b.String() + ")"
 }
 
-// inNode requires one of several values.
+// inNode matches if an operand equals any value in a list.
 type inNode struct {
 	a    operand
 	list []operand
@@ -90,14 +90,14 @@ func (n inNode) String() string {
 	return "(" + n.a.String() + " in [" + strings.Join(words, ", ") + "])"
 }
 
-// matchNode requires a match of a regular expression.
+// matchNode matches an operand against a regular expression.
 type matchNode struct {
 	a    operand
 	re   *regexp.Regexp
 	size int // see regexpSize
 }
 
-// maxRegexpSteps limits the size of an expression times the length of the text that it is applied to.
+// maxRegexpSteps limits the product of a regular expression's size and the length of its input.
 const maxRegexpSteps = 1 << 27
 
 var errRegexpCost = errors.New("the text is too long for this regular expression")
@@ -119,7 +119,7 @@ func (n matchNode) test(r *Record) (bool, error) {
 
 func (n matchNode) String() string { return fmt.Sprintf("(%s matches %q)", n.a, n.re) }
 
-// hasNode requires that something exists, even if its JSON value is null.
+// hasNode matches if a field exists, even if its JSON value is null.
 type hasNode struct{ a operand }
 
 func (n hasNode) test(r *Record) (bool, error) {
@@ -133,7 +133,7 @@ func (n hasNode) test(r *Record) (bool, error) {
 
 func (n hasNode) String() string { return "has(" + n.a.String() + ")" }
 
-// truthNode requires that a field is true.
+// truthNode matches if a field is true.
 type truthNode struct{ a operand }
 
 func (n truthNode) test(r *Record) (bool, error) {

@@ -1,4 +1,4 @@
-// Package filter is a small language that picks messages:
+// Package filter implements a small expression language for selecting records:
 //
 //	key == "my key"
 //	value.user.id == 9007199254740993 && headers.trace startsWith "a"
@@ -6,22 +6,16 @@
 //	value.items[*].price > 9.99 or not has(value.error)
 //	value matches "^a.*z$"        "some text anywhere"
 //
-// Fields are key, value, headers, partition, offset, timestamp and topic. Behind
-// key, value and a header, a path goes into its JSON: .name, ["any name"], [0],
-// and [*] for any element. Operators, the weakest first: || (or), && (and), !
-// (not), then == != < <= > >= in contains startsWith endsWith matches. Functions:
-// has(path), size(x), lower(x). A text alone is looked for in key, value and
-// headers, whatever the case. Numbers are compared exactly, of whatever length;
-// a text that is a number is equal to that number. A comparison with what is
-// missing is false, but == null and != are true.
+// The fields are key, value, headers, partition, offset, timestamp and topic. The key, the value and a header can be
+// followed by a JSON path made of .name, ["any name"], [0], and [*] for any element. The operators, from lowest to
+// highest precedence, are || (or), && (and), ! (not), and the comparisons == != < <= > >= in contains startsWith
+// endsWith matches. The functions are has(path), size(x) and lower(x). A bare string is a case-insensitive search of
+// the key, value and headers. Numbers are compared exactly, and a numeric string equals the corresponding number. A
+// comparison with a missing field is false, except for == null and !=.
 //
-// A program takes time in proportion to its length and the message's size: there
-// are no loops, calls or variables, expressions are matched by RE2, and nesting
-// has a limit, in the language and in the JSON. Nothing can be reached from it
-// but the message.
+// Evaluation time is proportional to the length of the program and the size of the record: there are no loops or
+// variables, regular expressions use RE2, and nesting is limited in both the expression and the JSON. A program can
+// access nothing but the record, and never modifies it.
 //
-// A Program is not changed once compiled and may be used by many goroutines.
-//
-// It does not decode anything but JSON and UTF-8, and it never changes what it
-// reads.
+// A Program is immutable and safe for concurrent use.
 package filter

@@ -105,33 +105,33 @@ func TestMistakes(t *testing.T) {
 		text string
 	}{
 		``:                          {0, "empty"},
-		`key = "x"`:                 {4, "write =="},
-		`key == `:                   {7, "ends too early"},
-		`key == "x`:                 {7, "no closing quote"},
-		`foo == 1`:                  {0, `"foo" is not known`},
-		`value.`:                    {6, "stands a name"},
-		`value["x"`:                 {9, "] is missing"},
-		`headers == 1`:              {0, "Name the header"},
-		`key`:                       {0, "alone is no condition"},
-		`5`:                         {0, "alone is no condition"},
-		`key == 1 key == 2`:         {9, "missing"},
-		`key matches "("`:           {12, "regular expression is wrong"},
-		`key matches 1`:             {12, "in quotes"},
-		`timestamp > "tomorrow"`:    {12, "no time"},
-		`partition in 1`:            {13, "[ is missing"},
-		`partition in []`:           {14, "cannot stand here"},
-		`(key == 1`:                 {9, ") is missing"},
-		`key == 1 & key == 2`:       {9, "twice"},
-		`key == 01`:                 {7, "not a number"},
-		`value[-1] == 1`:            {6, "whole number"},
-		`ключ == 1`:                 {0, "not known"},
-		`"é" && foo`:                {7, "not known"},
-		`key == 1 ; drop table`:     {9, "means nothing"},
+		`key = "x"`:                 {4, "Use =="},
+		`key == `:                   {7, "Unexpected end"},
+		`key == "x`:                 {7, "Missing closing quote"},
+		`foo == 1`:                  {0, `Unknown field "foo"`},
+		`value.`:                    {6, "Expected a name"},
+		`value["x"`:                 {9, "Expected ]"},
+		`headers == 1`:              {0, "Specify a header name"},
+		`key`:                       {0, "is not a condition"},
+		`5`:                         {0, "is not a condition"},
+		`key == 1 key == 2`:         {9, "Expected &&"},
+		`key matches "("`:           {12, "Invalid regular expression"},
+		`key matches 1`:             {12, "quoted regular expression"},
+		`timestamp > "tomorrow"`:    {12, "Invalid time"},
+		`partition in 1`:            {13, "Expected ["},
+		`partition in []`:           {14, "not allowed here"},
+		`(key == 1`:                 {9, "Expected )"},
+		`key == 1 & key == 2`:       {9, "single &"},
+		`key == 01`:                 {7, "Invalid number"},
+		`value[-1] == 1`:            {6, "non-negative integer"},
+		`ключ == 1`:                 {0, "Unknown field"},
+		`"é" && foo`:                {7, "Unknown field"},
+		`key == 1 ; drop table`:     {9, "Unexpected character"},
 		`value.a[*] == value.b[*]`:  {14, "Only one side"},
-		`key in [value.a]`:          {8, "texts and numbers"},
+		`key in [value.a]`:          {8, "strings and numbers"},
 		strings.Repeat("(", 100):    {50, "nested too deeply"},
 		strings.Repeat("a", 5000):   {0, "longer than"},
-		strings.Repeat("!", 3) + ``: {3, "ends too early"},
+		strings.Repeat("!", 3) + ``: {3, "Unexpected end"},
 	} {
 		_, err := filter.Compile(expression)
 		var e *filter.Error
@@ -145,7 +145,7 @@ func TestMistakes(t *testing.T) {
 	}
 }
 
-// A path into a value that is not JSON is an error and not a mismatch.
+// TestNotJSON verifies that a path into a value that is not JSON yields an error rather than a mismatch.
 func TestNotJSON(t *testing.T) {
 	p, err := filter.Compile(`value.a == 1`)
 	if err != nil {
@@ -169,7 +169,8 @@ func TestNotJSON(t *testing.T) {
 	}
 }
 
-// Any input is compiled or rejected, and the printed form of a program has the same meaning.
+// FuzzCompile verifies that any input either compiles or is rejected, and that the printed form of a program is
+// equivalent to it.
 func FuzzCompile(f *testing.F) {
 	for _, s := range []string{
 		`key == "x" && value.a[0]["b"] > 1e5 or not has(headers.h)`, `"text"`, `timestamp in ["2026-01-01", 5]`,
@@ -177,7 +178,7 @@ func FuzzCompile(f *testing.F) {
 	} {
 		f.Add(s, document)
 	}
-	fuzzing := flag.Lookup("test.fuzz").Value.String() != "" // a run of the seeds alone must not depend on the load
+	fuzzing := flag.Lookup("test.fuzz").Value.String() != "" // a seed-only run must not depend on machine load
 	f.Fuzz(func(t *testing.T, expression, value string) {
 		p, err := filter.Compile(expression)
 		if err != nil {
@@ -198,8 +199,8 @@ func FuzzCompile(f *testing.F) {
 	})
 }
 
-// Everything that encoding/json accepts is valid here too. We are only more lenient within
-// strings.
+// FuzzLooksLikeJSON verifies that the scanner accepts everything that encoding/json accepts. It is more lenient only
+// inside strings.
 func FuzzLooksLikeJSON(f *testing.F) {
 	for _, s := range []string{document, `[]`, `{"a":[1,2,{"b":null}]}`, `{"a":1e}`, `[1,]`, `{"a":"\u00"}`} {
 		f.Add(s)

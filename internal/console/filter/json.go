@@ -7,15 +7,15 @@ import (
 )
 
 // errNotJSON is returned for a path into a value that is not JSON.
-var errNotJSON = errors.New("it is not JSON")
+var errNotJSON = errors.New("invalid JSON")
 
 // maxDepth is the maximum nesting depth of JSON.
 const maxDepth = 500
 
-// step is a step of a path.
+// step is one element of a JSON path.
 type step struct {
 	name  string
-	index int // used if name is empty; any means every element
+	index int // used if name is empty; anyIndex selects every element
 }
 
 const anyIndex = -1
@@ -27,8 +27,8 @@ type scanner struct {
 	depth int
 }
 
-// find calls fn with each value that a path leads to, until fn returns false. It validates the
-// document up to where the search ends.
+// find calls fn with each value that a path selects, until fn returns false. It validates the document only up to the
+// point where the search ends.
 func find(doc []byte, path []step, fn func(raw []byte) bool) error {
 	s := &scanner{b: doc}
 	s.space()
@@ -38,8 +38,8 @@ func find(doc []byte, path []step, fn func(raw []byte) bool) error {
 	return nil
 }
 
-// walk follows the rest of a path from the current value and moves behind it. It returns false
-// if fn has ended the search.
+// walk follows the rest of a path from the current value and advances past that value. It returns false if fn has ended
+// the search.
 func (s *scanner) walk(path []step, fn func([]byte) bool) (bool, error) {
 	if len(path) == 0 {
 		from := s.i
@@ -57,7 +57,7 @@ func (s *scanner) walk(path []step, fn func([]byte) bool) (bool, error) {
 	case s.b[s.i] == '[' && path[0].name == "":
 		return s.walkArray(path, fn)
 	}
-	return true, s.skip() // there is no such value
+	return true, s.skip() // the path selects nothing here
 }
 
 func (s *scanner) walkObject(path []step, fn func([]byte) bool) (more bool, err error) {
@@ -96,7 +96,7 @@ func (s *scanner) walkArray(path []step, fn func([]byte) bool) (more bool, err e
 	return more, err
 }
 
-// elements visits the elements of the current list or object.
+// elements visits the elements of the current array or object.
 func (s *scanner) elements(end byte, each func(n int) error) error {
 	if s.depth++; s.depth > maxDepth {
 		return errNotJSON
@@ -134,7 +134,7 @@ func (s *scanner) isName(quoted []byte, name string) bool {
 	return string(inner) == name
 }
 
-// skip moves behind the current value.
+// skip advances past the current value.
 func (s *scanner) skip() error {
 	if s.i >= len(s.b) {
 		return errNotJSON
@@ -213,7 +213,7 @@ func (s *scanner) space() {
 	}
 }
 
-// unquote decodes a JSON string. An invalid one is returned as it is.
+// unquote decodes a JSON string. An invalid string is returned unchanged.
 func unquote(quoted []byte) string {
 	var text string
 	if json.Unmarshal(quoted, &text) == nil {
@@ -222,7 +222,7 @@ func unquote(quoted []byte) string {
 	return string(quoted)
 }
 
-// LooksLikeJSON reports whether the bytes are a JSON object or list.
+// LooksLikeJSON reports whether b is a JSON object or array.
 func LooksLikeJSON(b []byte) bool {
 	s := &scanner{b: b}
 	s.space()

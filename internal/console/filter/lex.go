@@ -7,13 +7,13 @@ import (
 	"unicode/utf8"
 )
 
-// Error describes what is wrong with an expression, and where.
+// Error is a syntax error in an expression, with its position.
 type Error struct {
 	Pos, Len int // in characters
 	Text     string
 }
 
-func (e *Error) Error() string { return fmt.Sprintf("at %d: %s", e.Pos+1, e.Text) }
+func (e *Error) Error() string { return fmt.Sprintf("position %d: %s", e.Pos+1, e.Text) }
 
 type tokenKind int
 
@@ -34,7 +34,7 @@ type token struct {
 // lex splits an expression into tokens.
 func lex(src string) ([]token, error) {
 	if !utf8.ValidString(src) {
-		return nil, &Error{0, 1, "The expression is not UTF-8."}
+		return nil, &Error{0, 1, "The expression is not valid UTF-8."}
 	}
 	r := []rune(src)
 	var all []token
@@ -101,12 +101,12 @@ func lexText(r []rune, from int) (token, error) {
 			b.WriteByte('\r')
 		case '\\', '"', '\'':
 			b.WriteRune(r[i])
-		default: // kept, because regular expressions use them often
+		default: // unknown escapes are preserved for use in regular expressions
 			b.WriteByte('\\')
 			b.WriteRune(r[i])
 		}
 	}
-	return token{}, &Error{from, len(r) - from, "This text has no closing quote."}
+	return token{}, &Error{from, len(r) - from, "Missing closing quote."}
 }
 
 func lexNumber(r []rune, from int) (token, error) {
@@ -117,7 +117,7 @@ func lexNumber(r []rune, from int) (token, error) {
 	}
 	text := strings.ReplaceAll(string(r[from:i]), "_", "")
 	if _, ok := parseNumber([]byte(text)); !ok {
-		return token{}, &Error{from, i - from, "This is not a number."}
+		return token{}, &Error{from, i - from, "Invalid number."}
 	}
 	return token{tokNumber, text, from, i - from}, nil
 }
@@ -130,9 +130,9 @@ func lexSymbol(r []rune, from int) (token, error) {
 	}
 	switch r[from] {
 	case '=':
-		return token{}, &Error{from, 1, "To compare, write == instead of =."}
+		return token{}, &Error{from, 1, "Use == instead of = for comparisons."}
 	case '&', '|':
-		return token{}, &Error{from, 1, fmt.Sprintf("Write %c twice, or the word.", r[from])}
+		return token{}, &Error{from, 1, fmt.Sprintf("Unexpected single %c. Use && (and) or || (or).", r[from])}
 	}
-	return token{}, &Error{from, 1, fmt.Sprintf("%q means nothing here.", r[from])}
+	return token{}, &Error{from, 1, fmt.Sprintf("Unexpected character %q.", r[from])}
 }

@@ -6,9 +6,9 @@ import (
 	"strconv"
 )
 
-// number is a JSON number. It is exact unless its exponent is extreme.
+// number is an exact representation of a JSON number.
 type number struct {
-	whole int64 // where rat is nil
+	whole int64 // used if rat is nil
 	rat   *big.Rat
 }
 
@@ -43,7 +43,7 @@ func (n number) ratio() *big.Rat {
 	return new(big.Rat).SetInt64(n.whole)
 }
 
-// compare returns a negative number if n is less than m.
+// compare returns -1, 0 or 1 if n is less than, equal to or greater than m.
 func (n number) compare(m number) int {
 	if n.rat == nil && m.rat == nil {
 		switch {

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// operand has one value or, with [*], several. each calls fn for each value until it returns
-// false.
+// operand yields one value, or several if its path contains [*]. each calls fn for each value until fn returns false.
 type operand interface {
 	each(r *Record, fn func(value) bool) error
 	String() string
@@ -26,7 +25,7 @@ func (c constant) each(_ *Record, fn func(value) bool) error {
 
 func (c constant) String() string { return c.source }
 
-// field is a field of the message, with a path into its JSON.
+// field is a field of the record, with an optional JSON path.
 type field struct {
 	name   string
 	header string
@@ -74,7 +73,7 @@ func (f field) each(r *Record, fn func(value) bool) error {
 	return nil
 }
 
-// bytes returns the key, the value, or the last header with the name.
+// bytes returns the key, the value, or the last header with the field's header name.
 func (f field) bytes(r *Record) ([]byte, bool) {
 	switch f.name {
 	case "key":
@@ -109,7 +108,7 @@ func (f field) String() string {
 	return b.String()
 }
 
-// sizeOf returns the number of bytes of a string or of elements of a list.
+// sizeOf is the size function: the length of a string in bytes, or the number of elements in an array.
 type sizeOf struct{ of operand }
 
 func (s sizeOf) each(r *Record, fn func(value) bool) error {
@@ -129,7 +128,7 @@ func (s sizeOf) each(r *Record, fn func(value) bool) error {
 
 func (s sizeOf) String() string { return "size(" + s.of.String() + ")" }
 
-// lowerOf returns a string in lower case.
+// lowerOf is the lower function, which converts a string to lower case.
 type lowerOf struct{ of operand }
 
 func (l lowerOf) each(r *Record, fn func(value) bool) error {

@@ -27,12 +27,12 @@ func Compile(src string) (*Program, error) {
 		return nil, err
 	}
 	if t := p.peek(); t.kind != tokEnd {
-		return nil, p.errorAt(t, "Here and (&&) or or (||) is missing, or this is too much.")
+		return nil, p.errorAt(t, "Expected && (and), || (or) or the end of the expression.")
 	}
 	return &Program{root}, nil
 }
 
-// Field is a part of a message to display, such as value.customer.id.
+// Field selects a part of a record for display, such as value.customer.id.
 type Field struct{ of operand }
 
 // CompileField compiles the name of a field. The error is an *Error.
@@ -46,13 +46,13 @@ func CompileField(src string) (Field, error) {
 		return Field{}, err
 	}
 	if t := p.peek(); t.kind != tokEnd {
-		return Field{}, p.errorAt(t, "This is more than the name of a field.")
+		return Field{}, p.errorAt(t, "Unexpected text after the field name.")
 	}
 	return Field{of}, nil
 }
 
-// Text returns the field's value in a message, or the first of several. ok is false if there
-// is none.
+// Text returns the field's value in a record, or the first value if there are several. ok is false if the field is
+// missing.
 func (f Field) Text(r *Record) (text string, ok bool) {
 	err := f.of.each(r, func(v value) bool {
 		text, ok = v.text, v.kind != missing
@@ -80,7 +80,7 @@ func newParser(src string) (*parser, error) {
 }
 
 type parser struct {
-	regexpSize int // so far
+	regexpSize int // total size of the regular expressions parsed so far
 	tokens     []token
 	i          int
 	depth      int
@@ -105,7 +105,7 @@ func (p *parser) errorAt(t token, text string) error { return &Error{t.pos, max(
 
 func (p *parser) expect(sign string) error {
 	if !p.is(tokSymbol, sign) {
-		return p.errorAt(p.peek(), "Here "+sign+" is missing.")
+		return p.errorAt(p.peek(), "Expected "+sign+" here.")
 	}
 	p.next()
 	return nil
@@ -189,10 +189,10 @@ func (p *parser) condition() (node, error) {
 	case tokText:
 		return Anywhere(first.text).root, nil
 	case tokNumber:
-		return nil, p.errorAt(first, "A number alone is no condition: compare it with something.")
+		return nil, p.errorAt(first, "A number is not a condition. Compare it with a field.")
 	}
 	if f, ok := a.(field); ok && len(f.path) == 0 && f.header == "" {
-		return nil, p.errorAt(first, first.text+" alone is no condition: compare it with something, for example "+first.text+` == "…".`)
+		return nil, p.errorAt(first, first.text+" is not a condition. Compare it with a value, for example "+first.text+` == "…".`)
 	}
 	return truthNode{a}, nil
 }
@@ -204,7 +204,7 @@ func (p *parser) comparison(a operand, op string) (node, error) {
 		return nil, err
 	}
 	if hasWildcard(a) && hasWildcard(b) {
-		return nil, p.errorAt(at, "Only one side of a comparison may have [*].")
+		return nil, p.errorAt(at, "Only one side of a comparison can use [*].")
 	}
 	if a, err = p.parseTime(a, b, at); err != nil {
 		return nil, err
@@ -227,7 +227,7 @@ func hasWildcard(o operand) bool {
 	return false
 }
 
-// parseTime parses a string that is compared with timestamp.
+// parseTime converts o to a timestamp if it is a string literal that is compared with the timestamp field.
 func (p *parser) parseTime(o, with operand, at token) (operand, error) {
 	c, isText := o.(constant)
 	f, isField := with.(field)
@@ -245,7 +245,7 @@ func (p *parser) parseTime(o, with operand, at token) (operand, error) {
 	if _, ok := parseNumber([]byte(c.text)); ok {
 		return o, nil
 	}
-	return nil, p.errorAt(at, "This is no time: write it as 2026-11-23T10:00:00Z, or in milliseconds.")
+	return nil, p.errorAt(at, "Invalid time. Use the form 2026-11-23T10:00:00Z or milliseconds since 1970.")
 }
 
 func (p *parser) list(a operand) (node, error) {
@@ -260,7 +260,7 @@ func (p *parser) list(a operand) (node, error) {
 			return nil, err
 		}
 		if _, ok := b.(constant); !ok {
-			return nil, p.errorAt(at, "In the list stand texts and numbers.")
+			return nil, p.errorAt(at, "A list can contain only strings and numbers.")
 		}
 		if b, err = p.parseTime(b, a, at); err != nil {
 			return nil, err
@@ -276,10 +276,10 @@ func (p *parser) list(a operand) (node, error) {
 func (p *parser) regularExpression(a operand) (node, error) {
 	t := p.next()
 	if t.kind != tokText {
-		return nil, p.errorAt(t, "Behind matches stands a regular expression in quotes.")
+		return nil, p.errorAt(t, "Expected a quoted regular expression after matches.")
 	}
 	size := 0
-	if parsed, err := syntax.Parse(t.text, syntax.Perl); err == nil { // Compile reports the error
+	if parsed, err := syntax.Parse(t.text, syntax.Perl); err == nil { // regexp.Compile reports a syntax error below
 		size = regexpSize(parsed)
 	}
 	if p.regexpSize += size; p.regexpSize > maxRegexpSize {
@@ -287,15 +287,15 @@ func (p *parser) regularExpression(a operand) (node, error) {
 	}
 	re, err := regexp.Compile(t.text)
 	if err != nil {
-		return nil, p.errorAt(t, "The regular expression is wrong: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
+		return nil, p.errorAt(t, "Invalid regular expression: "+strings.TrimPrefix(err.Error(), "error parsing regexp: ")+".")
 	}
 	return matchNode{a, re, size}, nil
 }
 
-// maxRegexpSize limits the instructions of all regular expressions of a filter.
+// maxRegexpSize limits the total number of instructions in the regular expressions of a filter.
 const maxRegexpSize = 5000
 
-// regexpSize estimates the instructions that an expression compiles to.
+// regexpSize estimates the number of instructions that a regular expression compiles to.
 func regexpSize(re *syntax.Regexp) int {
 	n := 1
 	if re.Op == syntax.OpLiteral {
@@ -329,14 +329,14 @@ func (p *parser) operand() (operand, error) {
 	t := p.next()
 	switch t.kind {
 	case tokEnd:
-		return nil, p.errorAt(t, "The expression ends too early.")
+		return nil, p.errorAt(t, "Unexpected end of expression.")
 	case tokText:
 		return constant{value{kind: textual, text: t.text}, strconv.Quote(t.text)}, nil
 	case tokNumber:
 		n, _ := parseNumber([]byte(t.text))
 		return constant{value{kind: numeric, num: n, text: t.text}, t.text}, nil
 	case tokSymbol:
-		return nil, p.errorAt(t, t.text+" cannot stand here.")
+		return nil, p.errorAt(t, t.text+" is not allowed here.")
 	}
 	switch t.text {
 	case "true", "false":
@@ -355,7 +355,8 @@ func (p *parser) operand() (operand, error) {
 		return p.path(t)
 	}
 	return nil, p.errorAt(t,
-		fmt.Sprintf("%q is not known here. Fields are key, value, headers, partition, offset, timestamp, topic; texts stand in quotes.", t.text))
+		fmt.Sprintf("Unknown field %q. The fields are key, value, headers, partition, offset, timestamp and topic. Strings must be "+
+			"quoted.", t.text))
 }
 
 // path parses the steps after key, value or headers.
@@ -372,7 +373,7 @@ func (p *parser) path(t token) (operand, error) {
 		return f, nil
 	}
 	if len(f.path) == 0 || f.path[0].name == "" {
-		return nil, p.errorAt(t, `Name the header: headers.trace or headers["x-trace"].`)
+		return nil, p.errorAt(t, `Specify a header name, as in headers.trace or headers["x-trace"].`)
 	}
 	return field{name: "headers", header: f.path[0].name, path: f.path[1:]}, nil
 }
@@ -381,7 +382,7 @@ func (p *parser) step() (step, error) {
 	if p.next().text == "." {
 		t := p.next()
 		if t.kind != tokName {
-			return step{}, p.errorAt(t, `Behind the dot stands a name; other names stand in brackets and quotes: ["a b"].`)
+			return step{}, p.errorAt(t, `Expected a name after the dot. Use brackets and quotes for other names, as in ["a b"].`)
 		}
 		return step{name: t.text}, nil
 	}
@@ -390,21 +391,21 @@ func (p *parser) step() (step, error) {
 	switch t.kind {
 	case tokText:
 		if t.text == "" {
-			return step{}, p.errorAt(t, "An empty name cannot be looked for.")
+			return step{}, p.errorAt(t, "The name must not be empty.")
 		}
 	case tokNumber:
 		n, err := strconv.Atoi(t.text)
 		if err != nil || n < 0 {
-			return step{}, p.errorAt(t, "An index is a whole number from 0.")
+			return step{}, p.errorAt(t, "An index must be a non-negative integer.")
 		}
 		s = step{index: n}
 	case tokSymbol:
 		if t.text != "*" {
-			return step{}, p.errorAt(t, "In the brackets stands a number, * or a name in quotes.")
+			return step{}, p.errorAt(t, "Expected an index, * or a quoted name in the brackets.")
 		}
 		s = step{index: anyIndex}
 	default:
-		return step{}, p.errorAt(t, "In the brackets stands a number, * or a name in quotes.")
+		return step{}, p.errorAt(t, "Expected an index, * or a quoted name in the brackets.")
 	}
 	return s, p.expect("]")
 }

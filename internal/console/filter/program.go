@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/serde"
 )
 
-// Record is a message as seen by a filter. A nil key, value or header is Kafka's null.
+// Record is the input of a filter. A nil key, value or header value is Kafka's null.
 type Record struct {
 	Topic      string
 	Partition  int32
@@ -19,7 +19,7 @@ type Record struct {
 	Headers    []Header
 }
 
-// Header is a header of a message.
+// Header is a record header.
 type Header struct {
 	Name  string
 	Value []byte
@@ -28,11 +28,11 @@ type Header struct {
 // Program is a compiled expression.
 type Program struct{ root node }
 
-// Match reports whether a message matches. It returns an error if this cannot be determined,
-// for example because a path leads into a value that is not JSON.
+// Match reports whether a record matches. It returns an error if the expression cannot be evaluated, for example
+// because a path refers to a value that is not JSON.
 func (p *Program) Match(r *Record) (bool, error) { return p.root.test(r) }
 
-// String returns the expression as it was understood, with all parentheses.
+// String returns the parsed expression in fully parenthesized form.
 func (p *Program) String() string { return p.root.String() }
 
 // node is a condition.
@@ -80,14 +80,13 @@ func (n notNode) test(r *Record) (bool, error) {
 
 func (n notNode) String() string { return "!" + n.a.String() }
 
-// anywhereNode searches for a text in key, value and headers.
+// anywhereNode searches the key, value and headers for a string.
 type anywhereNode struct {
 	text, lower string
 	binary      []byte // the bytes that text denotes if it has the form "00 ff"
 }
 
-// Anywhere returns a program that searches for a text in key, value and headers, ignoring
-// case.
+// Anywhere returns a program that searches the key, value and headers for text, ignoring case.
 // A text of space-separated hex bytes also matches those bytes in binary data, which is displayed in hex.
 func Anywhere(text string) *Program {
 	n := anywhereNode{text: text, lower: strings.ToLower(text)}
@@ -103,7 +102,7 @@ func (n anywhereNode) occursIn(b []byte) bool {
 	return containsFold(b, n.lower) || n.binary != nil && bytes.Contains(b, n.binary) && !serde.IsText(b)
 }
 
-// And returns a program that requires both. A nil program matches everything.
+// And returns a program that matches if both a and b match. A nil program matches everything.
 func And(a, b *Program) *Program {
 	switch {
 	case a == nil:
@@ -130,9 +129,8 @@ func (n anywhereNode) String() string { return fmt.Sprintf("anywhere contains %q
 
 func containsFold(b []byte, lower string) bool { return IndexFold(b, lower) >= 0 }
 
-// IndexFold returns the index of a lower-case text in b, ignoring case, or -1. ASCII, which
-// most messages consist of, is compared without copying. For other text the index is
-// approximate, because converting the case can change the length.
+// IndexFold returns the index of the first case-insensitive match of lower in b, or -1. lower must be in lower case. An
+// ASCII search does not copy b. For other text the index is approximate, because case conversion can change the length.
 func IndexFold(b []byte, lower string) int {
 	if len(lower) == 0 {
 		return 0

@@ -8,15 +8,15 @@ import (
 type valueKind int
 
 const (
-	missing valueKind = iota // no such thing
+	missing valueKind = iota // the field does not exist
 	null
 	boolean
 	numeric
 	textual
-	other // a JSON object or list in its original form
+	other // a JSON object or array, as raw text
 )
 
-// value is the value of an operand for one message.
+// value is the value of an operand for one record.
 type value struct {
 	kind valueKind
 	bool bool
@@ -43,7 +43,7 @@ func jsonValue(raw []byte) value {
 	if n, ok := parseNumber(raw); ok {
 		return value{kind: numeric, num: n, text: string(raw)}
 	}
-	return value{kind: other, text: string(raw)} // a number that is too extreme
+	return value{kind: other, text: string(raw)} // a number with too many digits or too large an exponent
 }
 
 func bytesValue(b []byte) value {
@@ -55,7 +55,7 @@ func bytesValue(b []byte) value {
 
 func (v value) isNull() bool { return v.kind == missing || v.kind == null }
 
-// asNumber also accepts a string that contains a number.
+// asNumber returns v as a number. It also accepts a numeric string.
 func (v value) asNumber() (number, bool) {
 	switch v.kind {
 	case numeric:
@@ -66,7 +66,7 @@ func (v value) asNumber() (number, bool) {
 	return number{}, false
 }
 
-// equal reports whether two values are equal. A number equals a string that contains it.
+// equal reports whether two values are equal. A number equals a string that represents the same number.
 func (v value) equal(w value) bool {
 	switch {
 	case v.isNull() || w.isNull():
@@ -81,8 +81,7 @@ func (v value) equal(w value) bool {
 	return v.text == w.text
 }
 
-// compare orders numbers by value and strings alphabetically. ok is false if the values cannot
-// be ordered.
+// compare orders numbers by value and strings lexicographically. It returns false if the values cannot be ordered.
 func (v value) compare(w value) (int, bool) {
 	if v.kind == numeric || w.kind == numeric {
 		a, ok := v.asNumber()

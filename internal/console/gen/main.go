@@ -1,5 +1,5 @@
-// Command gen generates the OpenAPI description and the TypeScript types from the table of
-// routes. go generate runs it in internal/console.
+// Command gen generates the OpenAPI document and the TypeScript types from the route table. It is run by go generate in
+// internal/console.
 package main
 
 import (

@@ -34,7 +34,7 @@ func fields(t reflect.Type) []field {
 	return all
 }
 
-// shape returns the JSON type of a Go type.
+// shape is the JSON representation of a Go type.
 type shape int
 
 const (
@@ -43,7 +43,7 @@ const (
 	shapeInteger
 	shapeNumber
 	shapeString
-	shapeInt64 // a number as text
+	shapeInt64 // an integer encoded as a string
 	shapeEnum
 	shapeList
 	shapeMap
@@ -77,7 +77,7 @@ func shapeOf(t reflect.Type) shape {
 	case reflect.Interface:
 		return shapeAny
 	}
-	panic("BUG: the API cannot carry " + t.String())
+	panic("BUG: unsupported API type " + t.String())
 }
 
 // values returns the values of an enum.

@@ -40,7 +40,7 @@ func (o object) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// OpenAPI returns the description of the routes below root.
+// OpenAPI returns the OpenAPI 3.1 document for routes, whose paths are relative to root.
 func OpenAPI(root string, routes []Route) ([]byte, error) {
 	doc := object{
 		{"openapi", "3.1.0"},
@@ -48,9 +48,9 @@ func OpenAPI(root string, routes []Route) ([]byte, error) {
 			{"title", "brolga console"},
 			{"version", "1"},
 			{
-				"description", "What the web console does, for everyone. 64-bit numbers are text. Every answer that is not a success is a Failure. " +
-					"Requests that change something take ?dryRun=true, need Content-Type: " +
-					"application/json and come from the console's own origin or from no browser.",
+				"description", "The HTTP API of the brolga web console. 64-bit integers are encoded as strings. Every error response has a " +
+					"Failure body. Mutating requests support ?dryRun=true and require Content-Type: application/json. Cross-origin browser " +
+					"requests are rejected.",
 			},
 		}},
 		{"servers", []object{{{"url", "." + root}}}},
@@ -86,7 +86,7 @@ func operation(r Route) object {
 	if r.Body != nil {
 		o = append(o, pair{"requestBody", object{{"required", true}, {"content", object{{string(JSON), object{{"schema", schema(r.Body)}}}}}}})
 	}
-	ok := object{{"description", "done"}}
+	ok := object{{"description", "Success"}}
 	if r.Form != None {
 		content := object{}
 		if r.Answer != nil {
@@ -94,7 +94,7 @@ func operation(r Route) object {
 		}
 		ok = append(ok, pair{"content", object{{string(r.Form), content}}})
 	}
-	failure := object{{"description", "not done"}, {"content", object{{string(JSON), object{{"schema", ref("Failure")}}}}}}
+	failure := object{{"description", "Error"}, {"content", object{{string(JSON), object{{"schema", ref("Failure")}}}}}}
 	return append(o, pair{"responses", object{{"200", ok}, {"default", failure}}})
 }
 

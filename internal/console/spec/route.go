@@ -9,7 +9,7 @@ import (
 // Form is the format of a response body.
 type Form string
 
-// Formats.
+// Response body formats.
 const (
 	JSON   Form = "application/json"
 	NDJSON Form = "application/x-ndjson"
@@ -25,12 +25,12 @@ type Route struct {
 	Path   string // relative to the API's root, with variables in braces
 	ID     string // operationId
 	Doc    string // one or two sentences
-	Tag    string // the noun
+	Tag    string // OpenAPI tag, which names the resource
 	Form   Form
 	Query  reflect.Type // a struct, or nil for none
 	Body   reflect.Type
 	Answer reflect.Type // for streams, the type of an event
-	// Changes is set if the request changes something, which read-only users may not do.
+	// Changes is set for mutating routes, which are denied to read-only users.
 	Changes bool
 	// Lab is set if the route only exists in a lab.
 	Lab bool

@@ -1,6 +1,6 @@
-// Package tally counts records of a topic of any size in bounded memory: sizes in a histogram, the
-// most frequent keys by the Space-Saving algorithm (Metwally, Agrawal, El Abbadi 2005), distinct
-// keys by the smallest hashes (Bar-Yossef et al. 2002), and times in buckets that grow.
+// Package tally computes statistics over any number of records in bounded memory. It counts sizes in a histogram, finds
+// the most frequent keys with the Space-Saving algorithm (Metwally, Agrawal and El Abbadi, 2005), estimates distinct
+// keys with a k-minimum-values sketch (Bar-Yossef et al., 2002), and counts timestamps in buckets that widen as needed.
 //
-// Nothing in it is safe for concurrent use.
+// The types in this package are not safe for concurrent use.
 package tally

@@ -10,20 +10,21 @@ import (
 
 // Limits of Keys.
 const (
-	maxCounted  = 2000 // keys with a counter
-	maxKeyBytes = 200  // kept of each key
-	maxHashes   = 2048 // of distinct keys; the estimate is wrong by 2 %, typically
+	maxCounted  = 2000 // number of keys that have a counter
+	maxKeyBytes = 200  // length of the stored prefix of each key
+	maxHashes   = 2048 // sketch size; the typical error of the distinct count is 2%
 )
 
-// Keys finds the most frequent keys and estimates how many there are.
+// Keys finds the most frequent keys and estimates the number of distinct keys.
 type Keys struct {
 	seed   maphash.Seed
 	at     map[uint64]*counter
 	least  counters
-	hashes []uint64 // the smallest of all keys, sorted
+	hashes []uint64 // the smallest key hashes, in ascending order
 }
 
-// counter counts a key. Up to over of its records may belong to keys that had the counter before.
+// counter counts the occurrences of a key. count may include up to over occurrences of the keys that previously held
+// the counter.
 type counter struct {
 	hash        uint64
 	key         string
@@ -31,7 +32,7 @@ type counter struct {
 	index       int
 }
 
-// NewKeys returns an empty count.
+// NewKeys returns an empty Keys.
 func NewKeys() *Keys { return &Keys{seed: maphash.MakeSeed(), at: map[uint64]*counter{}} }
 
 // Add counts a record with a key.
@@ -71,7 +72,7 @@ func (k *Keys) addHash(h uint64) {
 	k.hashes = k.hashes[:min(len(k.hashes), maxHashes)]
 }
 
-// Distinct returns the number of distinct keys; exact says whether it is not an estimate.
+// Distinct returns the number of distinct keys. exact is false if the number is an estimate.
 func (k *Keys) Distinct() (n int64, exact bool) {
 	if len(k.hashes) < maxHashes {
 		return int64(len(k.hashes)), true
@@ -83,7 +84,7 @@ func (k *Keys) Distinct() (n int64, exact bool) {
 type Key struct {
 	Key   string
 	Count int64
-	Over  int64 // the count is at most that much too high
+	Over  int64 // maximum amount by which Count overestimates
 }
 
 // Top returns the n most frequent keys.
@@ -98,7 +99,7 @@ func (k *Keys) Top(n int) []Key {
 	return top
 }
 
-// counters is a heap with the smallest count first.
+// counters is a min-heap ordered by count.
 type counters []*counter
 
 func (c counters) Len() int           { return len(c) }

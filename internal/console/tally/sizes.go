@@ -2,13 +2,13 @@ package tally
 
 import "math/bits"
 
-// Sizes is a histogram of sizes in bytes, with four buckets for each doubling.
+// Sizes is a histogram of sizes in bytes, with four buckets per power of two.
 type Sizes struct {
 	Count, Sum, Max int64
 	buckets         [4 * 64]int64
 }
 
-// bucketOf returns the bucket of a size: its highest three bits.
+// bucketOf returns the bucket for a size, based on its three most significant bits.
 func bucketOf(size int64) int {
 	if size < 4 {
 		return int(size)
@@ -34,8 +34,7 @@ func (s *Sizes) Add(size int64) {
 	s.buckets[bucketOf(size)]++
 }
 
-// Quantile returns a size that a part of all, from 0 to 1, does not exceed. It is at most a quarter
-// too large.
+// Quantile returns the size at the given quantile, between 0 and 1. It overestimates by at most 25%.
 func (s *Sizes) Quantile(part float64) int64 {
 	rank := int64(part * float64(s.Count))
 	for b, n := range s.buckets {
@@ -46,10 +45,10 @@ func (s *Sizes) Quantile(part float64) int64 {
 	return s.Max
 }
 
-// Bar is the number of sizes up to a power of two, and above the one before.
+// Bar counts the sizes that are less than Below, a power of two, and at least the previous power of two.
 type Bar struct{ Below, Count int64 }
 
-// Bars returns the histogram by powers of two, without empty ends.
+// Bars returns the histogram by powers of two, omitting leading and trailing empty bars.
 func (s *Sizes) Bars() []Bar {
 	var bars []Bar
 	for b, n := range s.buckets {

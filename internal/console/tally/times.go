@@ -9,18 +9,18 @@ import (
 // maxBuckets is the maximum number of buckets of Times.
 const maxBuckets = 800
 
-// Times counts records by time. Its buckets begin with a minute, and grow when there are too many.
+// Times counts records by timestamp. Buckets start out one minute wide and widen when their number exceeds maxBuckets.
 type Times struct {
 	stepMs int64
 	count  map[int64]int64
 }
 
-// NewTimes returns an empty count.
+// NewTimes returns an empty Times.
 func NewTimes() *Times {
 	return &Times{stepMs: time.Minute.Milliseconds(), count: map[int64]int64{}}
 }
 
-// Add counts a record with a time in milliseconds since 1970; negative ones are no time.
+// Add counts a timestamp in milliseconds since the Unix epoch. Negative timestamps are ignored.
 func (t *Times) Add(ms int64) {
 	if ms < 0 {
 		return
@@ -50,8 +50,8 @@ func (t *Times) grow() {
 // StepMs returns the width of a bucket.
 func (t *Times) StepMs() int64 { return t.stepMs }
 
-// Series returns the beginnings of the buckets in milliseconds since 1970, and the counts. Empty
-// buckets between others are there, unless there are too many.
+// Series returns the start time of each bucket, in milliseconds since the Unix epoch, and its count. Gaps are filled
+// with empty buckets, up to a limit.
 func (t *Times) Series() (at []int64, counts []int64) {
 	for _, ms := range slices.Sorted(maps.Keys(t.count)) {
 		if n := len(at); n > 0 {

@@ -1,142 +1,142 @@
 package view
 
-// ACL is an access control entry, in Kafka's words.
+// ACL is a Kafka access control entry together with its resource pattern.
 type ACL struct {
 	Resource   ACLResource   `json:"resource"`
-	Pattern    ACLPattern    `json:"pattern" doc:"How the name is compared: PREFIXED holds for every name that begins with it."`
-	Name       string        `json:"name" doc:"* is every name; kafka-cluster for the cluster."`
-	Principal  string        `json:"principal" doc:"User:alice, or User:* for everybody."`
-	Host       string        `json:"host" doc:"An address, a range such as 10.0.0.0/8, or *."`
+	Pattern    ACLPattern    `json:"pattern" doc:"Pattern type. PREFIXED matches every resource name that starts with name."`
+	Name       string        `json:"name" doc:"Resource name: * for all resources, kafka-cluster for the cluster."`
+	Principal  string        `json:"principal" doc:"A principal such as User:alice, or User:* for all users."`
+	Host       string        `json:"host" doc:"An IP address, a CIDR range such as 10.0.0.0/8, or *."`
 	Operation  ACLOperation  `json:"operation"`
 	Permission ACLPermission `json:"permission"`
 }
 
-// ACLResource is a kind of resource.
+// ACLResource is a resource type.
 type ACLResource string
 
-// Values lists them.
+// Values implements Enum.
 func (ACLResource) Values() []string {
 	return []string{"TOPIC", "GROUP", "CLUSTER", "TRANSACTIONAL_ID", "DELEGATION_TOKEN", "USER"}
 }
 
-// ACLPattern says how an ACL names its resource.
+// ACLPattern is the pattern type of an ACL.
 type ACLPattern string
 
-// Patterns.
+// Pattern types.
 const (
 	PatternLiteral  ACLPattern = "LITERAL"
 	PatternPrefixed ACLPattern = "PREFIXED"
 )
 
-// Values lists them.
+// Values implements Enum.
 func (ACLPattern) Values() []string { return []string{"LITERAL", "PREFIXED"} }
 
-// ACLOperation is what somebody does with a resource.
+// ACLOperation is an operation on a resource.
 type ACLOperation string
 
-// Values lists them.
+// Values implements Enum.
 func (ACLOperation) Values() []string {
 	return []string{"ALL", "READ", "WRITE", "CREATE", "DELETE", "ALTER", "DESCRIBE", "CLUSTER_ACTION", "DESCRIBE_CONFIGS", "ALTER_CONFIGS",
 		"IDEMPOTENT_WRITE", "CREATE_TOKENS", "DESCRIBE_TOKENS", "TWO_PHASE_COMMIT"}
 }
 
-// ACLPermission is what an ACL does.
+// ACLPermission is the permission type of an ACL.
 type ACLPermission string
 
-// Permissions.
+// Permission types.
 const (
 	PermissionAllow ACLPermission = "ALLOW"
 	PermissionDeny  ACLPermission = "DENY"
 )
 
-// Values lists them.
+// Values implements Enum.
 func (ACLPermission) Values() []string { return []string{"ALLOW", "DENY"} }
 
-// ACLQuery picks a page of ACLs.
+// ACLQuery selects a page of ACLs.
 type ACLQuery struct {
-	Search   string      `json:"q,omitempty" doc:"Part of the resource's name or the principal, any case."`
+	Search   string      `json:"q,omitempty" doc:"Case-insensitive substring of the resource name or principal."`
 	Resource ACLResource `json:"resource,omitempty"`
 	Offset   int         `json:"offset,omitempty"`
-	Limit    int         `json:"limit,omitempty" doc:"100 unless told."`
+	Limit    int         `json:"limit,omitempty" doc:"Default: 100."`
 }
 
-// ACLPage is a page of ACLs, by resource and principal.
+// ACLPage is a page of ACLs, sorted by resource and principal.
 type ACLPage struct {
 	ACLs    []ACL  `json:"acls"`
 	Total   int    `json:"total"`
 	Matched int    `json:"matched"`
-	Command string `json:"command" doc:"The same list on the command line."`
+	Command string `json:"command" doc:"Equivalent command line."`
 }
 
-// AccessQuery asks who may do something, or why a client may or may not.
+// AccessQuery checks whether one principal, or each known principal, may perform an operation on a resource.
 type AccessQuery struct {
 	Resource  ACLResource  `json:"resource"`
-	Name      string       `json:"name,omitempty" doc:"Needless for CLUSTER."`
+	Name      string       `json:"name,omitempty" doc:"Resource name. Not required for CLUSTER."`
 	Operation ACLOperation `json:"operation"`
-	Principal string       `json:"principal,omitempty" doc:"User:alice; empty: everybody that an ACL is about."`
-	Host      string       `json:"host,omitempty" doc:"The client's address; empty: every address that an ACL is about."`
+	Principal string       `json:"principal,omitempty" doc:"A principal such as User:alice. Default: every principal named in a matching ACL."`
+	Host      string       `json:"host,omitempty" doc:"Client IP address. Default: every address named in a matching ACL."`
 }
 
-// Access is who may do something.
+// Access is the result of an access check.
 type Access struct {
-	Verdicts []AccessVerdict `json:"verdicts" doc:"Super users first, then by principal."`
-	Complete bool            `json:"complete" doc:"super.users and allow.everyone.if.no.acl.found are known. Brokers do not tell them to clients; without them more may be allowed."`
-	Command  string          `json:"command" doc:"The ACLs that matter, on the command line."`
+	Verdicts []AccessVerdict `json:"verdicts" doc:"Super users first, then sorted by principal."`
+	Complete bool            `json:"complete" doc:"Whether super.users and allow.everyone.if.no.acl.found are known. Brokers do not expose them to clients; if false, more access may be allowed than shown."`
+	Command  string          `json:"command" doc:"Command line that lists the matching ACLs."`
 }
 
-// AccessVerdict is the answer for one principal.
+// AccessVerdict is the authorization decision for one principal and host.
 type AccessVerdict struct {
 	Principal string    `json:"principal"`
-	Host      string    `json:"host" doc:"* is every address without a row of its own."`
+	Host      string    `json:"host" doc:"Client address. * stands for every address that has no row of its own."`
 	Allowed   bool      `json:"allowed"`
 	By        DecidedBy `json:"by"`
-	Rule      *ACL      `json:"rule,omitempty" doc:"The ACL that decided."`
+	Rule      *ACL      `json:"rule,omitempty" doc:"The ACL that determined the decision."`
 	Sentence  string    `json:"sentence"`
 }
 
-// DecidedBy says what a verdict rests on.
+// DecidedBy is the basis of an authorization decision.
 type DecidedBy string
 
-// What decides.
+// Bases of an authorization decision.
 const (
 	BySuperUser DecidedBy = "superUser" // super.users
 	ByACL       DecidedBy = "acl"
-	ByNoACL     DecidedBy = "noAcl" // there are ACLs for the resource, and none allows it
+	ByNoACL     DecidedBy = "noAcl" // the resource has ACLs, but none allows the operation
 	ByEveryone  DecidedBy = "everyone"
-	ByNothing   DecidedBy = "unruled" // no ACL is about the resource
+	ByNothing   DecidedBy = "unruled" // no ACL matches the resource
 )
 
-// Values lists them.
+// Values implements Enum.
 func (DecidedBy) Values() []string {
 	return []string{"superUser", "acl", "noAcl", "everyone", "unruled"}
 }
 
-// UserList is the users that the cluster keeps, by name.
+// UserList contains the SCRAM users of a cluster, sorted by name.
 type UserList struct {
 	Users      []User           `json:"users"`
 	Mechanisms []ScramMechanism `json:"mechanisms" doc:"The SCRAM mechanisms that the brokers have enabled, preferred first."`
-	Command    string           `json:"command" doc:"The same list on the command line."`
+	Command    string           `json:"command" doc:"Equivalent command line."`
 }
 
-// User is a user with a password for SCRAM.
+// User is a user with SCRAM credentials.
 type User struct {
 	Name        string            `json:"name"`
 	Credentials []ScramCredential `json:"credentials"`
 }
 
-// ScramCredential is one way for a user to log in.
+// ScramCredential describes a user's credential for one SCRAM mechanism.
 type ScramCredential struct {
 	Mechanism  ScramMechanism `json:"mechanism"`
 	Iterations int32          `json:"iterations"`
 }
 
-// ScramMechanism is a mechanism of SASL with a password that the server does not know.
+// ScramMechanism is the name of a SASL/SCRAM mechanism.
 type ScramMechanism string
 
-// Values lists them.
+// Values implements Enum.
 func (ScramMechanism) Values() []string { return []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} }
 
-// NewPassword makes a user, or changes its password.
+// NewPassword creates a user or changes a user's password.
 type NewPassword struct {
 	Name      string         `json:"name"`
 	Mechanism ScramMechanism `json:"mechanism,omitempty" doc:"Default: the first enabled mechanism."`

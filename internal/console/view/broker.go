@@ -1,6 +1,6 @@
 package view
 
-// BrokerList is all brokers.
+// BrokerList contains the brokers of a cluster.
 type BrokerList struct {
 	Brokers    []BrokerRow `json:"brokers"`
 	Controller int32       `json:"controller"`
@@ -12,12 +12,12 @@ type BrokerList struct {
 // BrokerRow is a broker in the list.
 type BrokerRow struct {
 	BrokerTile
-	LeaderShare float64 `json:"leaderShare" doc:"Its leaders as a part of a fair share: 1 is even."`
-	Preferred   int     `json:"preferred" doc:"Partitions of which it is the preferred leader."`
+	LeaderShare float64 `json:"leaderShare" doc:"Leader count relative to an even distribution; 1 is balanced."`
+	Preferred   int     `json:"preferred" doc:"Number of partitions for which the broker is the preferred leader."`
 	LogDirs     int     `json:"logDirs"`
-	FreeBytes   Int64   `json:"freeBytes" doc:"Of its disks; -1 if unknown."`
-	TotalBytes  Int64   `json:"totalBytes" doc:"Of its disks; -1 if unknown."`
-	In          float64 `json:"in" doc:"Records written per second to partitions that it leads."`
+	FreeBytes   Int64   `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
+	TotalBytes  Int64   `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
+	In          float64 `json:"in" doc:"Records written per second to the partitions that the broker leads."`
 	Problem     string  `json:"problem,omitempty"`
 }
 
@@ -32,11 +32,11 @@ type Broker struct {
 type LogDir struct {
 	Path       string      `json:"path"`
 	Problem    string      `json:"problem,omitempty"`
-	Bytes      Int64       `json:"bytes" doc:"Of the replicas in it."`
-	FreeBytes  Int64       `json:"freeBytes" doc:"-1 if unknown."`
-	TotalBytes Int64       `json:"totalBytes" doc:"-1 if unknown."`
+	Bytes      Int64       `json:"bytes" doc:"Total size of the replicas in the directory."`
+	FreeBytes  Int64       `json:"freeBytes" doc:"Free disk space; -1 if unknown."`
+	TotalBytes Int64       `json:"totalBytes" doc:"Total disk space; -1 if unknown."`
 	Replicas   int         `json:"replicas"`
-	Largest    []LogDirLog `json:"largest" doc:"The 50 largest."`
+	Largest    []LogDirLog `json:"largest" doc:"The 50 largest replicas."`
 }
 
 // LogDirLog is a replica in a log directory.
@@ -44,8 +44,8 @@ type LogDirLog struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Bytes     Int64  `json:"bytes"`
-	Lag       Int64  `json:"lag" doc:"Records behind."`
-	Future    bool   `json:"future" doc:"Being moved here from another directory."`
+	Lag       Int64  `json:"lag" doc:"Offset lag of the replica."`
+	Future    bool   `json:"future" doc:"Whether the replica is being moved here from another log directory."`
 }
 
 // BrokerPartitionQuery selects replicas of a broker.
@@ -78,7 +78,7 @@ type Quorum struct {
 	HighWatermark Int64         `json:"highWatermark"`
 	Voters        []QuorumNode  `json:"voters"`
 	Observers     []QuorumNode  `json:"observers"`
-	Command       string        `json:"command" doc:"The command line that shows the same."`
+	Command       string        `json:"command" doc:"Equivalent command line."`
 	Listeners     []QuorumPlace `json:"listeners"`
 }
 
@@ -91,7 +91,7 @@ type QuorumNode struct {
 	LastCaughtUp *Millis `json:"lastCaughtUp,omitempty"`
 }
 
-// QuorumPlace is an address of a controller.
+// QuorumPlace is a listener endpoint of a controller.
 type QuorumPlace struct {
 	Node int32  `json:"node"`
 	Name string `json:"name"`

@@ -2,23 +2,23 @@ package view
 
 // Cluster is one row of the list of clusters.
 type Cluster struct {
-	ID               string        `json:"id" doc:"Names the cluster in addresses."`
+	ID               string        `json:"id" doc:"Identifies the cluster in URLs."`
 	Name             string        `json:"name"`
 	Source           ClusterSource `json:"source"`
 	BootstrapServers []string      `json:"bootstrapServers"`
 	Status           ClusterStatus `json:"status"`
-	Problem          string        `json:"problem,omitempty" doc:"Why it is not online, in words."`
-	ClusterID        string        `json:"clusterId,omitempty" doc:"The cluster's own id."`
-	Version          string        `json:"version,omitempty" doc:"Guessed from the APIs that its brokers answer."`
+	Problem          string        `json:"problem,omitempty" doc:"Reason why the cluster is not online."`
+	ClusterID        string        `json:"clusterId,omitempty" doc:"The Kafka cluster ID."`
+	Version          string        `json:"version,omitempty" doc:"Kafka version, inferred from the API versions that the brokers support."`
 	Brokers          int           `json:"brokers"`
 	Topics           int           `json:"topics"`
 	Partitions       int           `json:"partitions"`
 	ReadOnly         bool          `json:"readOnly"`
-	Transactions     bool          `json:"transactions" doc:"Its brokers tell about transactions."`
-	Connect          bool          `json:"connect" doc:"There are Kafka Connect clusters beside it."`
+	Transactions     bool          `json:"transactions" doc:"Whether the brokers support listing transactions."`
+	Connect          bool          `json:"connect" doc:"Whether any Kafka Connect clusters are configured."`
 }
 
-// ClusterList is all clusters.
+// ClusterList contains the clusters that are visible to the user.
 type ClusterList struct {
 	Clusters []Cluster `json:"clusters"`
 }
@@ -26,15 +26,15 @@ type ClusterList struct {
 // NewCluster is a cluster to be added.
 type NewCluster struct {
 	Name             string            `json:"name"`
-	BootstrapServers []string          `json:"bootstrapServers" doc:"host:port, at least one."`
+	BootstrapServers []string          `json:"bootstrapServers" doc:"At least one address in the form host:port."`
 	ReadOnly         bool              `json:"readOnly,omitempty"`
-	Properties       map[string]string `json:"properties,omitempty" doc:"Client properties as Java's clients know them: security.protocol, sasl.mechanism, sasl.jaas.config, ssl.truststore.certificates."`
+	Properties       map[string]string `json:"properties,omitempty" doc:"Java client properties, such as security.protocol, sasl.mechanism, sasl.jaas.config and ssl.truststore.certificates."`
 }
 
 // ClusterSource is where a cluster was configured.
 type ClusterSource string
 
-// Where clusters come from.
+// Cluster sources.
 const (
 	SourceBuiltIn     ClusterSource = "builtin"
 	SourceEnvironment ClusterSource = "environment"
@@ -42,7 +42,7 @@ const (
 	SourceAdded       ClusterSource = "added"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (ClusterSource) Values() []string {
 	return []string{"builtin", "environment", "commandline", "added"}
 }
@@ -57,5 +57,5 @@ const (
 	StatusOffline    ClusterStatus = "offline"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (ClusterStatus) Values() []string { return []string{"online", "connecting", "offline"} }

@@ -11,22 +11,22 @@ type ConnectCluster struct {
 	Name       string      `json:"name"`
 	URL        string      `json:"url"`
 	Version    string      `json:"version,omitempty"`
-	Problem    string      `json:"problem,omitempty" doc:"Why it does not answer."`
-	Connectors []Connector `json:"connectors" doc:"Those that failed first, then by name."`
+	Problem    string      `json:"problem,omitempty" doc:"Reason why the Connect cluster is unavailable."`
+	Connectors []Connector `json:"connectors" doc:"Connectors with failures first, then sorted by name."`
 }
 
-// Connector is a connector.
+// Connector is a Kafka Connect connector with its tasks.
 type Connector struct {
 	Name    string          `json:"name"`
 	Type    string          `json:"type" doc:"source or sink."`
 	Class   string          `json:"class" doc:"connector.class"`
-	Topics  string          `json:"topics,omitempty" doc:"topics or topics.regex of a sink."`
-	State   string          `json:"state" doc:"Kafka's word: RUNNING, PAUSED, STOPPED, FAILED, UNASSIGNED, RESTARTING."`
+	Topics  string          `json:"topics,omitempty" doc:"The topics or topics.regex setting of a sink connector."`
+	State   string          `json:"state" doc:"RUNNING, PAUSED, STOPPED, FAILED, UNASSIGNED or RESTARTING."`
 	Worker  string          `json:"worker"`
-	Trace   string          `json:"trace,omitempty" doc:"Why the connector itself failed."`
+	Trace   string          `json:"trace,omitempty" doc:"Stack trace, if the connector itself has failed."`
 	Tasks   []ConnectorTask `json:"tasks"`
-	Running int             `json:"running" doc:"Tasks that run."`
-	Failed  int             `json:"failed" doc:"Tasks that failed."`
+	Running int             `json:"running" doc:"Number of running tasks."`
+	Failed  int             `json:"failed" doc:"Number of failed tasks, plus one if the connector itself has failed."`
 }
 
 // ConnectorTask is a task of a connector.
@@ -34,7 +34,7 @@ type ConnectorTask struct {
 	ID     int    `json:"id"`
 	State  string `json:"state"`
 	Worker string `json:"worker"`
-	Trace  string `json:"trace,omitempty" doc:"Why it failed."`
+	Trace  string `json:"trace,omitempty" doc:"Stack trace, if the task has failed."`
 }
 
 // ConnectorConfig is the config of a connector, without secrets.
@@ -42,13 +42,13 @@ type ConnectorConfig struct {
 	Config map[string]string `json:"config"`
 }
 
-// ConnectorChange is something to do with a connector.
+// ConnectorChange performs an action on a connector.
 type ConnectorChange struct {
 	Action ConnectorAction `json:"action"`
-	Task   *int            `json:"task,omitempty" doc:"For restart: only this task."`
+	Task   *int            `json:"task,omitempty" doc:"With restart, restart only this task."`
 }
 
-// ConnectorAction is what can be done with a connector.
+// ConnectorAction is an action on a connector.
 type ConnectorAction string
 
 // Actions on a connector.
@@ -60,7 +60,7 @@ const (
 	ConnectorStop          ConnectorAction = "stop"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (ConnectorAction) Values() []string {
 	return []string{"restart", "restartFailed", "pause", "resume", "stop"}
 }

@@ -1,10 +1,10 @@
 package view
 
-// DeadLetterQuery selects a page of dead letters, the newest first.
+// DeadLetterQuery selects a page of dead letters, newest first.
 type DeadLetterQuery struct {
-	Search string `json:"q,omitempty" doc:"Text that must occur in key, value or a header, any case."`
+	Search string `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
 	Limit  int    `json:"limit,omitempty" doc:"Default: 50."`
-	Cursor string `json:"cursor,omitempty" doc:"next or previous of an earlier page; the other fields must be as they were."`
+	Cursor string `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
 	Deserializers
 }
 
@@ -14,71 +14,71 @@ type DeadLetterPage struct {
 	Next     string       `json:"next,omitempty"`
 	Previous string       `json:"previous,omitempty"`
 	Progress Progress     `json:"progress"`
-	Total    Int64        `json:"total" doc:"Offsets in the topic, at most as many records."`
-	SentBack Int64        `json:"sentBack" doc:"How many of them were sent back."`
-	Memory   string       `json:"memory" doc:"The group whose committed offsets say what was sent back."`
-	Problem  string       `json:"problem,omitempty" doc:"Why it is not known what was sent back."`
+	Total    Int64        `json:"total" doc:"Number of offsets in the topic, an upper bound on the number of records."`
+	SentBack Int64        `json:"sentBack" doc:"Number of records that have been redriven."`
+	Memory   string       `json:"memory" doc:"The group whose committed offsets track the redrive progress."`
+	Problem  string       `json:"problem,omitempty" doc:"Reason why the redrive progress is unknown."`
 }
 
 // DeadLetter is a record that could not be processed.
 type DeadLetter struct {
 	Partition int32   `json:"partition"`
 	Offset    Int64   `json:"offset"`
-	Timestamp Int64   `json:"timestamp" doc:"Milliseconds since 1970; -1: none."`
+	Timestamp Int64   `json:"timestamp" doc:"Milliseconds since 1970; -1 if absent."`
 	Key       Payload `json:"key"`
 	Value     Payload `json:"value"`
-	Origin    *Origin `json:"origin" doc:"null: no header says where it comes from."`
+	Origin    *Origin `json:"origin" doc:"null if the record has no dead letter headers."`
 	SentBack  bool    `json:"sentBack"`
 }
 
-// Origin says where a dead letter comes from and why it is one.
+// Origin describes the original position of a dead letter and the error that caused it.
 type Origin struct {
 	By        OriginKind `json:"by"`
 	Topic     string     `json:"topic"`
 	Partition int32      `json:"partition" doc:"-1 if unknown."`
 	Offset    Int64      `json:"offset" doc:"-1 if unknown."`
-	Reader    string     `json:"reader,omitempty" doc:"The connector or group that gave up."`
-	Error     string     `json:"error,omitempty" doc:"Class of the exception."`
+	Reader    string     `json:"reader,omitempty" doc:"The connector or group that failed to process the record."`
+	Error     string     `json:"error,omitempty" doc:"Exception class."`
 	Message   string     `json:"message,omitempty"`
-	Trace     string     `json:"trace,omitempty" doc:"Its stack trace, at most 16 KiB."`
-	Attempts  int        `json:"attempts,omitempty" doc:"Deliveries to a share group."`
+	Trace     string     `json:"trace,omitempty" doc:"Stack trace, truncated to 16 KiB."`
+	Attempts  int        `json:"attempts,omitempty" doc:"Number of delivery attempts in a share group."`
 }
 
 // OriginKind is the software that wrote a dead letter.
 type OriginKind string
 
-// Values returns all values.
+// Values implements Enum.
 func (OriginKind) Values() []string { return []string{"connect", "spring", "share", "streams"} }
 
-// Redrive sends dead letters back to where they come from. Without records it sends all that are
-// there when it begins.
+// Redrive produces dead letters back to their original topics. If Records is empty, it redrives all records present at
+// the start.
 type Redrive struct {
-	Records []RecordRef `json:"records,omitempty" doc:"Only these, at most 1000."`
-	Search  string      `json:"q,omitempty" doc:"Only those with this text in key, value or a header."`
-	Again   bool        `json:"again,omitempty" doc:"Also those that were sent back before."`
-	ByKey   bool        `json:"byKey,omitempty" doc:"Choose the partition by key instead of the one that a record was in."`
+	Records []RecordRef `json:"records,omitempty" doc:"Redrive only these records, at most 1000."`
+	Search  string      `json:"q,omitempty" doc:"Redrive only records that contain this text in the key, value or headers."`
+	Again   bool        `json:"again,omitempty" doc:"Include records that have already been redriven."`
+	ByKey   bool        `json:"byKey,omitempty" doc:"Partition by key instead of using the original partition."`
 	Deserializers
 }
 
 // RedriveEvent is a line of the response to a redrive. Exactly one field is set.
 type RedriveEvent struct {
-	Progress *RedriveProgress `json:"progress,omitempty" doc:"About four a second."`
-	End      *RedriveEnd      `json:"end,omitempty" doc:"The last line of one that came to its end."`
-	Error    *Problem         `json:"error,omitempty" doc:"The last line of one that did not."`
+	Progress *RedriveProgress `json:"progress,omitempty" doc:"Sent about four times per second."`
+	End      *RedriveEnd      `json:"end,omitempty" doc:"Final event on success."`
+	Error    *Problem         `json:"error,omitempty" doc:"Final event on failure."`
 }
 
 // RedriveProgress counts dead letters.
 type RedriveProgress struct {
-	Seen    Int64        `json:"seen" doc:"Looked at so far."`
-	Total   Int64        `json:"total" doc:"To look at, at most."`
-	Sent    Int64        `json:"sent" doc:"Sent back; with dryRun: that would be."`
-	Before  Int64        `json:"before" doc:"Left out, because they were sent back before."`
+	Seen    Int64        `json:"seen" doc:"Records scanned so far."`
+	Total   Int64        `json:"total" doc:"Upper bound on the number of records to scan."`
+	Sent    Int64        `json:"sent" doc:"Records redriven, or that would be redriven in a dry run."`
+	Before  Int64        `json:"before" doc:"Records skipped because they had already been redriven."`
 	Failed  Int64        `json:"failed"`
-	Targets []TopicCount `json:"targets" doc:"Where to, at most 100 topics."`
-	Reasons []TopicCount `json:"reasons" doc:"Why some failed, at most 20 reasons."`
+	Targets []TopicCount `json:"targets" doc:"Record counts by destination topic, for at most 100 topics."`
+	Reasons []TopicCount `json:"reasons" doc:"Failure counts by reason, for at most 20 reasons."`
 }
 
-// TopicCount is a name and how many records belong to it.
+// TopicCount is a record count for a topic or a failure reason.
 type TopicCount struct {
 	Name  string `json:"name"`
 	Count Int64  `json:"count"`

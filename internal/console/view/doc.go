@@ -1,12 +1,10 @@
-// Package view contains the types of the console's HTTP API, with one file per subject. The doc
-// tags become descriptions in openapi.json and comments in the TypeScript types; after a change
-// run go generate in internal/console.
+// Package view contains the request and response types of the console's HTTP API, with one file per resource. The doc
+// tags become descriptions in openapi.json and comments in the TypeScript types; after a change, run go generate in
+// internal/console.
 //
-// Kafka's 64-bit numbers (offsets, timestamps, sizes, lag) have the type Int64 and are strings in
-// JSON, because JavaScript's numbers are only exact up to 2^53. Lists are never null. Optional
-// fields have omitempty or omitzero.
+// Kafka's 64-bit integers (offsets, timestamps, sizes, lag) have the type Int64 and are encoded as JSON strings,
+// because JavaScript numbers are exact only up to 2^53. Arrays are never null. Optional fields are tagged omitempty or
+// omitzero.
 //
-// All types are plain data, without locks, and can be copied.
-//
-// The package neither validates requests nor sends any.
+// All types are plain data and can be copied. Validation is left to package console.
 package view

@@ -2,7 +2,7 @@ package view
 
 // Event is a change in the cluster.
 type Event struct {
-	ID        Int64     `json:"id" doc:"Counts up."`
+	ID        Int64     `json:"id" doc:"Monotonically increasing."`
 	At        Millis    `json:"at"`
 	Kind      EventKind `json:"kind"`
 	Status    Level     `json:"status"`
@@ -11,10 +11,10 @@ type Event struct {
 	Partition *int32    `json:"partition,omitempty"`
 	Group     string    `json:"group,omitempty"`
 	Broker    *int32    `json:"broker,omitempty"`
-	User      string    `json:"user,omitempty" doc:"Who changed it through this page."`
+	User      string    `json:"user,omitempty" doc:"The user who made the change through the console."`
 
-	Details     []EventDetail `json:"details" doc:"What it led to, or what it sums up: at most 50."`
-	MoreDetails int           `json:"moreDetails,omitempty" doc:"How many there are beyond these."`
+	Details     []EventDetail `json:"details" doc:"Consequences of the event, or the changes that it summarizes; at most 50."`
+	MoreDetails int           `json:"moreDetails,omitempty" doc:"Number of details omitted."`
 }
 
 // EventDetail is a part of an event.
@@ -38,7 +38,7 @@ const (
 	EventChange     EventKind = "change"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (EventKind) Values() []string {
 	return []string{"broker", "controller", "leader", "isr", "topic", "group", "change"}
 }
@@ -48,7 +48,7 @@ type EventQuery struct {
 	Kind   EventKind `json:"kind,omitempty"`
 	Topic  string    `json:"topic,omitempty"`
 	Group  string    `json:"group,omitempty"`
-	Before Int64     `json:"before,omitempty" doc:"Only events with a smaller id."`
+	Before Int64     `json:"before,omitempty" doc:"Return only events with a smaller ID."`
 	Limit  int       `json:"limit,omitempty" doc:"Default: 100."`
 }
 

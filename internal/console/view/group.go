@@ -2,10 +2,10 @@ package view
 
 // GroupQuery selects a page of groups.
 type GroupQuery struct {
-	Search string    `json:"q,omitempty" doc:"Part of the name, any case."`
-	State  string    `json:"state,omitempty" doc:"Stable, Empty, …"`
+	Search string    `json:"q,omitempty" doc:"Case-insensitive substring of the name."`
+	State  string    `json:"state,omitempty" doc:"Group state, such as Stable or Empty."`
 	Type   string    `json:"type,omitempty" doc:"classic, consumer, share, streams."`
-	Topic  string    `json:"topic,omitempty" doc:"Only groups with a committed offset or a member in this topic."`
+	Topic  string    `json:"topic,omitempty" doc:"Return only groups that have committed offsets or assigned partitions in this topic."`
 	Sort   GroupSort `json:"sort,omitempty" doc:"Default: name."`
 	Desc   bool      `json:"desc,omitempty"`
 	Offset int       `json:"offset,omitempty"`
@@ -15,7 +15,7 @@ type GroupQuery struct {
 // GroupSort is a column to sort groups by.
 type GroupSort string
 
-// Values returns all values.
+// Values implements Enum.
 func (GroupSort) Values() []string {
 	return []string{"name", "state", "members", "topics", "lag", "timeBehind"}
 }
@@ -25,7 +25,7 @@ type GroupPage struct {
 	Groups  []GroupRow `json:"groups"`
 	Total   int        `json:"total"`
 	Matched int        `json:"matched"`
-	States  []string   `json:"states" doc:"States that occur."`
+	States  []string   `json:"states" doc:"The distinct states of all groups."`
 	AsOf    Millis     `json:"asOf"`
 }
 
@@ -33,22 +33,22 @@ type GroupPage struct {
 type GroupRow struct {
 	Name        string  `json:"name"`
 	Type        string  `json:"type" doc:"classic, consumer, share, streams; empty if the broker does not return it."`
-	State       string  `json:"state" doc:"Kafka's word: Stable, Empty, PreparingRebalance, …"`
-	Protocol    string  `json:"protocol" doc:"consumer, connect, …"`
+	State       string  `json:"state" doc:"Group state, such as Stable, Empty or PreparingRebalance."`
+	Protocol    string  `json:"protocol" doc:"Protocol type, such as consumer or connect."`
 	Coordinator int32   `json:"coordinator" doc:"-1 if unknown."`
 	Members     int     `json:"members"`
 	Topics      int     `json:"topics"`
-	Lag         Int64   `json:"lag" doc:"-1 if it has no committed offsets."`
-	TimeBehind  *Millis `json:"timeBehind,omitempty" doc:"Age of the oldest record that it has not read; absent if unknown."`
+	Lag         Int64   `json:"lag" doc:"Total lag; -1 if the group has no committed offsets."`
+	TimeBehind  *Millis `json:"timeBehind,omitempty" doc:"Age of the oldest unconsumed record; absent if unknown."`
 	Trend       Trend   `json:"trend"`
 
-	LagHistory []float64 `json:"lagHistory" doc:"The lag in the last hour, at most 30 points; only in lists."`
+	LagHistory []float64 `json:"lagHistory" doc:"Lag over the last hour, as at most 30 points. Set only in lists."`
 }
 
 // Trend is the direction in which a lag changes.
 type Trend string
 
-// Trends.
+// Lag trends.
 const (
 	TrendUnknown Trend = "unknown"
 	TrendSteady  Trend = "steady"
@@ -56,21 +56,21 @@ const (
 	TrendFalling Trend = "falling"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Trend) Values() []string { return []string{"unknown", "steady", "growing", "falling"} }
 
 // Group is a group with all details.
 type Group struct {
 	GroupRow
 	Assignor   string        `json:"assignor,omitempty"`
-	Epoch      *int32        `json:"epoch,omitempty" doc:"Of a group of type consumer."`
+	Epoch      *int32        `json:"epoch,omitempty" doc:"Group epoch. Set only for groups of type consumer."`
 	MemberList []Member      `json:"memberList"`
-	Offsets    []GroupOffset `json:"offsets" doc:"One row per partition, by topic and partition."`
-	In         float64       `json:"in" doc:"Records written per second to what it reads."`
+	Offsets    []GroupOffset `json:"offsets" doc:"One row per partition, sorted by topic and partition."`
+	In         float64       `json:"in" doc:"Records written per second to the partitions that the group consumes."`
 	Out        float64       `json:"out" doc:"Records committed per second."`
-	DrainMs    *Millis       `json:"drainMs,omitempty" doc:"Time until the lag is 0 at the current pace. Absent if it is not falling."`
-	Why        []Finding     `json:"why" doc:"Why it is behind, the most likely reason first. If it is not behind, one finding with status good."`
-	History    Series        `json:"history" doc:"Lag."`
+	DrainMs    *Millis       `json:"drainMs,omitempty" doc:"Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing."`
+	Why        []Finding     `json:"why" doc:"Reasons for the lag, most likely first. A group without lag has one finding with status good."`
+	History    Series        `json:"history" doc:"Lag over time."`
 	AsOf       Millis        `json:"asOf"`
 }
 
@@ -83,17 +83,17 @@ type Member struct {
 	Rack       string            `json:"rack,omitempty"`
 	Assignment []TopicPartitions `json:"assignment"`
 	Partitions int               `json:"partitions"`
-	Lag        Int64             `json:"lag" doc:"Of its partitions."`
-	Epoch      *int32            `json:"epoch,omitempty" doc:"Of a group of type consumer or share: which assignment it has."`
-	Subscribed []string          `json:"subscribed" doc:"Topics, and the regular expression if it has one."`
-	WaitsFor   []Waiting         `json:"waitsFor" doc:"Partitions that are meant for it, which others have to let go of first."`
+	Lag        Int64             `json:"lag" doc:"Total lag of the assigned partitions."`
+	Epoch      *int32            `json:"epoch,omitempty" doc:"Member epoch. Set only in consumer and share groups."`
+	Subscribed []string          `json:"subscribed" doc:"Subscribed topics, plus the regular expression if there is one."`
+	WaitsFor   []Waiting         `json:"waitsFor" doc:"Partitions in the member's target assignment that other members must revoke first."`
 }
 
 // Waiting is a partition that a member waits for.
 type Waiting struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Holder    string `json:"holder,omitempty" doc:"Id of the member that still has it."`
+	Holder    string `json:"holder,omitempty" doc:"ID of the member that currently owns the partition."`
 }
 
 // TopicPartitions are partitions of a topic.
@@ -106,34 +106,35 @@ type TopicPartitions struct {
 type GroupOffset struct {
 	Topic      string  `json:"topic"`
 	Partition  int32   `json:"partition"`
-	Committed  *Int64  `json:"committed" doc:"The next offset to read; null: none."`
+	Committed  *Int64  `json:"committed" doc:"Next offset to consume; null if there is no committed offset."`
 	Metadata   string  `json:"metadata,omitempty"`
-	Start      Int64   `json:"start" doc:"-1 if unknown."`
-	End        Int64   `json:"end" doc:"-1 if unknown."`
-	Lag        *Int64  `json:"lag" doc:"null: nothing committed."`
+	Start      Int64   `json:"start" doc:"Log start offset; -1 if unknown."`
+	End        Int64   `json:"end" doc:"Log end offset; -1 if unknown."`
+	Lag        *Int64  `json:"lag" doc:"null if there is no committed offset."`
 	TimeBehind *Millis `json:"timeBehind,omitempty" doc:"Age of the next record to read."`
-	Member     string  `json:"member,omitempty" doc:"Member id."`
+	Member     string  `json:"member,omitempty" doc:"ID of the member that owns the partition."`
 	ClientID   string  `json:"clientId,omitempty"`
 	Host       string  `json:"host,omitempty"`
 	Out        float64 `json:"out" doc:"Records committed per second."`
 	In         float64 `json:"in" doc:"Records written per second."`
-	Problem    string  `json:"problem,omitempty" doc:"For example: the committed offset is before the first record."`
+	Problem    string  `json:"problem,omitempty" doc:"Problem with the committed offset, for example that it is below the log start offset."`
 }
 
-// Queue is what a share group knows of single records.
+// Queue contains the per-partition delivery state of a share group.
 type Queue struct {
-	Partitions  []QueuePartition `json:"partitions" doc:"At most 200."`
-	DeadLetters string           `json:"deadLetters,omitempty" doc:"The topic for what the group gives up; empty: none."`
-	Problem     string           `json:"problem,omitempty" doc:"Why again and givenUp are missing."`
+	Partitions  []QueuePartition `json:"partitions" doc:"At most 200 partitions."`
+	DeadLetters string           `json:"deadLetters,omitempty" doc:"The group's dead letter topic; empty if there is none."`
+	Problem     string           `json:"problem,omitempty" doc:"Reason why the released and archived counts are missing."`
 }
 
-// QueuePartition is a partition in a share group. It counts records from the group's start offset on.
+// QueuePartition is the delivery state of one share partition. It counts the records at or after the group's start
+// offset.
 type QueuePartition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Held      *Int64 `json:"held" doc:"Records that members hold now; null: the broker does not tell, as Apache Kafka's."`
-	Again     *Int64 `json:"again" doc:"Records that came back without a result and are not done; null: unknown."`
-	GivenUp   *Int64 `json:"givenUp" doc:"null: unknown."`
+	Held      *Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
+	Again     *Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
+	GivenUp   *Int64 `json:"givenUp" doc:"Archived records; null if unknown."`
 }
 
 // GroupHistory contains the charts of a group.
@@ -145,20 +146,20 @@ type GroupHistory struct {
 
 // DeleteGroups names groups to delete.
 type DeleteGroups struct {
-	Groups []string `json:"groups" doc:"At most 5000."`
+	Groups []string `json:"groups" doc:"At most 5000 group names."`
 }
 
 // Reset changes the committed offsets of a group without members. With ?dryRun=true the
 // response only describes the effect.
 type Reset struct {
-	Scope      []TopicPartitions `json:"scope,omitempty" doc:"Topics and partitions; no partitions means all. Default: all topics with committed offsets."`
+	Scope      []TopicPartitions `json:"scope,omitempty" doc:"Topics and partitions to reset. An empty partition list selects all partitions. Default: all topics with committed offsets."`
 	To         ResetTo           `json:"to"`
-	Offset     *Int64            `json:"offset,omitempty" doc:"For offset."`
-	Shift      *Int64            `json:"shift,omitempty" doc:"For shift; negative: back."`
-	Timestamp  *Int64            `json:"timestamp,omitempty" doc:"For time."`
-	DurationMs *Int64            `json:"durationMs,omitempty" doc:"For duration: that long ago."`
-	FromGroup  string            `json:"fromGroup,omitempty" doc:"For group: where that group is."`
-	Offsets    []PlannedOffset   `json:"offsets,omitempty" doc:"For plan: one by one, as of a file."`
+	Offset     *Int64            `json:"offset,omitempty" doc:"Target offset, if to is offset."`
+	Shift      *Int64            `json:"shift,omitempty" doc:"Number of records to shift by, if to is shift. Negative values move backward."`
+	Timestamp  *Int64            `json:"timestamp,omitempty" doc:"Target time, if to is time."`
+	DurationMs *Int64            `json:"durationMs,omitempty" doc:"Time before now, if to is duration."`
+	FromGroup  string            `json:"fromGroup,omitempty" doc:"Group whose offsets are copied, if to is group."`
+	Offsets    []PlannedOffset   `json:"offsets,omitempty" doc:"Explicit offsets per partition, if to is plan."`
 }
 
 // PlannedOffset is a line of a reset plan.
@@ -168,10 +169,10 @@ type PlannedOffset struct {
 	Offset    Int64  `json:"offset"`
 }
 
-// ResetTo is a type of reset.
+// ResetTo is the target of an offset reset.
 type ResetTo string
 
-// Forms of reset.
+// Reset targets.
 const (
 	ResetEarliest ResetTo = "earliest"
 	ResetLatest   ResetTo = "latest"
@@ -184,7 +185,7 @@ const (
 	ResetPlan     ResetTo = "plan"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (ResetTo) Values() []string {
 	return []string{"earliest", "latest", "current", "offset", "shift", "time", "duration", "group", "plan"}
 }
@@ -193,9 +194,9 @@ func (ResetTo) Values() []string {
 type ResetResult struct {
 	Done
 	Partitions []ResetRow      `json:"partitions"`
-	Reread     Int64           `json:"reread" doc:"Records that will be read again."`
-	Skip       Int64           `json:"skip" doc:"Records that will not be read."`
-	Blocked    string          `json:"blocked,omitempty" doc:"Why it cannot be done now, for example: the group has members."`
+	Reread     Int64           `json:"reread" doc:"Records that will be consumed again."`
+	Skip       Int64           `json:"skip" doc:"Records that will be skipped."`
+	Blocked    string          `json:"blocked,omitempty" doc:"Reason why the reset is not possible now, for example that the group has active members."`
 	Undo       []PlannedOffset `json:"undo" doc:"A plan that restores the previous offsets, for partitions that had one."`
 }
 
@@ -203,13 +204,13 @@ type ResetResult struct {
 type ResetRow struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	Before    *Int64 `json:"before" doc:"null: nothing committed."`
+	Before    *Int64 `json:"before" doc:"null if there was no committed offset."`
 	After     Int64  `json:"after"`
 	Start     Int64  `json:"start"`
 	End       Int64  `json:"end"`
-	Lag       Int64  `json:"lag" doc:"Afterwards."`
-	Change    Int64  `json:"change" doc:"Records skipped (positive) or read again (negative)."`
-	Note      string `json:"note,omitempty" doc:"For example: moved to the nearer end of the log."`
+	Lag       Int64  `json:"lag" doc:"Lag after the reset."`
+	Change    Int64  `json:"change" doc:"Records skipped (positive) or consumed again (negative)."`
+	Note      string `json:"note,omitempty" doc:"Explains an adjustment, for example that the offset was out of range."`
 	Problem   string `json:"problem,omitempty"`
 }
 

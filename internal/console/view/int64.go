@@ -6,16 +6,15 @@ import (
 	"strconv"
 )
 
-// Int64 is a 64-bit number that travels as text. It is read from text and from
-// a number alike.
+// Int64 is a 64-bit integer that is encoded as a JSON string. It can be decoded from either a string or a number.
 type Int64 int64
 
-// MarshalJSON writes the number in quotes.
+// MarshalJSON encodes the integer as a string.
 func (i Int64) MarshalJSON() ([]byte, error) {
 	return strconv.AppendQuote(nil, strconv.FormatInt(int64(i), 10)), nil
 }
 
-// UnmarshalJSON reads "12" and 12.
+// UnmarshalJSON accepts both "12" and 12.
 func (i *Int64) UnmarshalJSON(b []byte) error {
 	text := string(b)
 	if len(b) > 0 && b[0] == '"' {
@@ -26,11 +25,11 @@ func (i *Int64) UnmarshalJSON(b []byte) error {
 	return i.UnmarshalText([]byte(text))
 }
 
-// UnmarshalText reads the number out of a query.
+// UnmarshalText parses a decimal integer, as used in query parameters.
 func (i *Int64) UnmarshalText(b []byte) error {
 	n, err := strconv.ParseInt(string(b), 10, 64)
 	if err != nil {
-		return fmt.Errorf("%q is not a whole number of 64 bits", b)
+		return fmt.Errorf("invalid value %q: must be a 64-bit integer", b)
 	}
 	*i = Int64(n)
 	return nil

@@ -9,7 +9,7 @@ type Lab struct {
 type LabBroker struct {
 	ID      int32    `json:"id"`
 	State   LabState `json:"state"`
-	Address string   `json:"address" doc:"host:port for clients."`
+	Address string   `json:"address" doc:"Client address, as host:port."`
 	PID     int      `json:"pid"`
 	Since   Millis   `json:"since"`
 }
@@ -17,7 +17,7 @@ type LabBroker struct {
 // LabState is the state of a broker of a lab.
 type LabState string
 
-// States.
+// Lab broker states.
 const (
 	LabRunning  LabState = "running"
 	LabPaused   LabState = "paused"
@@ -26,7 +26,7 @@ const (
 	LabStopping LabState = "stopping"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (LabState) Values() []string {
 	return []string{"running", "paused", "stopped", "starting", "stopping"}
 }
@@ -36,10 +36,10 @@ type LabAction struct {
 	Action LabVerb `json:"action"`
 }
 
-// LabVerb is an action.
+// LabVerb is an action on a lab broker.
 type LabVerb string
 
-// Actions.
+// Lab broker actions.
 const (
 	LabStart  LabVerb = "start"
 	LabStop   LabVerb = "stop"
@@ -48,5 +48,5 @@ const (
 	LabResume LabVerb = "resume"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (LabVerb) Values() []string { return []string{"start", "stop", "kill", "pause", "resume"} }

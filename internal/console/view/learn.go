@@ -1,10 +1,10 @@
 package view
 
-// PartitionerQuery asks for the partition of a key.
+// PartitionerQuery requests the partition for a key.
 type PartitionerQuery struct {
 	Key        string   `json:"key,omitempty"`
 	Encoding   Encoding `json:"encoding,omitempty"`
-	Partitions int32    `json:"partitions,omitempty" doc:"How many; without it those of topic."`
+	Partitions int32    `json:"partitions,omitempty" doc:"Partition count. Default: the partition count of topic."`
 	Cluster    string   `json:"cluster,omitempty"`
 	Topic      string   `json:"topic,omitempty"`
 }
@@ -14,18 +14,18 @@ type Partitioner struct {
 	Key        string        `json:"key"`
 	Bytes      string        `json:"bytes" doc:"The key's bytes in hex."`
 	Length     int           `json:"length"`
-	Seed       string        `json:"seed" doc:"0x9747b28c, and what it is after xor with the length."`
-	Steps      []Murmur2Step `json:"steps" doc:"At most 16: longer keys show the first 15 and the last."`
+	Seed       string        `json:"seed" doc:"The seed 0x9747b28c and the result of XORing it with the key length."`
+	Steps      []Murmur2Step `json:"steps" doc:"At most 16 steps. Intermediate steps are omitted for long keys."`
 	Hash       int32         `json:"hash" doc:"murmur2(key), signed."`
 	Positive   int32         `json:"positive" doc:"hash & 0x7fffffff."`
 	Partitions int32         `json:"partitions"`
 	Partition  int32         `json:"partition" doc:"positive modulo partitions."`
-	Formula    string        `json:"formula" doc:"The same in one line."`
+	Formula    string        `json:"formula" doc:"The whole computation on one line."`
 }
 
 // Murmur2Step is one step of murmur2.
 type Murmur2Step struct {
-	What string `json:"what" doc:"Which bytes, or the finish."`
+	What string `json:"what" doc:"The input bytes, or the finalization step."`
 	K    string `json:"k,omitempty" doc:"The mixed word in hex."`
 	H    string `json:"h" doc:"The hash after the step in hex."`
 }
@@ -44,25 +44,25 @@ type LearnFacts struct {
 	ReplicationFactor int              `json:"replicationFactor"`
 	Brokers           int              `json:"brokers"`
 	BrokersOffline    int              `json:"brokersOffline"`
-	UnderReplicated   int              `json:"underReplicated" doc:"Partitions of the topic."`
+	UnderReplicated   int              `json:"underReplicated" doc:"Number of under-replicated partitions in the topic."`
 	Records           Int64            `json:"records"`
-	Readers           int              `json:"readers" doc:"Consumers that read the topic now, of any group."`
-	Keyless           Int64            `json:"keyless" doc:"Among the last 1000 messages of the topic."`
+	Readers           int              `json:"readers" doc:"Number of consumers, in any group, that are currently reading the topic."`
+	Keyless           Int64            `json:"keyless" doc:"Records without a key among the last 1000 records of the topic."`
 	Keyed             Int64            `json:"keyed"`
-	WithKey           Int64            `json:"withKey" doc:"Messages with the tour's key."`
+	WithKey           Int64            `json:"withKey" doc:"Records with the tour's key."`
 	PerPartition      []PartitionTally `json:"perPartition"`
-	KeyPartitions     []int32          `json:"keyPartitions" doc:"Partitions in which the tour's key was found: one, if all is well."`
+	KeyPartitions     []int32          `json:"keyPartitions" doc:"Partitions that contain the tour's key, normally exactly one."`
 	Partitioner       Partitioner      `json:"partitioner"`
 	GroupExists       bool             `json:"groupExists"`
 	GroupState        string           `json:"groupState,omitempty"`
 	GroupMembers      int              `json:"groupMembers"`
 	GroupLag          Int64            `json:"groupLag"`
-	GroupCommitted    Int64            `json:"groupCommitted" doc:"Sum of its committed offsets in the topic."`
+	GroupCommitted    Int64            `json:"groupCommitted" doc:"Sum of the group's committed offsets in the topic."`
 	LagWas            Int64            `json:"lagWas" doc:"The largest recent lag of the group."`
 	AsOf              Millis           `json:"asOf"`
 }
 
-// PartitionTally counts the messages of a partition.
+// PartitionTally counts the recent records of a partition.
 type PartitionTally struct {
 	Partition int32 `json:"partition"`
 	Records   Int64 `json:"records"`

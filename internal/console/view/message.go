@@ -2,20 +2,20 @@ package view
 
 import "github.com/brolga-io/brolga/internal/console/serde"
 
-// MessageQuery says which messages of a topic to read and in which order.
+// MessageQuery selects the records to read from a topic, and their order.
 type MessageQuery struct {
 	Position   Position  `json:"position,omitempty" doc:"Default: newest."`
 	Partitions []int32   `json:"partitions,omitempty" doc:"Default: all. Repeat the parameter for several."`
-	Offset     *Int64    `json:"offset,omitempty" doc:"For position offset."`
-	Timestamp  *Int64    `json:"timestamp,omitempty" doc:"For position time, milliseconds since 1970."`
-	Until      *Int64    `json:"until,omitempty" doc:"Stop at this time, exclusive."`
-	Filter     string    `json:"filter,omitempty" doc:"An expression, see checkFilter."`
-	Search     string    `json:"q,omitempty" doc:"Text that must occur in key, value or a header, any case."`
+	Offset     *Int64    `json:"offset,omitempty" doc:"Start offset, if position is offset."`
+	Timestamp  *Int64    `json:"timestamp,omitempty" doc:"Start time in milliseconds since 1970, if position is time."`
+	Until      *Int64    `json:"until,omitempty" doc:"End time, exclusive."`
+	Filter     string    `json:"filter,omitempty" doc:"Filter expression; see checkFilter."`
+	Search     string    `json:"q,omitempty" doc:"Case-insensitive text to find in the key, value or headers."`
 	Isolation  Isolation `json:"isolation,omitempty" doc:"Default: read_uncommitted."`
-	Limit      int       `json:"limit,omitempty" doc:"Messages per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all."`
-	Cursor     string    `json:"cursor,omitempty" doc:"next or previous of an earlier page; the other fields must be as they were."`
-	Control    bool      `json:"control,omitempty" doc:"Show the markers of transactions too."`
-	Fields     []string  `json:"fields,omitempty" doc:"Fields to return with each message, named as in a filter: value.customer.id. At most 20."`
+	Limit      int       `json:"limit,omitempty" doc:"Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all."`
+	Cursor     string    `json:"cursor,omitempty" doc:"The next or previous cursor of an earlier page. The other parameters must not change."`
+	Control    bool      `json:"control,omitempty" doc:"Include transaction markers."`
+	Fields     []string  `json:"fields,omitempty" doc:"Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id."`
 	Deserializers
 }
 
@@ -28,7 +28,7 @@ type Deserializers struct {
 // Deserializer is the name of a deserializer. auto detects the format of each record.
 type Deserializer string
 
-// Values returns all values.
+// Values implements Enum.
 func (Deserializer) Values() []string { return serde.Names() }
 
 // Unavailable describes the partitions that are missing from a result. It is empty if there are none.
@@ -40,7 +40,7 @@ type Unavailable struct {
 // Position is where to start reading.
 type Position string
 
-// Positions. From newest one reads backwards, from all others forwards.
+// Start positions. PositionNewest reads backward; all others read forward.
 const (
 	PositionNewest Position = "newest"
 	PositionOldest Position = "oldest"
@@ -48,7 +48,7 @@ const (
 	PositionTime   Position = "time"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Position) Values() []string { return []string{"newest", "oldest", "offset", "time"} }
 
 // Isolation is the isolation level for reading.
@@ -60,20 +60,20 @@ const (
 	ReadCommitted   Isolation = "read_committed"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Isolation) Values() []string { return []string{"read_uncommitted", "read_committed"} }
 
-// MessagePage is a page of messages, merged over partitions by time: newest
-// first where position is newest, else oldest first.
+// MessagePage is a page of records, merged across partitions by timestamp. It is sorted newest first for PositionNewest
+// and oldest first otherwise.
 type MessagePage struct {
 	Messages []Message      `json:"messages"`
-	Next     string         `json:"next,omitempty" doc:"Cursor of what follows in the same direction; absent at the end."`
-	Previous string         `json:"previous,omitempty" doc:"Cursor of what came before this page; absent on the first."`
+	Next     string         `json:"next,omitempty" doc:"Cursor of the next page; absent on the last page."`
+	Previous string         `json:"previous,omitempty" doc:"Cursor of the previous page; absent on the first page."`
 	Progress Progress       `json:"progress"`
-	Ranges   []OffsetBounds `json:"ranges" doc:"The partitions that were read, with their ends at that moment."`
+	Ranges   []OffsetBounds `json:"ranges" doc:"Start and end offsets of the partitions at the time of the query."`
 }
 
-// OffsetBounds are the first offset of a partition and the one after the last record.
+// OffsetBounds holds the log start offset and log end offset of a partition.
 type OffsetBounds struct {
 	Partition int32 `json:"partition"`
 	Start     Int64 `json:"start"`
@@ -82,49 +82,49 @@ type OffsetBounds struct {
 
 // Progress is the progress of a scan.
 type Progress struct {
-	Scanned  Int64  `json:"scanned" doc:"Messages looked at."`
-	Matched  Int64  `json:"matched" doc:"Messages that passed the filter."`
-	Total    Int64  `json:"total" doc:"Messages in range when it began, at most."`
-	Bytes    Int64  `json:"bytes" doc:"Bytes of records looked at."`
-	Errors   Int64  `json:"errors" doc:"Messages on which the filter could not be computed, for example no JSON."`
-	Problem  string `json:"problem,omitempty" doc:"The first of these errors."`
-	Millis   Millis `json:"millis" doc:"Time taken."`
+	Scanned  Int64  `json:"scanned" doc:"Records scanned."`
+	Matched  Int64  `json:"matched" doc:"Records that matched the filter."`
+	Total    Int64  `json:"total" doc:"Upper bound on the number of records in the range at the start of the scan."`
+	Bytes    Int64  `json:"bytes" doc:"Bytes scanned."`
+	Errors   Int64  `json:"errors" doc:"Records for which the filter could not be evaluated, for example because of invalid JSON."`
+	Problem  string `json:"problem,omitempty" doc:"The first filter error."`
+	Millis   Millis `json:"millis" doc:"Elapsed time."`
 	Complete bool   `json:"complete" doc:"Whether the whole range was read. If not, continue with next."`
-	Stopped  string `json:"stopped,omitempty" doc:"Which limit: limit, time, bytes."`
+	Stopped  string `json:"stopped,omitempty" doc:"The limit that stopped the scan: limit, time or bytes."`
 	Unavailable
 }
 
-// Message is a record.
+// Message is a Kafka record, prepared for display.
 type Message struct {
 	Partition     int32     `json:"partition"`
 	Offset        Int64     `json:"offset"`
-	Timestamp     Int64     `json:"timestamp" doc:"Milliseconds since 1970; -1: none."`
-	LogAppendTime bool      `json:"logAppendTime" doc:"The broker's clock, not the producer's."`
+	Timestamp     Int64     `json:"timestamp" doc:"Milliseconds since 1970; -1 if absent."`
+	LogAppendTime bool      `json:"logAppendTime" doc:"Whether the timestamp was set by the broker rather than the producer."`
 	Key           Payload   `json:"key"`
 	Value         Payload   `json:"value"`
 	Headers       []Header  `json:"headers"`
 	Compression   string    `json:"compression" doc:"none, gzip, snappy, lz4, zstd."`
 	LeaderEpoch   int32     `json:"leaderEpoch"`
-	ProducerID    Int64     `json:"producerId" doc:"-1: none."`
+	ProducerID    Int64     `json:"producerId" doc:"-1 if there is none."`
 	ProducerEpoch int32     `json:"producerEpoch"`
 	Transactional bool      `json:"transactional"`
-	Outcome       Outcome   `json:"outcome,omitempty" doc:"Outcome of the record's transaction, if it has one. Not known in a tail."`
-	Control       string    `json:"control,omitempty" doc:"commit or abort: the marker of a transaction, not a message."`
-	Fields        []*string `json:"fields,omitempty" doc:"The requested fields in order; null if there is no such field."`
-	Note          string    `json:"note,omitempty" doc:"Meaning of the record, for internal topics."`
+	Outcome       Outcome   `json:"outcome,omitempty" doc:"Outcome of the record's transaction, if it is transactional. Not available in a live tail."`
+	Control       string    `json:"control,omitempty" doc:"commit or abort, if the record is a transaction marker."`
+	Fields        []*string `json:"fields,omitempty" doc:"The requested fields, in order; null for a missing field."`
+	Note          string    `json:"note,omitempty" doc:"Summary of the record, for internal topics."`
 }
 
 // Outcome is the outcome of a transaction.
 type Outcome string
 
-// Outcomes.
+// Transaction outcomes.
 const (
 	OutcomeCommitted Outcome = "committed"
 	OutcomeAborted   Outcome = "aborted"
 	OutcomeOpen      Outcome = "open"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Outcome) Values() []string { return []string{"committed", "aborted", "open"} }
 
 // Header is a header of a record.
@@ -137,12 +137,12 @@ type Header struct {
 // anything else in base64. Long payloads are truncated.
 type Payload struct {
 	Null      bool        `json:"null"`
-	Size      int         `json:"size" doc:"Bytes of the whole; 0 for null."`
+	Size      int         `json:"size" doc:"Full size in bytes; 0 for null."`
 	Encoding  Encoding    `json:"encoding"`
-	Data      string      `json:"data" doc:"Content is never markup: show it as text."`
-	Truncated bool        `json:"truncated" doc:"data is only the beginning; getMessage and downloadPayload have the rest."`
+	Data      string      `json:"data" doc:"The content. Always render it as text, never as markup."`
+	Truncated bool        `json:"truncated" doc:"Whether data is truncated. Use getMessage or downloadPayload to get the full content."`
 	Format    PayloadKind `json:"format" doc:"The format of text if it is present, otherwise of data."`
-	Hit       string      `json:"hit,omitempty" doc:"The search text with its surroundings, if it is after the end of data."`
+	Hit       string      `json:"hit,omitempty" doc:"Excerpt around the search match, if the match lies beyond the end of data."`
 
 	Deserializer  Deserializer `json:"deserializer,omitempty" doc:"The deserializer that was applied. Absent if the data was not decoded."`
 	Text          string       `json:"text,omitempty" doc:"The decoded data, if it differs from data. MessagePack and CBOR are converted to JSON."`
@@ -153,19 +153,19 @@ type Payload struct {
 // Encoding is how bytes are represented in JSON.
 type Encoding string
 
-// Encodings.
+// Payload encodings.
 const (
 	EncodingText   Encoding = "text"
 	EncodingBase64 Encoding = "base64"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Encoding) Values() []string { return []string{"text", "base64"} }
 
 // PayloadKind is the detected format of a payload.
 type PayloadKind string
 
-// Kinds of bytes.
+// Payload formats.
 const (
 	KindEmpty  PayloadKind = "empty"
 	KindJSON   PayloadKind = "json"
@@ -173,30 +173,30 @@ const (
 	KindBinary PayloadKind = "binary"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (PayloadKind) Values() []string { return []string{"empty", "json", "text", "binary"} }
 
-// FullMessage limits the size of a single message.
+// FullMessage limits the size of a single record in a response.
 type FullMessage struct {
-	MaxBytes int `json:"maxBytes,omitempty" doc:"For key and value each. Default: 1048576, at most 8388608. downloadPayload has no limit."`
+	MaxBytes int `json:"maxBytes,omitempty" doc:"Limit for each of the key and the value. Default: 1048576, at most 8388608. downloadPayload has no limit."`
 	Deserializers
 }
 
 // ScanEvent is a line of the response to a scan. Exactly one field is set.
 type ScanEvent struct {
 	Message  *Message  `json:"message,omitempty"`
-	Progress *Progress `json:"progress,omitempty" doc:"About four a second."`
-	End      *ScanEnd  `json:"end,omitempty" doc:"The last line of a scan that came to its end."`
-	Error    *Problem  `json:"error,omitempty" doc:"The last line of one that did not."`
+	Progress *Progress `json:"progress,omitempty" doc:"Sent about four times per second."`
+	End      *ScanEnd  `json:"end,omitempty" doc:"Final event on success."`
+	Error    *Problem  `json:"error,omitempty" doc:"Final event on failure."`
 }
 
 // ScanEnd is the result of a scan.
 type ScanEnd struct {
 	Progress Progress `json:"progress"`
-	Next     string   `json:"next,omitempty" doc:"Cursor for continuing."`
+	Next     string   `json:"next,omitempty" doc:"Cursor for continuing the scan."`
 }
 
-// ExportQuery selects the messages to export.
+// ExportQuery selects the records to export.
 type ExportQuery struct {
 	MessageQuery
 	Format ExportFormat `json:"format,omitempty" doc:"Default: ndjson."`
@@ -206,21 +206,21 @@ type ExportQuery struct {
 // ExportFormat is a file format.
 type ExportFormat string
 
-// Values returns all values.
+// Values implements Enum.
 func (ExportFormat) Values() []string { return []string{"ndjson", "csv"} }
 
-// FilterCheck is a filter to validate, and optionally a message to apply it to.
+// FilterCheck is a filter to validate, and optionally a record to test it against.
 type FilterCheck struct {
 	Filter    string  `json:"filter"`
-	Cluster   string  `json:"cluster,omitempty" doc:"With topic, partition and offset: try it on this message."`
+	Cluster   string  `json:"cluster,omitempty" doc:"Together with topic, partition and offset, identifies a record to test the filter against."`
 	Topic     string  `json:"topic,omitempty"`
 	Partition int32   `json:"partition,omitempty"`
 	Offset    *Int64  `json:"offset,omitempty"`
-	Sample    *Sample `json:"sample,omitempty" doc:"Try it on this text."`
+	Sample    *Sample `json:"sample,omitempty" doc:"A sample record to test the filter against."`
 	Deserializers
 }
 
-// Sample is a message for trying out a filter.
+// Sample is a user-supplied record for testing a filter.
 type Sample struct {
 	Key     *string           `json:"key"`
 	Value   *string           `json:"value"`
@@ -229,11 +229,11 @@ type Sample struct {
 
 // FilterVerdict is the result of validating a filter.
 type FilterVerdict struct {
-	OK       bool   `json:"ok" doc:"It can be run."`
+	OK       bool   `json:"ok" doc:"Whether the filter is valid."`
 	Problem  string `json:"problem,omitempty"`
-	Position int    `json:"position" doc:"Where the problem is, in characters from the beginning."`
-	Length   int    `json:"length" doc:"How many characters are at fault."`
-	Meaning  string `json:"meaning,omitempty" doc:"The expression as it was understood, with all brackets."`
+	Position int    `json:"position" doc:"Position of the error, in characters."`
+	Length   int    `json:"length" doc:"Length of the invalid text, in characters."`
+	Meaning  string `json:"meaning,omitempty" doc:"The parsed expression in fully parenthesized form."`
 	Tried    bool   `json:"tried"`
-	Matches  bool   `json:"matches" doc:"The message matches. Only set if tried."`
+	Matches  bool   `json:"matches" doc:"Whether the record matches. Meaningful only if tried is true."`
 }

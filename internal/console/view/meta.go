@@ -1,26 +1,26 @@
 package view
 
-// Meta is what the page requests first.
+// Meta contains the console settings that the UI loads at startup.
 type Meta struct {
-	Version        string `json:"version" doc:"The console's own version."`
-	KafkaVersion   string `json:"kafkaVersion" doc:"The Kafka that brolga follows."`
+	Version        string `json:"version" doc:"Console version."`
+	KafkaVersion   string `json:"kafkaVersion" doc:"The Kafka version that brolga is compatible with."`
 	LoginRequired  bool   `json:"loginRequired"`
-	ClusterLogin   bool   `json:"clusterLogin" doc:"People log in with their user of the cluster, and may do what it allows them."`
-	User           string `json:"user,omitempty" doc:"Who is logged in."`
-	ReadOnly       bool   `json:"readOnly" doc:"Nothing may be changed, by this user or by anybody."`
-	Lab            bool   `json:"lab" doc:"Brokers can be stopped and started: the /lab routes exist."`
-	DefaultCluster string `json:"defaultCluster,omitempty" doc:"Id of the cluster to show first."`
+	ClusterLogin   bool   `json:"clusterLogin" doc:"Whether users log in with their cluster credentials and have the permissions of that principal."`
+	User           string `json:"user,omitempty" doc:"Name of the logged-in user."`
+	ReadOnly       bool   `json:"readOnly" doc:"Whether the console or the user is read-only."`
+	Lab            bool   `json:"lab" doc:"Whether the /lab routes for stopping and starting brokers are available."`
+	DefaultCluster string `json:"defaultCluster,omitempty" doc:"ID of the cluster to show first."`
 	Limits         Limits `json:"limits"`
 }
 
 // Limits are the limits for requests.
 type Limits struct {
-	BodyBytes       int `json:"bodyBytes" doc:"Largest body of a request."`
-	ProduceMessages int `json:"produceMessages" doc:"Most messages of one produce request, copies counted."`
-	PreviewBytes    int `json:"previewBytes" doc:"What a list shows of a key, value or header."`
-	PageSize        int `json:"pageSize" doc:"Most items of one page."`
-	Streams         int `json:"streams" doc:"Most push channels and tails of one user at a time."`
-	FilterBytes     int `json:"filterBytes" doc:"Longest filter expression."`
+	BodyBytes       int `json:"bodyBytes" doc:"Maximum size of a request body."`
+	ProduceMessages int `json:"produceMessages" doc:"Maximum number of records in a produce request, including copies."`
+	PreviewBytes    int `json:"previewBytes" doc:"Number of bytes of a key, value or header shown in a list."`
+	PageSize        int `json:"pageSize" doc:"Maximum number of items per page."`
+	Streams         int `json:"streams" doc:"Maximum number of concurrent push channels and tails per user."`
+	FilterBytes     int `json:"filterBytes" doc:"Maximum length of a filter expression."`
 }
 
 // Credentials are the user name and password for a login.
@@ -35,7 +35,7 @@ type Session struct {
 	ReadOnly bool   `json:"readOnly"`
 }
 
-// Health is the answer to /actuator/health.
+// Health is the response of /actuator/health.
 type Health struct {
 	Status string `json:"status" doc:"UP or DOWN."`
 }

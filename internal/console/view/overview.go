@@ -1,11 +1,11 @@
 package view
 
-// Overview is the first page of a cluster.
+// Overview contains the data for a cluster's Overview page.
 type Overview struct {
 	Verdict         Verdict      `json:"verdict"`
 	ClusterID       string       `json:"clusterId"`
 	Version         string       `json:"version"`
-	Controller      int32        `json:"controller" doc:"Node id of the active controller, which need not be a broker; -1 if there is none."`
+	Controller      int32        `json:"controller" doc:"Node ID of the active controller, which need not be a broker; -1 if there is none."`
 	Brokers         []BrokerTile `json:"brokers"`
 	Topics          int          `json:"topics"`
 	InternalTopics  int          `json:"internalTopics"`
@@ -13,19 +13,19 @@ type Overview struct {
 	UnderReplicated int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas."`
 	Offline         int          `json:"offline" doc:"Partitions without a leader."`
 	Groups          int          `json:"groups"`
-	Records         Int64        `json:"records" doc:"Ends minus starts of all partitions; less are alive in compacted topics."`
-	Bytes           Int64        `json:"bytes" doc:"On disk, all replicas; -1 if unknown."`
+	Records         Int64        `json:"records" doc:"Sum of end offset minus start offset over all partitions. Compacted topics may contain fewer records."`
+	Bytes           Int64        `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
 	TopTopics       []TopicRate  `json:"topTopics" doc:"The busiest topics, at most 5."`
-	LaggingGroups   []GroupLag   `json:"laggingGroups" doc:"Groups that are behind, at most 5."`
-	Events          []Event      `json:"events" doc:"The newest 20."`
-	FirstRun        bool         `json:"firstRun" doc:"Nobody has made a topic yet: show how to connect."`
+	LaggingGroups   []GroupLag   `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
+	Events          []Event      `json:"events" doc:"The 20 most recent events."`
+	FirstRun        bool         `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
 	AsOf            Millis       `json:"asOf"`
 }
 
 // Verdict describes the state of a cluster.
 type Verdict struct {
 	Status   Level     `json:"status"`
-	Sentence string    `json:"sentence" doc:"Healthy, or all that is wrong, the worst first."`
+	Sentence string    `json:"sentence" doc:"Healthy, or a summary of all problems, most severe first."`
 	Findings []Finding `json:"findings"`
 }
 
@@ -33,20 +33,20 @@ type Verdict struct {
 type Finding struct {
 	Status   Level  `json:"status"`
 	Code     string `json:"code" doc:"offline_partitions, under_replicated, broker_down, no_controller, under_min_isr, lag_growing, …"`
-	Brief    string `json:"brief,omitempty" doc:"Its part of the verdict's sentence."`
+	Brief    string `json:"brief,omitempty" doc:"Short form of the finding, used in the summary."`
 	Sentence string `json:"sentence"`
-	Fix      string `json:"fix,omitempty" doc:"What to do."`
-	Command  string `json:"command,omitempty" doc:"A command line that shows more."`
+	Fix      string `json:"fix,omitempty" doc:"Suggested remedy."`
+	Command  string `json:"command,omitempty" doc:"Command line that shows more details."`
 	Topic    string `json:"topic,omitempty"`
 	Group    string `json:"group,omitempty"`
 	Broker   *int32 `json:"broker,omitempty"`
-	Producer *Int64 `json:"producer,omitempty" doc:"Its transaction is the reason."`
+	Producer *Int64 `json:"producer,omitempty" doc:"ID of the producer whose transaction is the cause."`
 }
 
 // Level is the severity of a finding or event.
 type Level string
 
-// Levels.
+// Severity levels.
 const (
 	LevelGood    Level = "good"
 	LevelInfo    Level = "info"
@@ -54,7 +54,7 @@ const (
 	LevelBad     Level = "bad"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (Level) Values() []string { return []string{"good", "info", "warning", "bad"} }
 
 // BrokerTile is a broker on the overview.
@@ -63,39 +63,39 @@ type BrokerTile struct {
 	Host       string `json:"host"`
 	Port       int32  `json:"port"`
 	Rack       string `json:"rack,omitempty"`
-	Online     bool   `json:"online" doc:"A broker that was seen and is gone stays in the list as offline."`
+	Online     bool   `json:"online" doc:"False for a broker that was seen earlier but is now offline."`
 	Controller bool   `json:"controller"`
 	Leaders    int    `json:"leaders"`
 	Replicas   int    `json:"replicas"`
-	OutOfSync  int    `json:"outOfSync" doc:"Replicas on it that are not in the ISR."`
-	Bytes      Int64  `json:"bytes" doc:"-1 if unknown."`
+	OutOfSync  int    `json:"outOfSync" doc:"Number of the broker's replicas that are not in the ISR."`
+	Bytes      Int64  `json:"bytes" doc:"Disk usage; -1 if unknown."`
 }
 
-// Series is a line of a chart, oldest value first. Both lists have the same length.
+// Series is a time series, oldest value first. Times and Values have the same length.
 type Series struct {
 	Times  []Millis  `json:"times"`
 	Values []float64 `json:"values"`
 }
 
-// ClusterHistory contains the charts of a cluster. Their lines are as long as times; -1 means unknown.
+// ClusterHistory contains the time series of a cluster. Each series has the same length as Times; -1 means unknown.
 type ClusterHistory struct {
 	Times      []Millis  `json:"times"`
 	RecordsIn  []float64 `json:"recordsIn" doc:"Records written per second."`
 	RecordsOut []float64 `json:"recordsOut" doc:"Records committed by groups per second."`
-	Lag        []float64 `json:"lag" doc:"Records that all groups together are behind."`
-	LogGrowth  []float64 `json:"logGrowth" doc:"Bytes per second by which the logs grow, leaders only."`
-	BytesIn    []float64 `json:"bytesIn" doc:"Bytes per second that producers send; only if all brokers tell it at metrics.listener."`
-	BytesOut   []float64 `json:"bytesOut" doc:"Bytes per second that consumers fetch."`
-	ProduceMs  []float64 `json:"produceMs" doc:"99th percentile of the time for a Produce request, of the slowest broker that tells."`
-	FetchMs    []float64 `json:"fetchMs" doc:"The same for Fetch, without the time that it waits for data."`
+	Lag        []float64 `json:"lag" doc:"Total lag of all groups, in records."`
+	LogGrowth  []float64 `json:"logGrowth" doc:"Log growth of the leader replicas, in bytes per second."`
+	BytesIn    []float64 `json:"bytesIn" doc:"Bytes produced per second. Available only if all brokers expose metrics.listener."`
+	BytesOut   []float64 `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
+	ProduceMs  []float64 `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
+	FetchMs    []float64 `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
 }
 
-// HistoryQuery selects how much of the past is wanted.
+// HistoryQuery selects the time range of a history.
 type HistoryQuery struct {
-	Minutes int `json:"minutes,omitempty" doc:"60 if absent; at most 1440."`
+	Minutes int `json:"minutes,omitempty" doc:"Default: 60, at most 1440."`
 }
 
-// TopicRate is a topic and how busy it is.
+// TopicRate is the write rate of a topic.
 type TopicRate struct {
 	Topic string  `json:"topic"`
 	In    float64 `json:"in" doc:"Records per second."`
@@ -112,8 +112,8 @@ type GroupLag struct {
 
 // Connect contains what users need to connect their own clients.
 type Connect struct {
-	Bootstrap  string       `json:"bootstrap" doc:"host:port,… for clients on the machine of the console."`
-	Advertised []Advertised `json:"advertised" doc:"What brokers tell clients to connect to."`
+	Bootstrap  string       `json:"bootstrap" doc:"Bootstrap servers for clients on the console's host."`
+	Advertised []Advertised `json:"advertised" doc:"The advertised listeners of the brokers."`
 	Snippets   []Snippet    `json:"snippets"`
 }
 
@@ -122,10 +122,10 @@ type Advertised struct {
 	Broker int32  `json:"broker"`
 	Host   string `json:"host"`
 	Port   int32  `json:"port"`
-	Note   string `json:"note,omitempty" doc:"Who can probably reach it."`
+	Note   string `json:"note,omitempty" doc:"Describes which clients can probably reach the address."`
 }
 
-// Snippet is a text to copy.
+// Snippet is a code example.
 type Snippet struct {
 	ID       string `json:"id" doc:"host, container, java, python, node, go, dotnet, rust."`
 	Title    string `json:"title"`

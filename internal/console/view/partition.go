@@ -3,16 +3,16 @@ package view
 // Partition is one partition of a topic.
 type Partition struct {
 	Partition   int32     `json:"partition"`
-	Leader      int32     `json:"leader" doc:"-1: none."`
+	Leader      int32     `json:"leader" doc:"-1 if there is none."`
 	LeaderEpoch int32     `json:"leaderEpoch"`
-	Preferred   bool      `json:"preferred" doc:"The leader is the first of the replicas."`
-	Replicas    []Replica `json:"replicas" doc:"In the order of assignment."`
-	Start       Int64     `json:"start" doc:"First offset; -1 if unknown."`
-	End         Int64     `json:"end" doc:"Offset after the last; -1 if unknown."`
-	Records     Int64     `json:"records" doc:"End minus start; -1 if unknown."`
-	Bytes       Int64     `json:"bytes" doc:"Of the leader's log; -1 if unknown."`
+	Preferred   bool      `json:"preferred" doc:"Whether the leader is the preferred replica."`
+	Replicas    []Replica `json:"replicas" doc:"In assignment order."`
+	Start       Int64     `json:"start" doc:"Log start offset; -1 if unknown."`
+	End         Int64     `json:"end" doc:"Log end offset; -1 if unknown."`
+	Records     Int64     `json:"records" doc:"End offset minus start offset; -1 if unknown."`
+	Bytes       Int64     `json:"bytes" doc:"Size of the leader's log; -1 if unknown."`
 	In          float64   `json:"in" doc:"Records written per second."`
-	Problem     string    `json:"problem,omitempty" doc:"Why its offsets are not known."`
+	Problem     string    `json:"problem,omitempty" doc:"Reason why the offsets are unknown."`
 }
 
 // Replica is one copy of a partition.
@@ -21,30 +21,30 @@ type Replica struct {
 	InSync   bool  `json:"inSync"`
 	Offline  bool  `json:"offline"`
 	Bytes    Int64 `json:"bytes" doc:"-1 if unknown."`
-	Lag      Int64 `json:"lag" doc:"Records behind the leader's end; -1 if unknown."`
-	Adding   bool  `json:"adding" doc:"Being moved here."`
-	Removing bool  `json:"removing" doc:"Being moved away."`
+	Lag      Int64 `json:"lag" doc:"Offset lag behind the leader; -1 if unknown."`
+	Adding   bool  `json:"adding" doc:"Whether a reassignment is adding this replica."`
+	Removing bool  `json:"removing" doc:"Whether a reassignment is removing this replica."`
 }
 
 // AddPartitions increases the number of partitions.
 type AddPartitions struct {
-	Total int `json:"total" doc:"How many there are afterwards."`
+	Total int `json:"total" doc:"The new partition count."`
 }
 
 // DeleteRecords deletes the oldest records of partitions. Exactly one of all, timestamp and
 // offsets is set.
 type DeleteRecords struct {
-	All       bool           `json:"all,omitempty" doc:"All records. Without partitions, in all of them."`
-	Timestamp *Int64         `json:"timestamp,omitempty" doc:"All records before that time. Without partitions, in all of them."`
-	Offsets   []BeforeOffset `json:"offsets,omitempty" doc:"Everything before an offset, one by one."`
+	All       bool           `json:"all,omitempty" doc:"Delete all records, in all partitions unless partitions is set."`
+	Timestamp *Int64         `json:"timestamp,omitempty" doc:"Delete the records before this time, in all partitions unless partitions is set."`
+	Offsets   []BeforeOffset `json:"offsets,omitempty" doc:"Delete the records before these offsets."`
 
 	Partitions []int32 `json:"partitions,omitempty"`
 }
 
-// BeforeOffset is the new start of a partition.
+// BeforeOffset is the new log start offset of a partition.
 type BeforeOffset struct {
 	Partition int32 `json:"partition"`
-	Offset    Int64 `json:"offset" doc:"The first that stays; -1: the end."`
+	Offset    Int64 `json:"offset" doc:"First offset to keep; -1 for the end offset."`
 }
 
 // DeletedRecords contains the result for each partition.
@@ -57,13 +57,13 @@ type DeletedRecords struct {
 type DeletedRange struct {
 	Partition int32  `json:"partition"`
 	From      Int64  `json:"from"`
-	To        Int64  `json:"to" doc:"Exclusive: the first that stays."`
+	To        Int64  `json:"to" doc:"Exclusive: the first offset that is kept."`
 	Problem   string `json:"problem,omitempty"`
 }
 
 // Election triggers a leader election.
 type Election struct {
-	Unclean    bool    `json:"unclean,omitempty" doc:"Accept a replica that lacks records; loses them."`
+	Unclean    bool    `json:"unclean,omitempty" doc:"Allow an out-of-sync replica to become leader, which may lose records."`
 	Partitions []int32 `json:"partitions,omitempty" doc:"Default: all."`
 }
 
@@ -81,7 +81,7 @@ type PartitionResult struct {
 	Problem   string `json:"problem,omitempty"`
 }
 
-// ProducerList contains the producers that the leaders of a topic remember.
+// ProducerList contains the active producers of a topic.
 type ProducerList struct {
 	Producers []Producer `json:"producers"`
 }
@@ -92,6 +92,6 @@ type Producer struct {
 	ProducerID   Int64  `json:"producerId"`
 	Epoch        int32  `json:"epoch"`
 	LastSequence int32  `json:"lastSequence"`
-	LastWrite    Int64  `json:"lastWrite" doc:"Timestamp."`
-	OpenTxnFrom  *Int64 `json:"openTxnFrom,omitempty" doc:"Offset at which its open transaction began."`
+	LastWrite    Int64  `json:"lastWrite" doc:"Timestamp of the last write."`
+	OpenTxnFrom  *Int64 `json:"openTxnFrom,omitempty" doc:"First offset of the producer's open transaction."`
 }

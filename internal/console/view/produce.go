@@ -1,24 +1,24 @@
 package view
 
-// Produce contains messages to write.
+// Produce contains the records to produce.
 type Produce struct {
 	Messages    []NewMessage `json:"messages"`
 	Compression Compression  `json:"compression,omitempty" doc:"Default: none."`
 	Acks        Acks         `json:"acks,omitempty" doc:"Default: all."`
-	Copies      int          `json:"copies,omitempty" doc:"How often to write each message. Default: 1."`
+	Copies      int          `json:"copies,omitempty" doc:"Number of times to produce each record. Default: 1."`
 }
 
-// NewMessage is a message to write. An absent or null key or value is Kafka's null. The parts
-// listed in keep are copied from the record at from, unchanged and in full.
+// NewMessage is a record to produce. An absent or null key or value is Kafka's null. The parts listed in Keep are
+// copied in full from the record identified by From.
 type NewMessage struct {
-	Partition *int32        `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or without a key each partition in turn."`
+	Partition *int32        `json:"partition,omitempty" doc:"Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key."`
 	Key       *string       `json:"key,omitempty"`
 	Value     *string       `json:"value,omitempty"`
-	Encoding  Encoding      `json:"encoding,omitempty" doc:"Of key, value and headers. Default: text."`
+	Encoding  Encoding      `json:"encoding,omitempty" doc:"Encoding of the key, value and headers. Default: text."`
 	Headers   []NewHeader   `json:"headers,omitempty"`
 	Timestamp *Int64        `json:"timestamp,omitempty" doc:"Default: now."`
-	From      *RecordRef    `json:"from,omitempty" doc:"A record of the same topic; only with one message."`
-	Keep      []PayloadPart `json:"keep,omitempty" doc:"The parts that are those of from."`
+	From      *RecordRef    `json:"from,omitempty" doc:"Source record in the same topic. Allowed only if the request has a single record."`
+	Keep      []PayloadPart `json:"keep,omitempty" doc:"The parts to copy from the source record."`
 }
 
 // PayloadPart is the key or the value of a record.
@@ -30,36 +30,36 @@ const (
 	PartValue PayloadPart = "value"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (PayloadPart) Values() []string { return []string{"key", "value"} }
 
 // NewHeader is a header to write.
 type NewHeader struct {
 	Name  string  `json:"name"`
 	Value *string `json:"value"`
-	Keep  *int32  `json:"keep,omitempty" doc:"Instead of name and value: the header of from with this number, counted from 0."`
+	Keep  *int32  `json:"keep,omitempty" doc:"Zero-based index of the source record's header to copy, instead of name and value."`
 }
 
 // Compression is a compression type.
 type Compression string
 
-// Values returns all values.
+// Values implements Enum.
 func (Compression) Values() []string { return []string{"none", "gzip", "snappy", "lz4", "zstd"} }
 
 // Acks is the producer's acks setting.
 type Acks string
 
-// Values returns all values.
+// Values implements Enum.
 func (Acks) Values() []string { return []string{"all", "leader", "none"} }
 
-// Produced contains the partitions and offsets of written messages.
+// Produced contains the partitions and offsets of the produced records.
 type Produced struct {
 	Done
 	Written    int            `json:"written"`
 	Failed     int            `json:"failed"`
 	Problem    string         `json:"problem,omitempty" doc:"The first failure."`
-	Records    []RecordAt     `json:"records" doc:"In the order of the request, at most 1000."`
-	Partitions []WrittenRange `json:"partitions" doc:"How many went where."`
+	Records    []RecordAt     `json:"records" doc:"In request order, at most 1000."`
+	Partitions []WrittenRange `json:"partitions" doc:"Record count and offset range per partition."`
 }
 
 // RecordAt is the position of a written record.
@@ -78,10 +78,10 @@ type WrittenRange struct {
 	Last      Int64 `json:"last"`
 }
 
-// Resend writes copies of existing messages.
+// Resend produces copies of existing records.
 type Resend struct {
 	Messages  []RecordRef `json:"messages"`
-	Topic     string      `json:"topic,omitempty" doc:"Target topic. Default: the same."`
+	Topic     string      `json:"topic,omitempty" doc:"Destination topic. Default: the source topic."`
 	Partition *int32      `json:"partition,omitempty" doc:"Default: the partition for the key."`
 }
 
@@ -91,14 +91,14 @@ type RecordRef struct {
 	Offset    Int64 `json:"offset"`
 }
 
-// CopyRange copies the messages of a query to another topic.
+// CopyRange copies the records that match a query to another topic.
 type CopyRange struct {
 	MessageQuery
-	To             string `json:"to" doc:"The topic to write to; it must exist."`
+	To             string `json:"to" doc:"Destination topic, which must exist."`
 	KeepPartition  bool   `json:"keepPartition,omitempty" doc:"Write to the same partition instead of the one for the key."`
 	KeepTimestamp  bool   `json:"keepTimestamp,omitempty"`
-	PerSecond      int    `json:"perSecond,omitempty" doc:"Messages per second at most; 0: as fast as it goes."`
-	AddOriginHeads bool   `json:"addOriginHeaders,omitempty" doc:"Add headers that say where each came from."`
+	PerSecond      int    `json:"perSecond,omitempty" doc:"Maximum records per second; 0 for unlimited."`
+	AddOriginHeads bool   `json:"addOriginHeaders,omitempty" doc:"Add headers with the source topic, partition and offset."`
 }
 
 // CopyEvent is a line of the response to a copy. Exactly one field is set.
@@ -120,40 +120,40 @@ type CopyEnd struct {
 	CopyProgress
 }
 
-// TailQuery selects the messages of a tail.
+// TailQuery selects the records of a live tail.
 type TailQuery struct {
 	Partitions []int32   `json:"partitions,omitempty" doc:"Default: all."`
 	Filter     string    `json:"filter,omitempty"`
 	Search     string    `json:"q,omitempty"`
 	Isolation  Isolation `json:"isolation,omitempty"`
-	Fields     []string  `json:"fields,omitempty" doc:"As of a query of messages."`
-	Back       int       `json:"back,omitempty" doc:"Begin with that many messages of the past, at most 1000."`
-	PerSecond  int       `json:"perSecond,omitempty" doc:"Maximum number of messages sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Further messages are dropped and counted."`
+	Fields     []string  `json:"fields,omitempty" doc:"Fields to extract, as in listMessages."`
+	Back       int       `json:"back,omitempty" doc:"Number of existing records to send first, at most 1000."`
+	PerSecond  int       `json:"perSecond,omitempty" doc:"Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted."`
 	Deserializers
 }
 
 // TailEvent is an event of a tail. Exactly one field is set.
 type TailEvent struct {
-	Hello    *StreamHello `json:"hello,omitempty" doc:"The first."`
-	Messages []Message    `json:"messages,omitempty" doc:"Oldest first, at most four times a second."`
-	Status   *TailStatus  `json:"status,omitempty" doc:"Once a second."`
-	Error    *Problem     `json:"error,omitempty" doc:"The tail goes on unless it is the last event."`
+	Hello    *StreamHello `json:"hello,omitempty" doc:"Always the first event."`
+	Messages []Message    `json:"messages,omitempty" doc:"New records, oldest first. Sent at most four times per second."`
+	Status   *TailStatus  `json:"status,omitempty" doc:"Sent once per second."`
+	Error    *Problem     `json:"error,omitempty" doc:"The tail continues after an error unless this is the last event."`
 }
 
 // TailStatus contains the counters of a tail.
 type TailStatus struct {
 	Paused  bool    `json:"paused"`
-	Seen    Int64   `json:"seen" doc:"Messages that the broker sent."`
+	Seen    Int64   `json:"seen" doc:"Records fetched from the brokers."`
 	Matched Int64   `json:"matched"`
 	Sent    Int64   `json:"sent"`
-	Dropped Int64   `json:"dropped" doc:"Matched, but not sent because there were too many."`
-	Errors  Int64   `json:"errors" doc:"Messages on which the filter could not be computed."`
-	Rate    float64 `json:"rate" doc:"Messages seen per second, now."`
+	Dropped Int64   `json:"dropped" doc:"Matching records that were dropped because of the rate or memory limit."`
+	Errors  Int64   `json:"errors" doc:"Records for which the filter could not be evaluated."`
+	Rate    float64 `json:"rate" doc:"Current number of records fetched per second."`
 	Unavailable
 }
 
-// TailControl pauses or continues a tail.
+// TailControl pauses or resumes a tail.
 type TailControl struct {
 	Paused bool `json:"paused"`
-	Skip   bool `json:"skip,omitempty" doc:"When continuing: skip to the latest messages instead of continuing where it stopped."`
+	Skip   bool `json:"skip,omitempty" doc:"When resuming, skip to the end of the log instead of continuing from the paused position."`
 }

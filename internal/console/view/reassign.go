@@ -13,23 +13,23 @@ type Move struct {
 	Replicas  []int32 `json:"replicas"`
 	Adding    []int32 `json:"adding"`
 	Removing  []int32 `json:"removing"`
-	Bytes     Int64   `json:"bytes" doc:"To be copied to each new replica; -1 if unknown."`
-	Copied    Int64   `json:"copied" doc:"By the slowest new replica; -1 if unknown."`
-	Done      float64 `json:"done" doc:"0 to 1."`
+	Bytes     Int64   `json:"bytes" doc:"Bytes to copy to each new replica; -1 if unknown."`
+	Copied    Int64   `json:"copied" doc:"Bytes copied by the slowest new replica; -1 if unknown."`
+	Done      float64 `json:"done" doc:"Progress, from 0 to 1."`
 }
 
 // PlanQuery selects the topics to reassign and the brokers to use.
 type PlanQuery struct {
 	Topics            []string `json:"topics"`
-	Brokers           []int32  `json:"brokers,omitempty" doc:"Default: all that are online."`
+	Brokers           []int32  `json:"brokers,omitempty" doc:"Default: all online brokers."`
 	ReplicationFactor int      `json:"replicationFactor,omitempty" doc:"Default: unchanged."`
 }
 
 // Plan is a proposed reassignment.
 type Plan struct {
-	Partitions []PlannedMove `json:"partitions" doc:"Only those that change."`
-	MovedBytes Int64         `json:"movedBytes" doc:"-1 if unknown."`
-	JSON       string        `json:"json" doc:"The same for kafka-reassign-partitions."`
+	Partitions []PlannedMove `json:"partitions" doc:"Only the partitions whose assignment changes."`
+	MovedBytes Int64         `json:"movedBytes" doc:"Total bytes to copy; -1 if unknown."`
+	JSON       string        `json:"json" doc:"The plan in the JSON format of kafka-reassign-partitions."`
 }
 
 // PlannedMove is the old and new assignment of a partition.
@@ -43,25 +43,25 @@ type PlannedMove struct {
 // Reassign starts reassignments. An empty list of replicas cancels the one in progress.
 type Reassign struct {
 	Partitions []NewReplicas `json:"partitions"`
-	Throttle   Int64         `json:"throttle,omitempty" doc:"Most bytes per second that each broker copies for them. Default: no limit. It stays until it is removed, see changeThrottle."`
+	Throttle   Int64         `json:"throttle,omitempty" doc:"Replication throttle per broker, in bytes per second. Default: none. It remains in effect until it is removed with changeThrottle."`
 }
 
-// Throttle is the limit for moves of replicas.
+// Throttle is the current reassignment throttle.
 type Throttle struct {
-	BytesPerSecond Int64   `json:"bytesPerSecond" doc:"The smallest of all brokers; -1: none."`
-	Brokers        []int32 `json:"brokers" doc:"Those that have one."`
+	BytesPerSecond Int64   `json:"bytesPerSecond" doc:"Lowest throttle of any broker; -1 if none is set."`
+	Brokers        []int32 `json:"brokers" doc:"The brokers that have a throttle."`
 }
 
-// NewThrottle changes the limit for moves of replicas.
+// NewThrottle changes the reassignment throttle.
 type NewThrottle struct {
-	BytesPerSecond Int64 `json:"bytesPerSecond" doc:"0 removes it."`
+	BytesPerSecond Int64 `json:"bytesPerSecond" doc:"0 removes the throttle."`
 }
 
 // NewReplicas is the new assignment of a partition.
 type NewReplicas struct {
 	Topic     string  `json:"topic"`
 	Partition int32   `json:"partition"`
-	Replicas  []int32 `json:"replicas" doc:"The first is the preferred leader; empty: stop the move."`
+	Replicas  []int32 `json:"replicas" doc:"The first replica is the preferred leader. An empty list cancels the reassignment."`
 }
 
 // Reassigned contains the result for each partition.

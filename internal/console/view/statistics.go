@@ -1,39 +1,39 @@
 package view
 
-// StatisticsQuery says how much of a topic to count.
+// StatisticsQuery selects the records to compute statistics for.
 type StatisticsQuery struct {
-	Newest Int64 `json:"newest,omitempty" doc:"Only about so many of the newest records, evenly from all partitions. Default: all."`
+	Newest Int64 `json:"newest,omitempty" doc:"Approximate number of recent records to scan, spread evenly across partitions. Default: all."`
 	Deserializers
 }
 
-// StatisticsEvent is a line of the response of statistics. Exactly one field is set.
+// StatisticsEvent is a line of a statistics response. Exactly one field is set.
 type StatisticsEvent struct {
-	Progress *Statistics `json:"progress,omitempty" doc:"What is known so far, about twice a second."`
-	End      *Statistics `json:"end,omitempty" doc:"The last line of a count that came to its end."`
-	Error    *Problem    `json:"error,omitempty" doc:"The last line of one that did not."`
+	Progress *Statistics `json:"progress,omitempty" doc:"Partial results, sent about twice per second."`
+	End      *Statistics `json:"end,omitempty" doc:"Final event on success."`
+	Error    *Problem    `json:"error,omitempty" doc:"Final event on failure."`
 }
 
 // Statistics describes the records of a topic.
 type Statistics struct {
 	Unavailable
-	Records    Int64  `json:"records" doc:"Read so far, without the markers of transactions."`
-	Seen       Int64  `json:"seen" doc:"Offsets passed so far."`
-	Total      Int64  `json:"total" doc:"Offsets to pass."`
-	Millis     Millis `json:"millis" doc:"Time taken."`
+	Records    Int64  `json:"records" doc:"Records read so far, excluding transaction markers."`
+	Seen       Int64  `json:"seen" doc:"Offsets scanned so far."`
+	Total      Int64  `json:"total" doc:"Total number of offsets to scan."`
+	Millis     Millis `json:"millis" doc:"Elapsed time."`
 	NullKeys   Int64  `json:"nullKeys"`
 	Tombstones Int64  `json:"tombstones" doc:"Records with a key and a null value."`
 
-	Keys      SizeStatistics `json:"keys" doc:"Without null."`
-	Values    SizeStatistics `json:"values" doc:"Without null."`
-	Headers   SizeStatistics `json:"headers" doc:"Names and values of a record's headers, if it has any."`
-	Distinct  Int64          `json:"distinct" doc:"Different keys."`
-	Estimated bool           `json:"estimated" doc:"distinct is an estimate, typically right within 2 %."`
+	Keys      SizeStatistics `json:"keys" doc:"Sizes of the non-null keys."`
+	Values    SizeStatistics `json:"values" doc:"Sizes of the non-null values."`
+	Headers   SizeStatistics `json:"headers" doc:"Total header size of each record that has headers."`
+	Distinct  Int64          `json:"distinct" doc:"Number of distinct keys."`
+	Estimated bool           `json:"estimated" doc:"Whether distinct is an estimate, typically accurate to within 2%."`
 	TopKeys   []KeyCount     `json:"topKeys" doc:"The most frequent keys, at most 20."`
 
-	StepMs     Millis           `json:"stepMs" doc:"Width of a bucket in time."`
-	Times      Series           `json:"times" doc:"Records by time."`
-	Oldest     Int64            `json:"oldest" doc:"Smallest timestamp; -1: none."`
-	Newest     Int64            `json:"newest" doc:"Largest timestamp; -1: none."`
+	StepMs     Millis           `json:"stepMs" doc:"Width of a time bucket."`
+	Times      Series           `json:"times" doc:"Record count per time bucket."`
+	Oldest     Int64            `json:"oldest" doc:"Smallest timestamp; -1 if there is none."`
+	Newest     Int64            `json:"newest" doc:"Largest timestamp; -1 if there is none."`
 	Partitions []PartitionCount `json:"partitions"`
 }
 
@@ -42,13 +42,13 @@ type SizeStatistics struct {
 	Count   Int64     `json:"count"`
 	Sum     Int64     `json:"sum"`
 	Max     Int64     `json:"max"`
-	Median  Int64     `json:"median" doc:"This and the next are at most a quarter too large."`
+	Median  Int64     `json:"median" doc:"The median, p95 and p99 overestimate by at most 25%."`
 	P95     Int64     `json:"p95"`
 	P99     Int64     `json:"p99"`
-	Buckets []SizeBar `json:"buckets" doc:"By powers of two."`
+	Buckets []SizeBar `json:"buckets" doc:"Histogram by powers of two."`
 }
 
-// SizeBar is the number of sizes below a power of two, and not below the one before.
+// SizeBar counts the sizes that are less than Below, a power of two, and at least the previous power of two.
 type SizeBar struct {
 	Below Int64 `json:"below"`
 	Count Int64 `json:"count"`
@@ -56,14 +56,14 @@ type SizeBar struct {
 
 // KeyCount is a frequent key.
 type KeyCount struct {
-	Key   Payload `json:"key" doc:"Its first 200 bytes."`
+	Key   Payload `json:"key" doc:"The first 200 bytes of the key."`
 	Count Int64   `json:"count"`
-	Over  Int64   `json:"over" doc:"The count may be that much too high."`
+	Over  Int64   `json:"over" doc:"Maximum amount by which count overestimates."`
 }
 
 // PartitionCount describes the records of a partition.
 type PartitionCount struct {
 	Partition int32 `json:"partition"`
 	Records   Int64 `json:"records"`
-	Bytes     Int64 `json:"bytes" doc:"Of keys, values and headers, uncompressed."`
+	Bytes     Int64 `json:"bytes" doc:"Uncompressed size of the keys, values and headers."`
 }

@@ -2,11 +2,11 @@ package view
 
 import "encoding/json"
 
-// StreamEvent is what the push channel sends, as the data of server-sent events
-// whose id is seq. Exactly one of the fields after seq is set.
+// StreamEvent is the payload of a server-sent event on the push channel. The event ID equals Seq. Exactly one of the
+// other fields is set.
 type StreamEvent struct {
 	Seq      Int64        `json:"seq"`
-	Hello    *StreamHello `json:"hello,omitempty" doc:"The first."`
+	Hello    *StreamHello `json:"hello,omitempty" doc:"Always the first event."`
 	Snapshot *Snapshot    `json:"snapshot,omitempty"`
 	Delta    *Delta       `json:"delta,omitempty"`
 	Dropped  *Dropped     `json:"dropped,omitempty"`
@@ -20,9 +20,9 @@ type TailPush struct {
 	Event TailEvent `json:"event"`
 }
 
-// StreamHello contains the id of a stream.
+// StreamHello contains the ID of a stream.
 type StreamHello struct {
-	ID string `json:"id" doc:"For the requests that steer the stream."`
+	ID string `json:"id" doc:"Identifies the stream in control requests."`
 }
 
 // Snapshot contains the data of a subscription, in the form of the corresponding route's
@@ -35,22 +35,22 @@ type Snapshot struct {
 // Delta contains the changes since the previous snapshot or delta.
 type Delta struct {
 	Sub string `json:"sub"`
-	Ops []Op   `json:"ops" doc:"To be applied in order."`
+	Ops []Op   `json:"ops" doc:"Operations to apply, in order."`
 }
 
 // Op sets or removes a value in a snapshot.
 type Op struct {
-	Path   []any           `json:"path" doc:"Names of fields and indexes of lists, from the top; empty: everything."`
+	Path   []any           `json:"path" doc:"Field names and array indexes, starting from the root. An empty path selects the whole snapshot."`
 	Value  json.RawMessage `json:"value,omitempty"`
 	Remove bool            `json:"remove,omitempty"`
 }
 
-// Dropped tells a slow client that it has missed updates. New snapshots follow.
+// Dropped notifies a slow client that it has missed updates.
 type Dropped struct {
-	Events Int64 `json:"events" doc:"Since the stream began."`
+	Events Int64 `json:"events" doc:"Number of updates missed since the stream was opened."`
 }
 
-// SubError is the reason why a subscription has no data at the moment. The server tries again.
+// SubError reports why a subscription currently has no data. The server retries automatically.
 type SubError struct {
 	Sub     string  `json:"sub"`
 	Problem Problem `json:"problem"`
@@ -58,9 +58,9 @@ type SubError struct {
 
 // Subscribe changes the subscriptions of a stream.
 type Subscribe struct {
-	Add    []Subscription `json:"add,omitempty" doc:"A subscription of the same name is replaced."`
-	Follow []Follow       `json:"follow,omitempty" doc:"Tails to follow in the same stream, so that many pages need one connection. A tail that cannot begin says why and tries again."`
-	Remove []string       `json:"remove,omitempty" doc:"Names of subscriptions and tails."`
+	Add    []Subscription `json:"add,omitempty" doc:"Subscriptions to add. Each replaces any subscription with the same name."`
+	Follow []Follow       `json:"follow,omitempty" doc:"Tails to multiplex over this stream, so that several pages can share one connection. A tail that fails to start reports the error and retries."`
+	Remove []string       `json:"remove,omitempty" doc:"Names of the subscriptions and tails to remove."`
 }
 
 // Follow is a tail that shares a stream with other subscriptions.
@@ -86,21 +86,21 @@ type Subscription struct {
 	Name         string            `json:"name" doc:"A name chosen by the client."`
 	Kind         SubKind           `json:"kind"`
 	Cluster      string            `json:"cluster,omitempty"`
-	Topic        string            `json:"topic,omitempty" doc:"For topic, topicGroups."`
-	Group        string            `json:"group,omitempty" doc:"For group."`
-	Broker       *int32            `json:"broker,omitempty" doc:"For broker."`
-	Producer     *Int64            `json:"producer,omitempty" doc:"For transaction."`
-	Topics       *TopicQuery       `json:"topics,omitempty" doc:"For topics."`
-	Groups       *GroupQuery       `json:"groups,omitempty" doc:"For groups."`
-	Transactions *TransactionQuery `json:"transactions,omitempty" doc:"For transactions."`
-	Events       *EventQuery       `json:"events,omitempty" doc:"For events."`
-	Learn        *LearnQuery       `json:"learn,omitempty" doc:"For learn."`
+	Topic        string            `json:"topic,omitempty" doc:"Used if kind is topic or topicGroups."`
+	Group        string            `json:"group,omitempty" doc:"Used if kind is group."`
+	Broker       *int32            `json:"broker,omitempty" doc:"Used if kind is broker."`
+	Producer     *Int64            `json:"producer,omitempty" doc:"Used if kind is transaction."`
+	Topics       *TopicQuery       `json:"topics,omitempty" doc:"Used if kind is topics."`
+	Groups       *GroupQuery       `json:"groups,omitempty" doc:"Used if kind is groups or topicGroups."`
+	Transactions *TransactionQuery `json:"transactions,omitempty" doc:"Used if kind is transactions."`
+	Events       *EventQuery       `json:"events,omitempty" doc:"Used if kind is events."`
+	Learn        *LearnQuery       `json:"learn,omitempty" doc:"Used if kind is learn."`
 }
 
 // SubKind is the type of a subscription. Each type has a route with the same response.
 type SubKind string
 
-// Kinds of subscriptions and the routes that answer the same.
+// Subscription kinds.
 const (
 	SubClusters      SubKind = "clusters"
 	SubOverview      SubKind = "overview"
@@ -119,7 +119,7 @@ const (
 	SubTransaction   SubKind = "transaction"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (SubKind) Values() []string {
 	return []string{"clusters", "overview", "topics", "topic", "topicGroups", "groups", "group",
 		"brokers", "broker", "reassignments", "events", "learn", "lab", "transactions", "transaction"}

@@ -2,11 +2,11 @@ package view
 
 // TopicQuery selects a page of topics.
 type TopicQuery struct {
-	Search   string    `json:"q,omitempty" doc:"Part of the name, any case; several words must all occur."`
-	Internal bool      `json:"internal,omitempty" doc:"Show Kafka's own topics too."`
+	Search   string    `json:"q,omitempty" doc:"Case-insensitive substring of the name. If there are several words, all must match."`
+	Internal bool      `json:"internal,omitempty" doc:"Include internal topics."`
 	Sort     TopicSort `json:"sort,omitempty" doc:"Default: name."`
 	Desc     bool      `json:"desc,omitempty"`
-	Health   string    `json:"health,omitempty" doc:"problem: only topics with offline or under-replicated partitions."`
+	Health   string    `json:"health,omitempty" doc:"Set to problem to return only topics with offline or under-replicated partitions."`
 	Offset   int       `json:"offset,omitempty" doc:"Rows to skip."`
 	Limit    int       `json:"limit,omitempty" doc:"Default: 100. At most limits.pageSize."`
 }
@@ -14,7 +14,7 @@ type TopicQuery struct {
 // TopicSort is a column to sort topics by.
 type TopicSort string
 
-// Values returns all values.
+// Values implements Enum.
 func (TopicSort) Values() []string {
 	return []string{"name", "partitions", "replicationFactor", "records", "bytes", "in", "groups", "lag", "health"}
 }
@@ -22,8 +22,8 @@ func (TopicSort) Values() []string {
 // TopicPage is a page of topics.
 type TopicPage struct {
 	Topics  []TopicRow `json:"topics"`
-	Total   int        `json:"total" doc:"Topics of the cluster, Kafka's own counted only with internal."`
-	Matched int        `json:"matched" doc:"Topics that the search left."`
+	Total   int        `json:"total" doc:"Number of topics in the cluster. Internal topics are counted only if internal is set."`
+	Matched int        `json:"matched" doc:"Number of topics that match the query."`
 	AsOf    Millis     `json:"asOf"`
 }
 
@@ -35,20 +35,20 @@ type TopicRow struct {
 	ReplicationFactor int     `json:"replicationFactor"`
 	UnderReplicated   int     `json:"underReplicated"`
 	Offline           int     `json:"offline"`
-	Records           Int64   `json:"records" doc:"Ends minus starts; -1 if not known yet."`
+	Records           Int64   `json:"records" doc:"Sum of end offset minus start offset over all partitions; -1 if unknown."`
 	Exact             bool    `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted."`
-	Bytes             Int64   `json:"bytes" doc:"On disk, all replicas; -1 if unknown."`
+	Bytes             Int64   `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
 	In                float64 `json:"in" doc:"Records written per second."`
-	Groups            int     `json:"groups" doc:"Groups with committed offsets in it."`
-	Lag               Int64   `json:"lag" doc:"The largest lag of any group; -1 without groups."`
+	Groups            int     `json:"groups" doc:"Number of groups with committed offsets in the topic."`
+	Lag               Int64   `json:"lag" doc:"Largest lag of any group; -1 if there are no groups."`
 	CleanupPolicy     string  `json:"cleanupPolicy,omitempty"`
 }
 
 // NewTopic is a topic to be created.
 type NewTopic struct {
 	Name              string            `json:"name"`
-	Partitions        int32             `json:"partitions" doc:"-1: the broker's default."`
-	ReplicationFactor int16             `json:"replicationFactor" doc:"-1: the broker's default."`
+	Partitions        int32             `json:"partitions" doc:"-1 for the broker default."`
+	ReplicationFactor int16             `json:"replicationFactor" doc:"-1 for the broker default."`
 	Configs           map[string]string `json:"configs,omitempty"`
 }
 
@@ -60,18 +60,18 @@ type CloneTopic struct {
 
 // TopicDefaults contains the defaults for a new topic.
 type TopicDefaults struct {
-	Brokers           int         `json:"brokers" doc:"The largest replication factor that works now."`
+	Brokers           int         `json:"brokers" doc:"Number of online brokers, which is the maximum replication factor."`
 	Partitions        int32       `json:"partitions" doc:"num.partitions."`
 	ReplicationFactor int16       `json:"replicationFactor" doc:"default.replication.factor."`
-	Configs           []ConfigDoc `json:"configs" doc:"Every config of a topic with the default it would get."`
+	Configs           []ConfigDoc `json:"configs" doc:"All topic configs with their defaults in this cluster."`
 }
 
 // BulkTopics performs an action on several topics.
 type BulkTopics struct {
 	Action TopicAction       `json:"action"`
 	Topics []string          `json:"topics"`
-	Set    map[string]string `json:"set,omitempty" doc:"For config."`
-	Unset  []string          `json:"unset,omitempty" doc:"For config."`
+	Set    map[string]string `json:"set,omitempty" doc:"Configs to set, if action is config."`
+	Unset  []string          `json:"unset,omitempty" doc:"Configs to unset, if action is config."`
 }
 
 // TopicAction is an action on several topics.
@@ -84,7 +84,7 @@ const (
 	ActionConfig TopicAction = "config"
 )
 
-// Values returns all values.
+// Values implements Enum.
 func (TopicAction) Values() []string { return []string{"delete", "purge", "config"} }
 
 // BulkResult contains the result for each topic or group.
@@ -107,6 +107,6 @@ type Topic struct {
 	MinISR           int         `json:"minIsr" doc:"min.insync.replicas; 0 if unknown."`
 	PartitionList    []Partition `json:"partitionList"`
 	GroupNames       []string    `json:"groupNames"`
-	DeletionDisabled bool        `json:"deletionDisabled" doc:"The brokers refuse to delete topics."`
+	DeletionDisabled bool        `json:"deletionDisabled" doc:"Whether topic deletion is disabled on the brokers."`
 	AsOf             Millis      `json:"asOf"`
 }

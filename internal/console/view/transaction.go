@@ -2,10 +2,10 @@ package view
 
 // TransactionQuery selects a page of transactions.
 type TransactionQuery struct {
-	Search string          `json:"q,omitempty" doc:"Part of the transactional id, any case, or a producer id."`
-	All    bool            `json:"all,omitempty" doc:"Every transactional id that is known, not only those with an open transaction."`
-	Topic  string          `json:"topic,omitempty" doc:"Only what is open in this topic, with its partitions there."`
-	Sort   TransactionSort `json:"sort,omitempty" doc:"Default: by age, oldest first. Ids without an open transaction come last."`
+	Search string          `json:"q,omitempty" doc:"Case-insensitive substring of the transactional ID, or a producer ID."`
+	All    bool            `json:"all,omitempty" doc:"Include transactional IDs that have no open transaction."`
+	Topic  string          `json:"topic,omitempty" doc:"Return only transactions that are open in this topic, and list only its partitions."`
+	Sort   TransactionSort `json:"sort,omitempty" doc:"Default: by age, oldest first. IDs without an open transaction come last."`
 	Desc   bool            `json:"desc,omitempty"`
 	Offset int             `json:"offset,omitempty"`
 	Limit  int             `json:"limit,omitempty" doc:"Default: 100."`
@@ -14,7 +14,7 @@ type TransactionQuery struct {
 // TransactionSort is a column to sort transactions by.
 type TransactionSort string
 
-// Values returns all values.
+// Values implements Enum.
 func (TransactionSort) Values() []string {
 	return []string{"age", "id", "state", "producerId", "partitions"}
 }
@@ -24,23 +24,23 @@ type TransactionPage struct {
 	Transactions []Transaction `json:"transactions"`
 	Total        int           `json:"total"`
 	Matched      int           `json:"matched"`
-	Problem      string        `json:"problem,omitempty" doc:"Why some are missing: a coordinator does not answer."`
+	Problem      string        `json:"problem,omitempty" doc:"Reason why the list is incomplete, such as an unreachable coordinator."`
 	AsOf         Millis        `json:"asOf"`
 }
 
 // Transaction is the open or last transaction of a producer.
 type Transaction struct {
-	ID            string                 `json:"id" doc:"transactional.id; empty if no coordinator knows the producer."`
-	State         string                 `json:"state" doc:"Kafka's word: Ongoing, PrepareCommit, CompleteAbort, …; empty if no coordinator knows the producer."`
-	Hanging       bool                   `json:"hanging" doc:"It is open in partitions, but no coordinator knows it."`
-	Coordinator   int32                  `json:"coordinator" doc:"-1: none."`
+	ID            string                 `json:"id" doc:"Transactional ID; empty if no coordinator tracks the producer."`
+	State         string                 `json:"state" doc:"Transaction state, such as Ongoing, PrepareCommit or CompleteAbort; empty if no coordinator tracks the producer."`
+	Hanging       bool                   `json:"hanging" doc:"Whether the transaction is open in some partitions but not tracked by any coordinator."`
+	Coordinator   int32                  `json:"coordinator" doc:"-1 if there is none."`
 	ProducerID    Int64                  `json:"producerId"`
 	Epoch         int32                  `json:"epoch" doc:"-1 if unknown."`
 	TimeoutMs     Millis                 `json:"timeoutMs" doc:"transaction.timeout.ms; 0 if unknown."`
-	Began         *Millis                `json:"began,omitempty" doc:"Of a hanging one: when it was last written to."`
+	Began         *Millis                `json:"began,omitempty" doc:"Start time. For a hanging transaction, the time of its last write."`
 	Partitions    int                    `json:"partitions"`
-	PartitionList []TransactionPartition `json:"partitionList" doc:"In a list the first 20."`
-	Groups        []string               `json:"groups" doc:"Groups that have read everything before it: with read_committed they wait for its end."`
+	PartitionList []TransactionPartition `json:"partitionList" doc:"Limited to the first 20 partitions in list responses."`
+	Groups        []string               `json:"groups" doc:"Groups that have consumed everything before the transaction. With read_committed, they are blocked until it ends."`
 	AsOf          Millis                 `json:"asOf"`
 }
 
@@ -48,9 +48,9 @@ type Transaction struct {
 type TransactionPartition struct {
 	Topic     string   `json:"topic"`
 	Partition int32    `json:"partition"`
-	From      *Int64   `json:"from,omitempty" doc:"Offset of its first record; absent: it has none there that is not decided."`
-	HoldsUp   bool     `json:"holdsUp" doc:"It is the first that is open there: readers with read_committed get nothing from it on."`
-	Waiting   Int64    `json:"waiting" doc:"Offsets that those readers do not get; 0 unless it holds them up."`
+	From      *Int64   `json:"from,omitempty" doc:"Offset of the transaction's first record; absent if it has no pending records in the partition."`
+	HoldsUp   bool     `json:"holdsUp" doc:"Whether this is the oldest open transaction in the partition, which blocks read_committed consumers."`
+	Waiting   Int64    `json:"waiting" doc:"Number of offsets that read_committed consumers cannot read yet; 0 unless holdsUp is true."`
 	Hanging   bool     `json:"hanging"`
 	Groups    []string `json:"groups"`
 }
@@ -58,13 +58,13 @@ type TransactionPartition struct {
 // AbortTransaction aborts an open transaction. With ?dryRun=true the response only describes
 // the effect.
 type AbortTransaction struct {
-	Epoch int32   `json:"epoch" doc:"As it was shown, so that no later transaction of the producer is ended."`
-	Began *Millis `json:"began,omitempty" doc:"As it was shown."`
+	Epoch int32   `json:"epoch" doc:"The producer epoch that was displayed. It prevents aborting a later transaction of the same producer."`
+	Began *Millis `json:"began,omitempty" doc:"The start time that was displayed."`
 }
 
 // AbortedTransaction is the result of aborting a transaction.
 type AbortedTransaction struct {
 	Done
-	Blocked    string            `json:"blocked,omitempty" doc:"Why it cannot be done now."`
-	Partitions []PartitionResult `json:"partitions" doc:"Of a hanging one."`
+	Blocked    string            `json:"blocked,omitempty" doc:"Reason why the transaction cannot be aborted now."`
+	Partitions []PartitionResult `json:"partitions" doc:"Per-partition results. Set only for a hanging transaction."`
 }

@@ -1,2 +1,2 @@
-// Package wording has what the console's sentences are made of.
+// Package wording provides helpers for building user-facing text.
 package wording

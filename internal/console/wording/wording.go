@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Count says "1 member" and "2 members".
+// Count formats a number with a singular or plural noun, as in "1 member" and "2 members".
 func Count(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
@@ -13,7 +13,8 @@ func Count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// CountThat says "1 member is late" and "2 members are late".
+// CountThat is like Count, but appends the singular or plural form of a predicate, as in "1 member is late" and "2
+// members are late".
 func CountThat(n int, noun, one, many string) string {
 	if n == 1 {
 		return "1 " + noun + " " + one
@@ -21,7 +22,7 @@ func CountThat(n int, noun, one, many string) string {
 	return Count(n, noun) + " " + many
 }
 
-// IDs lists brokers: "1, 2", or "none".
+// IDs formats broker IDs as "1, 2", or returns "none" if there are none.
 func IDs(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "none"
@@ -33,7 +34,7 @@ func IDs(brokers []int32) string {
 	return strings.Join(words, ", ")
 }
 
-// Clip cuts a text of others to at most n bytes.
+// Clip truncates s to n bytes and appends an ellipsis if anything was removed.
 func Clip(s string, n int) string {
 	if len(s) <= n {
 		return s

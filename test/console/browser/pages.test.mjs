@@ -41,7 +41,7 @@ const pages = [
     "access-of-all",
     "access?name=orders",
     "Access",
-    (page) => page.getByText("This cluster has no authorizer: everybody may do everything.").waitFor(),
+    (page) => page.getByText("This cluster has no authorizer, so all operations are allowed.").waitFor(),
   ],
   ["learn", "learn", "Learn"],
 ];

@@ -32,7 +32,7 @@ test("everybody sees what he may, with his own password", { timeout: 90_000 }, a
       await shot(page, `login-${theme}`);
     }
     await logIn(page, "ada", "wrong");
-    await page.getByRole("alert").getByText("User or password is wrong.").waitFor();
+    await page.getByRole("alert").getByText("Invalid user name or password.").waitFor();
     await logIn(page, "ada", "pw");
     await page.getByRole("link", { name: "orders", exact: true }).waitFor();
     assert.deepEqual(await topics(page), ["orders"]);
@@ -88,10 +88,10 @@ test("a right is given, explained and taken back", { timeout: 90_000 }, async (t
     const verdict = (user) => page.getByRole("table", { name: "Verdicts" }).getByRole("row").filter({ hasText: user });
     await visit(page, place("topics/tail/access"), "tail");
     await verdict("User:bob").getByText("allowed").waitFor();
-    await verdict("User:root").getByText("super.users names it").waitFor();
-    await verdict("User:bob").getByText("An ACL decides: User:bob may READ topic tail.").waitFor();
+    await verdict("User:root").getByText("is listed in super.users").waitFor();
+    await verdict("User:bob").getByText("Matching ACL: User:bob may READ topic tail.").waitFor();
     await page.getByLabel("User", { exact: true }).fill("ada");
-    await verdict("User:ada").getByText("There are ACLs for topic tail, but none allows this.").waitFor();
+    await verdict("User:ada").getByText("ACLs exist for topic tail, but none allows this operation.").waitFor();
 
     await visit(page, place("access/acls"), "Access");
     await remove.click();

@@ -4,36 +4,36 @@
 export type Int64 = string;
 
 export interface Meta {
-  /** The console's own version. */
+  /** Console version. */
   version: string;
-  /** The Kafka that brolga follows. */
+  /** The Kafka version that brolga is compatible with. */
   kafkaVersion: string;
   loginRequired: boolean;
-  /** People log in with their user of the cluster, and may do what it allows them. */
+  /** Whether users log in with their cluster credentials and have the permissions of that principal. */
   clusterLogin: boolean;
-  /** Who is logged in. */
+  /** Name of the logged-in user. */
   user?: string;
-  /** Nothing may be changed, by this user or by anybody. */
+  /** Whether the console or the user is read-only. */
   readOnly: boolean;
-  /** Brokers can be stopped and started: the /lab routes exist. */
+  /** Whether the /lab routes for stopping and starting brokers are available. */
   lab: boolean;
-  /** Id of the cluster to show first. */
+  /** ID of the cluster to show first. */
   defaultCluster?: string;
   limits: Limits;
 }
 
 export interface Limits {
-  /** Largest body of a request. */
+  /** Maximum size of a request body. */
   bodyBytes: number;
-  /** Most messages of one produce request, copies counted. */
+  /** Maximum number of records in a produce request, including copies. */
   produceMessages: number;
-  /** What a list shows of a key, value or header. */
+  /** Number of bytes of a key, value or header shown in a list. */
   previewBytes: number;
-  /** Most items of one page. */
+  /** Maximum number of items per page. */
   pageSize: number;
-  /** Most push channels and tails of one user at a time. */
+  /** Maximum number of concurrent push channels and tails per user. */
   streams: number;
-  /** Longest filter expression. */
+  /** Maximum length of a filter expression. */
   filterBytes: number;
 }
 
@@ -48,16 +48,16 @@ export interface Session {
 }
 
 export interface DryRun {
-  /** Check the request and answer with its command line, change nothing. */
+  /** Validate the request and return the equivalent command line without making any change. */
   dryRun?: boolean;
 }
 
 export interface Done {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
 }
@@ -67,25 +67,25 @@ export interface ClusterList {
 }
 
 export interface Cluster {
-  /** Names the cluster in addresses. */
+  /** Identifies the cluster in URLs. */
   id: string;
   name: string;
   source: ClusterSource;
   bootstrapServers: string[];
   status: ClusterStatus;
-  /** Why it is not online, in words. */
+  /** Reason why the cluster is not online. */
   problem?: string;
-  /** The cluster's own id. */
+  /** The Kafka cluster ID. */
   clusterId?: string;
-  /** Guessed from the APIs that its brokers answer. */
+  /** Kafka version, inferred from the API versions that the brokers support. */
   version?: string;
   brokers: number;
   topics: number;
   partitions: number;
   readOnly: boolean;
-  /** Its brokers tell about transactions. */
+  /** Whether the brokers support listing transactions. */
   transactions: boolean;
-  /** There are Kafka Connect clusters beside it. */
+  /** Whether any Kafka Connect clusters are configured. */
   connect: boolean;
 }
 
@@ -95,10 +95,10 @@ export type ClusterStatus = "online" | "connecting" | "offline";
 
 export interface NewCluster {
   name: string;
-  /** host:port, at least one. */
+  /** At least one address in the form host:port. */
   bootstrapServers: string[];
   readOnly?: boolean;
-  /** Client properties as Java's clients know them: security.protocol, sasl.mechanism, sasl.jaas.config, ssl.truststore.certificates. */
+  /** Java client properties, such as security.protocol, sasl.mechanism, sasl.jaas.config and ssl.truststore.certificates. */
   properties?: Record<string, string>;
 }
 
@@ -106,7 +106,7 @@ export interface Overview {
   verdict: Verdict;
   clusterId: string;
   version: string;
-  /** Node id of the active controller, which need not be a broker; -1 if there is none. */
+  /** Node ID of the active controller, which need not be a broker; -1 if there is none. */
   controller: number;
   brokers: BrokerTile[];
   topics: number;
@@ -117,24 +117,24 @@ export interface Overview {
   /** Partitions without a leader. */
   offline: number;
   groups: number;
-  /** Ends minus starts of all partitions; less are alive in compacted topics. */
+  /** Sum of end offset minus start offset over all partitions. Compacted topics may contain fewer records. */
   records: Int64;
-  /** On disk, all replicas; -1 if unknown. */
+  /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
   /** The busiest topics, at most 5. */
   topTopics: TopicRate[];
-  /** Groups that are behind, at most 5. */
+  /** Up to 5 groups that have lag. */
   laggingGroups: GroupLag[];
-  /** The newest 20. */
+  /** The 20 most recent events. */
   events: Event[];
-  /** Nobody has made a topic yet: show how to connect. */
+  /** Whether the cluster has no user topics yet, in which case the UI shows how to connect. */
   firstRun: boolean;
   asOf: number;
 }
 
 export interface Verdict {
   status: Level;
-  /** Healthy, or all that is wrong, the worst first. */
+  /** Healthy, or a summary of all problems, most severe first. */
   sentence: string;
   findings: Finding[];
 }
@@ -145,17 +145,17 @@ export interface Finding {
   status: Level;
   /** offline_partitions, under_replicated, broker_down, no_controller, under_min_isr, lag_growing, … */
   code: string;
-  /** Its part of the verdict's sentence. */
+  /** Short form of the finding, used in the summary. */
   brief?: string;
   sentence: string;
-  /** What to do. */
+  /** Suggested remedy. */
   fix?: string;
-  /** A command line that shows more. */
+  /** Command line that shows more details. */
   command?: string;
   topic?: string;
   group?: string;
   broker?: number;
-  /** Its transaction is the reason. */
+  /** ID of the producer whose transaction is the cause. */
   producer?: Int64;
 }
 
@@ -164,14 +164,14 @@ export interface BrokerTile {
   host: string;
   port: number;
   rack?: string;
-  /** A broker that was seen and is gone stays in the list as offline. */
+  /** False for a broker that was seen earlier but is now offline. */
   online: boolean;
   controller: boolean;
   leaders: number;
   replicas: number;
-  /** Replicas on it that are not in the ISR. */
+  /** Number of the broker's replicas that are not in the ISR. */
   outOfSync: number;
-  /** -1 if unknown. */
+  /** Disk usage; -1 if unknown. */
   bytes: Int64;
 }
 
@@ -193,7 +193,7 @@ export interface GroupLag {
 export type Trend = "unknown" | "steady" | "growing" | "falling";
 
 export interface Event {
-  /** Counts up. */
+  /** Monotonically increasing. */
   id: Int64;
   at: number;
   kind: EventKind;
@@ -203,11 +203,11 @@ export interface Event {
   partition?: number;
   group?: string;
   broker?: number;
-  /** Who changed it through this page. */
+  /** The user who made the change through the console. */
   user?: string;
-  /** What it led to, or what it sums up: at most 50. */
+  /** Consequences of the event, or the changes that it summarizes; at most 50. */
   details: EventDetail[];
-  /** How many there are beyond these. */
+  /** Number of details omitted. */
   moreDetails?: number;
 }
 
@@ -220,7 +220,7 @@ export interface EventDetail {
 }
 
 export interface HistoryQuery {
-  /** 60 if absent; at most 1440. */
+  /** Default: 60, at most 1440. */
   minutes?: number;
 }
 
@@ -230,17 +230,17 @@ export interface ClusterHistory {
   recordsIn: number[];
   /** Records committed by groups per second. */
   recordsOut: number[];
-  /** Records that all groups together are behind. */
+  /** Total lag of all groups, in records. */
   lag: number[];
-  /** Bytes per second by which the logs grow, leaders only. */
+  /** Log growth of the leader replicas, in bytes per second. */
   logGrowth: number[];
-  /** Bytes per second that producers send; only if all brokers tell it at metrics.listener. */
+  /** Bytes produced per second. Available only if all brokers expose metrics.listener. */
   bytesIn: number[];
-  /** Bytes per second that consumers fetch. */
+  /** Bytes fetched by consumers per second. */
   bytesOut: number[];
-  /** 99th percentile of the time for a Produce request, of the slowest broker that tells. */
+  /** Highest p99 Produce request time among the brokers that report it. */
   produceMs: number[];
-  /** The same for Fetch, without the time that it waits for data. */
+  /** Highest p99 Fetch request time, excluding the time spent waiting for data. */
   fetchMs: number[];
 }
 
@@ -248,7 +248,7 @@ export interface EventQuery {
   kind?: EventKind;
   topic?: string;
   group?: string;
-  /** Only events with a smaller id. */
+  /** Return only events with a smaller ID. */
   before?: Int64;
   /** Default: 100. */
   limit?: number;
@@ -260,9 +260,9 @@ export interface EventPage {
 }
 
 export interface Connect {
-  /** host:port,… for clients on the machine of the console. */
+  /** Bootstrap servers for clients on the console's host. */
   bootstrap: string;
-  /** What brokers tell clients to connect to. */
+  /** The advertised listeners of the brokers. */
   advertised: Advertised[];
   snippets: Snippet[];
 }
@@ -271,7 +271,7 @@ export interface Advertised {
   broker: number;
   host: string;
   port: number;
-  /** Who can probably reach it. */
+  /** Describes which clients can probably reach the address. */
   note?: string;
 }
 
@@ -285,14 +285,14 @@ export interface Snippet {
 }
 
 export interface TopicQuery {
-  /** Part of the name, any case; several words must all occur. */
+  /** Case-insensitive substring of the name. If there are several words, all must match. */
   q?: string;
-  /** Show Kafka's own topics too. */
+  /** Include internal topics. */
   internal?: boolean;
   /** Default: name. */
   sort?: TopicSort;
   desc?: boolean;
-  /** problem: only topics with offline or under-replicated partitions. */
+  /** Set to problem to return only topics with offline or under-replicated partitions. */
   health?: string;
   /** Rows to skip. */
   offset?: number;
@@ -304,9 +304,9 @@ export type TopicSort = "name" | "partitions" | "replicationFactor" | "records" 
 
 export interface TopicPage {
   topics: TopicRow[];
-  /** Topics of the cluster, Kafka's own counted only with internal. */
+  /** Number of topics in the cluster. Internal topics are counted only if internal is set. */
   total: number;
-  /** Topics that the search left. */
+  /** Number of topics that match the query. */
   matched: number;
   asOf: number;
 }
@@ -318,29 +318,29 @@ export interface TopicRow {
   replicationFactor: number;
   underReplicated: number;
   offline: number;
-  /** Ends minus starts; -1 if not known yet. */
+  /** Sum of end offset minus start offset over all partitions; -1 if unknown. */
   records: Int64;
   /** Whether records is the exact number, because the topic is not compacted. */
   exact: boolean;
-  /** On disk, all replicas; -1 if unknown. */
+  /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
   /** Records written per second. */
   in: number;
-  /** Groups with committed offsets in it. */
+  /** Number of groups with committed offsets in the topic. */
   groups: number;
-  /** The largest lag of any group; -1 without groups. */
+  /** Largest lag of any group; -1 if there are no groups. */
   lag: Int64;
   cleanupPolicy?: string;
 }
 
 export interface TopicDefaults {
-  /** The largest replication factor that works now. */
+  /** Number of online brokers, which is the maximum replication factor. */
   brokers: number;
   /** num.partitions. */
   partitions: number;
   /** default.replication.factor. */
   replicationFactor: number;
-  /** Every config of a topic with the default it would get. */
+  /** All topic configs with their defaults in this cluster. */
   configs: ConfigDoc[];
 }
 
@@ -348,27 +348,27 @@ export interface ConfigDoc {
   name: string;
   /** boolean, string, int, short, long, double, list, class, password. */
   type: string;
-  /** null: none, or not known. */
+  /** null if there is no default or it is unknown. */
   default: string | null;
-  /** What it is about, such as Retention. */
+  /** Category, such as Retention. */
   subject: string;
   doc?: string;
-  /** Which values are allowed, in words. */
+  /** Description of the valid values. */
   rule?: string;
-  /** The allowed values, if there is a list. */
+  /** The valid values, if they are enumerated. */
   values: string[];
-  /** ms, bytes, …, as the name tells. */
+  /** Unit derived from the name, such as ms or bytes. */
   unit?: string;
   sensitive: boolean;
-  /** Cannot be changed while the broker runs. */
+  /** Whether changing the config requires a broker restart. */
   readOnly: boolean;
 }
 
 export interface NewTopic {
   name: string;
-  /** -1: the broker's default. */
+  /** -1 for the broker default. */
   partitions: number;
-  /** -1: the broker's default. */
+  /** -1 for the broker default. */
   replicationFactor: number;
   configs?: Record<string, string>;
 }
@@ -376,20 +376,20 @@ export interface NewTopic {
 export interface BulkTopics {
   action: TopicAction;
   topics: string[];
-  /** For config. */
+  /** Configs to set, if action is config. */
   set?: Record<string, string>;
-  /** For config. */
+  /** Configs to unset, if action is config. */
   unset?: string[];
 }
 
 export type TopicAction = "delete" | "purge" | "config";
 
 export interface BulkResult {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   results: ItemResult[];
@@ -408,17 +408,17 @@ export interface Topic {
   replicationFactor: number;
   underReplicated: number;
   offline: number;
-  /** Ends minus starts; -1 if not known yet. */
+  /** Sum of end offset minus start offset over all partitions; -1 if unknown. */
   records: Int64;
   /** Whether records is the exact number, because the topic is not compacted. */
   exact: boolean;
-  /** On disk, all replicas; -1 if unknown. */
+  /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
   /** Records written per second. */
   in: number;
-  /** Groups with committed offsets in it. */
+  /** Number of groups with committed offsets in the topic. */
   groups: number;
-  /** The largest lag of any group; -1 without groups. */
+  /** Largest lag of any group; -1 if there are no groups. */
   lag: Int64;
   cleanupPolicy?: string;
   id: string;
@@ -426,31 +426,31 @@ export interface Topic {
   minIsr: number;
   partitionList: Partition[];
   groupNames: string[];
-  /** The brokers refuse to delete topics. */
+  /** Whether topic deletion is disabled on the brokers. */
   deletionDisabled: boolean;
   asOf: number;
 }
 
 export interface Partition {
   partition: number;
-  /** -1: none. */
+  /** -1 if there is none. */
   leader: number;
   leaderEpoch: number;
-  /** The leader is the first of the replicas. */
+  /** Whether the leader is the preferred replica. */
   preferred: boolean;
-  /** In the order of assignment. */
+  /** In assignment order. */
   replicas: Replica[];
-  /** First offset; -1 if unknown. */
+  /** Log start offset; -1 if unknown. */
   start: Int64;
-  /** Offset after the last; -1 if unknown. */
+  /** Log end offset; -1 if unknown. */
   end: Int64;
-  /** End minus start; -1 if unknown. */
+  /** End offset minus start offset; -1 if unknown. */
   records: Int64;
-  /** Of the leader's log; -1 if unknown. */
+  /** Size of the leader's log; -1 if unknown. */
   bytes: Int64;
   /** Records written per second. */
   in: number;
-  /** Why its offsets are not known. */
+  /** Reason why the offsets are unknown. */
   problem?: string;
 }
 
@@ -460,11 +460,11 @@ export interface Replica {
   offline: boolean;
   /** -1 if unknown. */
   bytes: Int64;
-  /** Records behind the leader's end; -1 if unknown. */
+  /** Offset lag behind the leader; -1 if unknown. */
   lag: Int64;
-  /** Being moved here. */
+  /** Whether a reassignment is adding this replica. */
   adding: boolean;
-  /** Being moved away. */
+  /** Whether a reassignment is removing this replica. */
   removing: boolean;
 }
 
@@ -473,11 +473,11 @@ export interface CloneTopic {
 }
 
 export interface DeletedRecords {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   partitions: DeletedRange[];
@@ -486,7 +486,7 @@ export interface DeletedRecords {
 export interface DeletedRange {
   partition: number;
   from: Int64;
-  /** Exclusive: the first that stays. */
+  /** Exclusive: the first offset that is kept. */
   to: Int64;
   problem?: string;
 }
@@ -500,24 +500,24 @@ export interface Config {
   name: string;
   /** boolean, string, int, short, long, double, list, class, password. */
   type: string;
-  /** null: none, or not known. */
+  /** null if there is no default or it is unknown. */
   default: string | null;
-  /** What it is about, such as Retention. */
+  /** Category, such as Retention. */
   subject: string;
   doc?: string;
-  /** Which values are allowed, in words. */
+  /** Description of the valid values. */
   rule?: string;
-  /** The allowed values, if there is a list. */
+  /** The valid values, if they are enumerated. */
   values: string[];
-  /** ms, bytes, …, as the name tells. */
+  /** Unit derived from the name, such as ms or bytes. */
   unit?: string;
   sensitive: boolean;
-  /** Cannot be changed while the broker runs. */
+  /** Whether changing the config requires a broker restart. */
   readOnly: boolean;
-  /** null: not set, or secret. */
+  /** null if the config is unset or sensitive. */
   value: string | null;
   source: ConfigSource;
-  /** Values that apply if this one is removed. */
+  /** Values that apply if this one is removed, in order of precedence. */
   synonyms: ConfigSynonym[];
 }
 
@@ -531,44 +531,44 @@ export interface ConfigSynonym {
 
 export interface ConfigChange {
   set?: Record<string, string>;
-  /** Back to what applies without it. */
+  /** Configs to revert to their inherited or default values. */
   unset?: string[];
 }
 
 export interface AddPartitions {
-  /** How many there are afterwards. */
+  /** The new partition count. */
   total: number;
 }
 
 export interface DeleteRecords {
-  /** All records. Without partitions, in all of them. */
+  /** Delete all records, in all partitions unless partitions is set. */
   all?: boolean;
-  /** All records before that time. Without partitions, in all of them. */
+  /** Delete the records before this time, in all partitions unless partitions is set. */
   timestamp?: Int64;
-  /** Everything before an offset, one by one. */
+  /** Delete the records before these offsets. */
   offsets?: BeforeOffset[];
   partitions?: number[];
 }
 
 export interface BeforeOffset {
   partition: number;
-  /** The first that stays; -1: the end. */
+  /** First offset to keep; -1 for the end offset. */
   offset: Int64;
 }
 
 export interface Election {
-  /** Accept a replica that lacks records; loses them. */
+  /** Allow an out-of-sync replica to become leader, which may lose records. */
   unclean?: boolean;
   /** Default: all. */
   partitions?: number[];
 }
 
 export interface Elected {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   partitions: PartitionResult[];
@@ -582,13 +582,13 @@ export interface PartitionResult {
 }
 
 export interface GroupQuery {
-  /** Part of the name, any case. */
+  /** Case-insensitive substring of the name. */
   q?: string;
-  /** Stable, Empty, … */
+  /** Group state, such as Stable or Empty. */
   state?: string;
   /** classic, consumer, share, streams. */
   type?: string;
-  /** Only groups with a committed offset or a member in this topic. */
+  /** Return only groups that have committed offsets or assigned partitions in this topic. */
   topic?: string;
   /** Default: name. */
   sort?: GroupSort;
@@ -604,7 +604,7 @@ export interface GroupPage {
   groups: GroupRow[];
   total: number;
   matched: number;
-  /** States that occur. */
+  /** The distinct states of all groups. */
   states: string[];
   asOf: number;
 }
@@ -613,20 +613,20 @@ export interface GroupRow {
   name: string;
   /** classic, consumer, share, streams; empty if the broker does not return it. */
   type: string;
-  /** Kafka's word: Stable, Empty, PreparingRebalance, … */
+  /** Group state, such as Stable, Empty or PreparingRebalance. */
   state: string;
-  /** consumer, connect, … */
+  /** Protocol type, such as consumer or connect. */
   protocol: string;
   /** -1 if unknown. */
   coordinator: number;
   members: number;
   topics: number;
-  /** -1 if it has no committed offsets. */
+  /** Total lag; -1 if the group has no committed offsets. */
   lag: Int64;
-  /** Age of the oldest record that it has not read; absent if unknown. */
+  /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
-  /** The lag in the last hour, at most 30 points; only in lists. */
+  /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
 }
 
@@ -639,9 +639,9 @@ export interface Producer {
   producerId: Int64;
   epoch: number;
   lastSequence: number;
-  /** Timestamp. */
+  /** Timestamp of the last write. */
   lastWrite: Int64;
-  /** Offset at which its open transaction began. */
+  /** First offset of the producer's open transaction. */
   openTxnFrom?: Int64;
 }
 
@@ -650,25 +650,25 @@ export interface MessageQuery {
   position?: Position;
   /** Default: all. Repeat the parameter for several. */
   partitions?: number[];
-  /** For position offset. */
+  /** Start offset, if position is offset. */
   offset?: Int64;
-  /** For position time, milliseconds since 1970. */
+  /** Start time in milliseconds since 1970, if position is time. */
   timestamp?: Int64;
-  /** Stop at this time, exclusive. */
+  /** End time, exclusive. */
   until?: Int64;
-  /** An expression, see checkFilter. */
+  /** Filter expression; see checkFilter. */
   filter?: string;
-  /** Text that must occur in key, value or a header, any case. */
+  /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
   /** Default: read_uncommitted. */
   isolation?: Isolation;
-  /** Messages per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
+  /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
-  /** next or previous of an earlier page; the other fields must be as they were. */
+  /** The next or previous cursor of an earlier page. The other parameters must not change. */
   cursor?: string;
-  /** Show the markers of transactions too. */
+  /** Include transaction markers. */
   control?: boolean;
-  /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
+  /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -684,21 +684,21 @@ export type Deserializer = "auto" | "string" | "short" | "int" | "long" | "float
 
 export interface MessagePage {
   messages: Message[];
-  /** Cursor of what follows in the same direction; absent at the end. */
+  /** Cursor of the next page; absent on the last page. */
   next?: string;
-  /** Cursor of what came before this page; absent on the first. */
+  /** Cursor of the previous page; absent on the first page. */
   previous?: string;
   progress: Progress;
-  /** The partitions that were read, with their ends at that moment. */
+  /** Start and end offsets of the partitions at the time of the query. */
   ranges: OffsetBounds[];
 }
 
 export interface Message {
   partition: number;
   offset: Int64;
-  /** Milliseconds since 1970; -1: none. */
+  /** Milliseconds since 1970; -1 if absent. */
   timestamp: Int64;
-  /** The broker's clock, not the producer's. */
+  /** Whether the timestamp was set by the broker rather than the producer. */
   logAppendTime: boolean;
   key: Payload;
   value: Payload;
@@ -706,32 +706,32 @@ export interface Message {
   /** none, gzip, snappy, lz4, zstd. */
   compression: string;
   leaderEpoch: number;
-  /** -1: none. */
+  /** -1 if there is none. */
   producerId: Int64;
   producerEpoch: number;
   transactional: boolean;
-  /** Outcome of the record's transaction, if it has one. Not known in a tail. */
+  /** Outcome of the record's transaction, if it is transactional. Not available in a live tail. */
   outcome?: Outcome;
-  /** commit or abort: the marker of a transaction, not a message. */
+  /** commit or abort, if the record is a transaction marker. */
   control?: string;
-  /** The requested fields in order; null if there is no such field. */
+  /** The requested fields, in order; null for a missing field. */
   fields?: (string | null)[];
-  /** Meaning of the record, for internal topics. */
+  /** Summary of the record, for internal topics. */
   note?: string;
 }
 
 export interface Payload {
   null: boolean;
-  /** Bytes of the whole; 0 for null. */
+  /** Full size in bytes; 0 for null. */
   size: number;
   encoding: Encoding;
-  /** Content is never markup: show it as text. */
+  /** The content. Always render it as text, never as markup. */
   data: string;
-  /** data is only the beginning; getMessage and downloadPayload have the rest. */
+  /** Whether data is truncated. Use getMessage or downloadPayload to get the full content. */
   truncated: boolean;
   /** The format of text if it is present, otherwise of data. */
   format: PayloadKind;
-  /** The search text with its surroundings, if it is after the end of data. */
+  /** Excerpt around the search match, if the match lies beyond the end of data. */
   hit?: string;
   /** The deserializer that was applied. Absent if the data was not decoded. */
   deserializer?: Deserializer;
@@ -755,23 +755,23 @@ export interface Header {
 export type Outcome = "committed" | "aborted" | "open";
 
 export interface Progress {
-  /** Messages looked at. */
+  /** Records scanned. */
   scanned: Int64;
-  /** Messages that passed the filter. */
+  /** Records that matched the filter. */
   matched: Int64;
-  /** Messages in range when it began, at most. */
+  /** Upper bound on the number of records in the range at the start of the scan. */
   total: Int64;
-  /** Bytes of records looked at. */
+  /** Bytes scanned. */
   bytes: Int64;
-  /** Messages on which the filter could not be computed, for example no JSON. */
+  /** Records for which the filter could not be evaluated, for example because of invalid JSON. */
   errors: Int64;
-  /** The first of these errors. */
+  /** The first filter error. */
   problem?: string;
-  /** Time taken. */
+  /** Elapsed time. */
   millis: number;
   /** Whether the whole range was read. If not, continue with next. */
   complete: boolean;
-  /** Which limit: limit, time, bytes. */
+  /** The limit that stopped the scan: limit, time or bytes. */
   stopped?: string;
   /** Partitions that could not be read. */
   unavailablePartitions?: number[];
@@ -787,30 +787,30 @@ export interface OffsetBounds {
 
 export interface ScanEvent {
   message?: Message;
-  /** About four a second. */
+  /** Sent about four times per second. */
   progress?: Progress;
-  /** The last line of a scan that came to its end. */
+  /** Final event on success. */
   end?: ScanEnd;
-  /** The last line of one that did not. */
+  /** Final event on failure. */
   error?: Problem;
 }
 
 export interface ScanEnd {
   progress: Progress;
-  /** Cursor for continuing. */
+  /** Cursor for continuing the scan. */
   next?: string;
 }
 
 export interface Problem {
-  /** Find the cause in the server's log by this id. Only set for unexpected errors. */
+  /** ID under which the server logged the cause. Set only for unexpected errors. */
   id?: string;
-  /** Kafka's name of the error (TOPIC_ALREADY_EXISTS) or one of the console's: INVALID_REQUEST, NOT_FOUND, UNAUTHENTICATED, READ_ONLY, FORBIDDEN, CLUSTER_OFFLINE, TIMED_OUT, TOO_MANY_REQUESTS, NOT_AVAILABLE, INTERNAL. */
+  /** A Kafka error name such as TOPIC_ALREADY_EXISTS, or one of the console's codes: INVALID_REQUEST, NOT_FOUND, UNAUTHENTICATED, READ_ONLY, FORBIDDEN, CLUSTER_OFFLINE, TIMED_OUT, TOO_MANY_REQUESTS, NOT_AVAILABLE, INTERNAL. */
   code: string;
-  /** One or two sentences. */
+  /** Human-readable error message. */
   message: string;
-  /** The field of the request that is at fault, as name or name.key. */
+  /** The invalid request field, as name or name.key. */
   field?: string;
-  /** What to do next. */
+  /** Suggested remedy. */
   hint?: string;
 }
 
@@ -819,25 +819,25 @@ export interface ExportQuery {
   position?: Position;
   /** Default: all. Repeat the parameter for several. */
   partitions?: number[];
-  /** For position offset. */
+  /** Start offset, if position is offset. */
   offset?: Int64;
-  /** For position time, milliseconds since 1970. */
+  /** Start time in milliseconds since 1970, if position is time. */
   timestamp?: Int64;
-  /** Stop at this time, exclusive. */
+  /** End time, exclusive. */
   until?: Int64;
-  /** An expression, see checkFilter. */
+  /** Filter expression; see checkFilter. */
   filter?: string;
-  /** Text that must occur in key, value or a header, any case. */
+  /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
   /** Default: read_uncommitted. */
   isolation?: Isolation;
-  /** Messages per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
+  /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
-  /** next or previous of an earlier page; the other fields must be as they were. */
+  /** The next or previous cursor of an earlier page. The other parameters must not change. */
   cursor?: string;
-  /** Show the markers of transactions too. */
+  /** Include transaction markers. */
   control?: boolean;
-  /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
+  /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -857,11 +857,11 @@ export interface TailQuery {
   filter?: string;
   q?: string;
   isolation?: Isolation;
-  /** As of a query of messages. */
+  /** Fields to extract, as in listMessages. */
   fields?: string[];
-  /** Begin with that many messages of the past, at most 1000. */
+  /** Number of existing records to send first, at most 1000. */
   back?: number;
-  /** Maximum number of messages sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Further messages are dropped and counted. */
+  /** Maximum number of records sent per second. Default: 500, at most 5000. After a pause, a burst of ten times as many is allowed, at most 5000. Excess records are dropped and counted. */
   perSecond?: number;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -870,32 +870,32 @@ export interface TailQuery {
 }
 
 export interface TailEvent {
-  /** The first. */
+  /** Always the first event. */
   hello?: StreamHello;
-  /** Oldest first, at most four times a second. */
+  /** New records, oldest first. Sent at most four times per second. */
   messages?: Message[];
-  /** Once a second. */
+  /** Sent once per second. */
   status?: TailStatus;
-  /** The tail goes on unless it is the last event. */
+  /** The tail continues after an error unless this is the last event. */
   error?: Problem;
 }
 
 export interface StreamHello {
-  /** For the requests that steer the stream. */
+  /** Identifies the stream in control requests. */
   id: string;
 }
 
 export interface TailStatus {
   paused: boolean;
-  /** Messages that the broker sent. */
+  /** Records fetched from the brokers. */
   seen: Int64;
   matched: Int64;
   sent: Int64;
-  /** Matched, but not sent because there were too many. */
+  /** Matching records that were dropped because of the rate or memory limit. */
   dropped: Int64;
-  /** Messages on which the filter could not be computed. */
+  /** Records for which the filter could not be evaluated. */
   errors: Int64;
-  /** Messages seen per second, now. */
+  /** Current number of records fetched per second. */
   rate: number;
   /** Partitions that could not be read. */
   unavailablePartitions?: number[];
@@ -905,12 +905,12 @@ export interface TailStatus {
 
 export interface TailControl {
   paused: boolean;
-  /** When continuing: skip to the latest messages instead of continuing where it stopped. */
+  /** When resuming, skip to the end of the log instead of continuing from the paused position. */
   skip?: boolean;
 }
 
 export interface FullMessage {
-  /** For key and value each. Default: 1048576, at most 8388608. downloadPayload has no limit. */
+  /** Limit for each of the key and the value. Default: 1048576, at most 8388608. downloadPayload has no limit. */
   maxBytes?: number;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -924,30 +924,30 @@ export interface Produce {
   compression?: Compression;
   /** Default: all. */
   acks?: Acks;
-  /** How often to write each message. Default: 1. */
+  /** Number of times to produce each record. Default: 1. */
   copies?: number;
 }
 
 export interface NewMessage {
-  /** Default: the partition for the key (murmur2, like Java's default partitioner), or without a key each partition in turn. */
+  /** Default: the partition for the key (murmur2, like Java's default partitioner), or round-robin if there is no key. */
   partition?: number;
   key?: string;
   value?: string;
-  /** Of key, value and headers. Default: text. */
+  /** Encoding of the key, value and headers. Default: text. */
   encoding?: Encoding;
   headers?: NewHeader[];
   /** Default: now. */
   timestamp?: Int64;
-  /** A record of the same topic; only with one message. */
+  /** Source record in the same topic. Allowed only if the request has a single record. */
   from?: RecordRef;
-  /** The parts that are those of from. */
+  /** The parts to copy from the source record. */
   keep?: PayloadPart[];
 }
 
 export interface NewHeader {
   name: string;
   value: string | null;
-  /** Instead of name and value: the header of from with this number, counted from 0. */
+  /** Zero-based index of the source record's header to copy, instead of name and value. */
   keep?: number;
 }
 
@@ -963,20 +963,20 @@ export type Compression = "none" | "gzip" | "snappy" | "lz4" | "zstd";
 export type Acks = "all" | "leader" | "none";
 
 export interface Produced {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   written: number;
   failed: number;
   /** The first failure. */
   problem?: string;
-  /** In the order of the request, at most 1000. */
+  /** In request order, at most 1000. */
   records: RecordAt[];
-  /** How many went where. */
+  /** Record count and offset range per partition. */
   partitions: WrittenRange[];
 }
 
@@ -997,7 +997,7 @@ export interface WrittenRange {
 
 export interface Resend {
   messages: RecordRef[];
-  /** Target topic. Default: the same. */
+  /** Destination topic. Default: the source topic. */
   topic?: string;
   /** Default: the partition for the key. */
   partition?: number;
@@ -1008,38 +1008,38 @@ export interface CopyRange {
   position?: Position;
   /** Default: all. Repeat the parameter for several. */
   partitions?: number[];
-  /** For position offset. */
+  /** Start offset, if position is offset. */
   offset?: Int64;
-  /** For position time, milliseconds since 1970. */
+  /** Start time in milliseconds since 1970, if position is time. */
   timestamp?: Int64;
-  /** Stop at this time, exclusive. */
+  /** End time, exclusive. */
   until?: Int64;
-  /** An expression, see checkFilter. */
+  /** Filter expression; see checkFilter. */
   filter?: string;
-  /** Text that must occur in key, value or a header, any case. */
+  /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
   /** Default: read_uncommitted. */
   isolation?: Isolation;
-  /** Messages per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
+  /** Records per page. Default: 50, at most limits.pageSize. In a scan or export, 0 means all. */
   limit?: number;
-  /** next or previous of an earlier page; the other fields must be as they were. */
+  /** The next or previous cursor of an earlier page. The other parameters must not change. */
   cursor?: string;
-  /** Show the markers of transactions too. */
+  /** Include transaction markers. */
   control?: boolean;
-  /** Fields to return with each message, named as in a filter: value.customer.id. At most 20. */
+  /** Up to 20 fields to extract from each record, in filter syntax, such as value.customer.id. */
   fields?: string[];
   /** Default: auto. */
   keyDeserializer?: Deserializer;
   /** Default: auto. */
   valueDeserializer?: Deserializer;
-  /** The topic to write to; it must exist. */
+  /** Destination topic, which must exist. */
   to: string;
   /** Write to the same partition instead of the one for the key. */
   keepPartition?: boolean;
   keepTimestamp?: boolean;
-  /** Messages per second at most; 0: as fast as it goes. */
+  /** Maximum records per second; 0 for unlimited. */
   perSecond?: number;
-  /** Add headers that say where each came from. */
+  /** Add headers with the source topic, partition and offset. */
   addOriginHeaders?: boolean;
 }
 
@@ -1050,23 +1050,23 @@ export interface CopyEvent {
 }
 
 export interface CopyProgress {
-  /** Messages looked at. */
+  /** Records scanned. */
   scanned: Int64;
-  /** Messages that passed the filter. */
+  /** Records that matched the filter. */
   matched: Int64;
-  /** Messages in range when it began, at most. */
+  /** Upper bound on the number of records in the range at the start of the scan. */
   total: Int64;
-  /** Bytes of records looked at. */
+  /** Bytes scanned. */
   bytes: Int64;
-  /** Messages on which the filter could not be computed, for example no JSON. */
+  /** Records for which the filter could not be evaluated, for example because of invalid JSON. */
   errors: Int64;
-  /** The first of these errors. */
+  /** The first filter error. */
   problem?: string;
-  /** Time taken. */
+  /** Elapsed time. */
   millis: number;
   /** Whether the whole range was read. If not, continue with next. */
   complete: boolean;
-  /** Which limit: limit, time, bytes. */
+  /** The limit that stopped the scan: limit, time or bytes. */
   stopped?: string;
   /** Partitions that could not be read. */
   unavailablePartitions?: number[];
@@ -1076,30 +1076,30 @@ export interface CopyProgress {
 }
 
 export interface CopyEnd {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
-  /** Messages looked at. */
+  /** Records scanned. */
   scanned: Int64;
-  /** Messages that passed the filter. */
+  /** Records that matched the filter. */
   matched: Int64;
-  /** Messages in range when it began, at most. */
+  /** Upper bound on the number of records in the range at the start of the scan. */
   total: Int64;
-  /** Bytes of records looked at. */
+  /** Bytes scanned. */
   bytes: Int64;
-  /** Messages on which the filter could not be computed, for example no JSON. */
+  /** Records for which the filter could not be evaluated, for example because of invalid JSON. */
   errors: Int64;
-  /** The first of these errors. */
+  /** The first filter error. */
   problem?: string;
-  /** Time taken. */
+  /** Elapsed time. */
   millis: number;
   /** Whether the whole range was read. If not, continue with next. */
   complete: boolean;
-  /** Which limit: limit, time, bytes. */
+  /** The limit that stopped the scan: limit, time or bytes. */
   stopped?: string;
   /** Partitions that could not be read. */
   unavailablePartitions?: number[];
@@ -1114,18 +1114,18 @@ export interface SavedSearches {
 
 export interface SavedSearch {
   name: string;
-  /** The page's own address of the search, without what it is an address of. */
+  /** The search parameters, as a URL query string. */
   query: string;
 }
 
 export interface FilterCheck {
   filter: string;
-  /** With topic, partition and offset: try it on this message. */
+  /** Together with topic, partition and offset, identifies a record to test the filter against. */
   cluster?: string;
   topic?: string;
   partition?: number;
   offset?: Int64;
-  /** Try it on this text. */
+  /** A sample record to test the filter against. */
   sample?: Sample;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -1140,26 +1140,26 @@ export interface Sample {
 }
 
 export interface FilterVerdict {
-  /** It can be run. */
+  /** Whether the filter is valid. */
   ok: boolean;
   problem?: string;
-  /** Where the problem is, in characters from the beginning. */
+  /** Position of the error, in characters. */
   position: number;
-  /** How many characters are at fault. */
+  /** Length of the invalid text, in characters. */
   length: number;
-  /** The expression as it was understood, with all brackets. */
+  /** The parsed expression in fully parenthesized form. */
   meaning?: string;
   tried: boolean;
-  /** The message matches. Only set if tried. */
+  /** Whether the record matches. Meaningful only if tried is true. */
   matches: boolean;
 }
 
 export interface DeadLetterQuery {
-  /** Text that must occur in key, value or a header, any case. */
+  /** Case-insensitive text to find in the key, value or headers. */
   q?: string;
   /** Default: 50. */
   limit?: number;
-  /** next or previous of an earlier page; the other fields must be as they were. */
+  /** The next or previous cursor of an earlier page. The other parameters must not change. */
   cursor?: string;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -1172,24 +1172,24 @@ export interface DeadLetterPage {
   next?: string;
   previous?: string;
   progress: Progress;
-  /** Offsets in the topic, at most as many records. */
+  /** Number of offsets in the topic, an upper bound on the number of records. */
   total: Int64;
-  /** How many of them were sent back. */
+  /** Number of records that have been redriven. */
   sentBack: Int64;
-  /** The group whose committed offsets say what was sent back. */
+  /** The group whose committed offsets track the redrive progress. */
   memory: string;
-  /** Why it is not known what was sent back. */
+  /** Reason why the redrive progress is unknown. */
   problem?: string;
 }
 
 export interface DeadLetter {
   partition: number;
   offset: Int64;
-  /** Milliseconds since 1970; -1: none. */
+  /** Milliseconds since 1970; -1 if absent. */
   timestamp: Int64;
   key: Payload;
   value: Payload;
-  /** null: no header says where it comes from. */
+  /** null if the record has no dead letter headers. */
   origin: Origin | null;
   sentBack: boolean;
 }
@@ -1201,27 +1201,27 @@ export interface Origin {
   partition: number;
   /** -1 if unknown. */
   offset: Int64;
-  /** The connector or group that gave up. */
+  /** The connector or group that failed to process the record. */
   reader?: string;
-  /** Class of the exception. */
+  /** Exception class. */
   error?: string;
   message?: string;
-  /** Its stack trace, at most 16 KiB. */
+  /** Stack trace, truncated to 16 KiB. */
   trace?: string;
-  /** Deliveries to a share group. */
+  /** Number of delivery attempts in a share group. */
   attempts?: number;
 }
 
 export type OriginKind = "connect" | "spring" | "share" | "streams";
 
 export interface Redrive {
-  /** Only these, at most 1000. */
+  /** Redrive only these records, at most 1000. */
   records?: RecordRef[];
-  /** Only those with this text in key, value or a header. */
+  /** Redrive only records that contain this text in the key, value or headers. */
   q?: string;
-  /** Also those that were sent back before. */
+  /** Include records that have already been redriven. */
   again?: boolean;
-  /** Choose the partition by key instead of the one that a record was in. */
+  /** Partition by key instead of using the original partition. */
   byKey?: boolean;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -1230,27 +1230,27 @@ export interface Redrive {
 }
 
 export interface RedriveEvent {
-  /** About four a second. */
+  /** Sent about four times per second. */
   progress?: RedriveProgress;
-  /** The last line of one that came to its end. */
+  /** Final event on success. */
   end?: RedriveEnd;
-  /** The last line of one that did not. */
+  /** Final event on failure. */
   error?: Problem;
 }
 
 export interface RedriveProgress {
-  /** Looked at so far. */
+  /** Records scanned so far. */
   seen: Int64;
-  /** To look at, at most. */
+  /** Upper bound on the number of records to scan. */
   total: Int64;
-  /** Sent back; with dryRun: that would be. */
+  /** Records redriven, or that would be redriven in a dry run. */
   sent: Int64;
-  /** Left out, because they were sent back before. */
+  /** Records skipped because they had already been redriven. */
   before: Int64;
   failed: Int64;
-  /** Where to, at most 100 topics. */
+  /** Record counts by destination topic, for at most 100 topics. */
   targets: TopicCount[];
-  /** Why some failed, at most 20 reasons. */
+  /** Failure counts by reason, for at most 20 reasons. */
   reasons: TopicCount[];
 }
 
@@ -1260,30 +1260,30 @@ export interface TopicCount {
 }
 
 export interface RedriveEnd {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
-  /** Looked at so far. */
+  /** Records scanned so far. */
   seen: Int64;
-  /** To look at, at most. */
+  /** Upper bound on the number of records to scan. */
   total: Int64;
-  /** Sent back; with dryRun: that would be. */
+  /** Records redriven, or that would be redriven in a dry run. */
   sent: Int64;
-  /** Left out, because they were sent back before. */
+  /** Records skipped because they had already been redriven. */
   before: Int64;
   failed: Int64;
-  /** Where to, at most 100 topics. */
+  /** Record counts by destination topic, for at most 100 topics. */
   targets: TopicCount[];
-  /** Why some failed, at most 20 reasons. */
+  /** Failure counts by reason, for at most 20 reasons. */
   reasons: TopicCount[];
 }
 
 export interface StatisticsQuery {
-  /** Only about so many of the newest records, evenly from all partitions. Default: all. */
+  /** Approximate number of recent records to scan, spread evenly across partitions. Default: all. */
   newest?: Int64;
   /** Default: auto. */
   keyDeserializer?: Deserializer;
@@ -1292,11 +1292,11 @@ export interface StatisticsQuery {
 }
 
 export interface StatisticsEvent {
-  /** What is known so far, about twice a second. */
+  /** Partial results, sent about twice per second. */
   progress?: Statistics;
-  /** The last line of a count that came to its end. */
+  /** Final event on success. */
   end?: Statistics;
-  /** The last line of one that did not. */
+  /** Final event on failure. */
   error?: Problem;
 }
 
@@ -1305,36 +1305,36 @@ export interface Statistics {
   unavailablePartitions?: number[];
   /** Names the unavailable partitions and the cause. */
   warning?: string;
-  /** Read so far, without the markers of transactions. */
+  /** Records read so far, excluding transaction markers. */
   records: Int64;
-  /** Offsets passed so far. */
+  /** Offsets scanned so far. */
   seen: Int64;
-  /** Offsets to pass. */
+  /** Total number of offsets to scan. */
   total: Int64;
-  /** Time taken. */
+  /** Elapsed time. */
   millis: number;
   nullKeys: Int64;
   /** Records with a key and a null value. */
   tombstones: Int64;
-  /** Without null. */
+  /** Sizes of the non-null keys. */
   keys: SizeStatistics;
-  /** Without null. */
+  /** Sizes of the non-null values. */
   values: SizeStatistics;
-  /** Names and values of a record's headers, if it has any. */
+  /** Total header size of each record that has headers. */
   headers: SizeStatistics;
-  /** Different keys. */
+  /** Number of distinct keys. */
   distinct: Int64;
-  /** distinct is an estimate, typically right within 2 %. */
+  /** Whether distinct is an estimate, typically accurate to within 2%. */
   estimated: boolean;
   /** The most frequent keys, at most 20. */
   topKeys: KeyCount[];
-  /** Width of a bucket in time. */
+  /** Width of a time bucket. */
   stepMs: number;
-  /** Records by time. */
+  /** Record count per time bucket. */
   times: Series;
-  /** Smallest timestamp; -1: none. */
+  /** Smallest timestamp; -1 if there is none. */
   oldest: Int64;
-  /** Largest timestamp; -1: none. */
+  /** Largest timestamp; -1 if there is none. */
   newest: Int64;
   partitions: PartitionCount[];
 }
@@ -1343,11 +1343,11 @@ export interface SizeStatistics {
   count: Int64;
   sum: Int64;
   max: Int64;
-  /** This and the next are at most a quarter too large. */
+  /** The median, p95 and p99 overestimate by at most 25%. */
   median: Int64;
   p95: Int64;
   p99: Int64;
-  /** By powers of two. */
+  /** Histogram by powers of two. */
   buckets: SizeBar[];
 }
 
@@ -1357,10 +1357,10 @@ export interface SizeBar {
 }
 
 export interface KeyCount {
-  /** Its first 200 bytes. */
+  /** The first 200 bytes of the key. */
   key: Payload;
   count: Int64;
-  /** The count may be that much too high. */
+  /** Maximum amount by which count overestimates. */
   over: Int64;
 }
 
@@ -1372,12 +1372,12 @@ export interface Series {
 export interface PartitionCount {
   partition: number;
   records: Int64;
-  /** Of keys, values and headers, uncompressed. */
+  /** Uncompressed size of the keys, values and headers. */
   bytes: Int64;
 }
 
 export interface DeleteGroups {
-  /** At most 5000. */
+  /** At most 5000 group names. */
   groups: string[];
 }
 
@@ -1385,36 +1385,36 @@ export interface Group {
   name: string;
   /** classic, consumer, share, streams; empty if the broker does not return it. */
   type: string;
-  /** Kafka's word: Stable, Empty, PreparingRebalance, … */
+  /** Group state, such as Stable, Empty or PreparingRebalance. */
   state: string;
-  /** consumer, connect, … */
+  /** Protocol type, such as consumer or connect. */
   protocol: string;
   /** -1 if unknown. */
   coordinator: number;
   members: number;
   topics: number;
-  /** -1 if it has no committed offsets. */
+  /** Total lag; -1 if the group has no committed offsets. */
   lag: Int64;
-  /** Age of the oldest record that it has not read; absent if unknown. */
+  /** Age of the oldest unconsumed record; absent if unknown. */
   timeBehind?: number;
   trend: Trend;
-  /** The lag in the last hour, at most 30 points; only in lists. */
+  /** Lag over the last hour, as at most 30 points. Set only in lists. */
   lagHistory: number[];
   assignor?: string;
-  /** Of a group of type consumer. */
+  /** Group epoch. Set only for groups of type consumer. */
   epoch?: number;
   memberList: Member[];
-  /** One row per partition, by topic and partition. */
+  /** One row per partition, sorted by topic and partition. */
   offsets: GroupOffset[];
-  /** Records written per second to what it reads. */
+  /** Records written per second to the partitions that the group consumes. */
   in: number;
   /** Records committed per second. */
   out: number;
-  /** Time until the lag is 0 at the current pace. Absent if it is not falling. */
+  /** Estimated time to reach zero lag at the current rates. Absent if the lag is not decreasing. */
   drainMs?: number;
-  /** Why it is behind, the most likely reason first. If it is not behind, one finding with status good. */
+  /** Reasons for the lag, most likely first. A group without lag has one finding with status good. */
   why: Finding[];
-  /** Lag. */
+  /** Lag over time. */
   history: Series;
   asOf: number;
 }
@@ -1428,13 +1428,13 @@ export interface Member {
   rack?: string;
   assignment: TopicPartitions[];
   partitions: number;
-  /** Of its partitions. */
+  /** Total lag of the assigned partitions. */
   lag: Int64;
-  /** Of a group of type consumer or share: which assignment it has. */
+  /** Member epoch. Set only in consumer and share groups. */
   epoch?: number;
-  /** Topics, and the regular expression if it has one. */
+  /** Subscribed topics, plus the regular expression if there is one. */
   subscribed: string[];
-  /** Partitions that are meant for it, which others have to let go of first. */
+  /** Partitions in the member's target assignment that other members must revoke first. */
   waitsFor: Waiting[];
 }
 
@@ -1446,25 +1446,25 @@ export interface TopicPartitions {
 export interface Waiting {
   topic: string;
   partition: number;
-  /** Id of the member that still has it. */
+  /** ID of the member that currently owns the partition. */
   holder?: string;
 }
 
 export interface GroupOffset {
   topic: string;
   partition: number;
-  /** The next offset to read; null: none. */
+  /** Next offset to consume; null if there is no committed offset. */
   committed: Int64 | null;
   metadata?: string;
-  /** -1 if unknown. */
+  /** Log start offset; -1 if unknown. */
   start: Int64;
-  /** -1 if unknown. */
+  /** Log end offset; -1 if unknown. */
   end: Int64;
-  /** null: nothing committed. */
+  /** null if there is no committed offset. */
   lag: Int64 | null;
   /** Age of the next record to read. */
   timeBehind?: number;
-  /** Member id. */
+  /** ID of the member that owns the partition. */
   member?: string;
   clientId?: string;
   host?: string;
@@ -1472,7 +1472,7 @@ export interface GroupOffset {
   out: number;
   /** Records written per second. */
   in: number;
-  /** For example: the committed offset is before the first record. */
+  /** Problem with the committed offset, for example that it is below the log start offset. */
   problem?: string;
 }
 
@@ -1484,40 +1484,40 @@ export interface GroupHistory {
 }
 
 export interface Queue {
-  /** At most 200. */
+  /** At most 200 partitions. */
   partitions: QueuePartition[];
-  /** The topic for what the group gives up; empty: none. */
+  /** The group's dead letter topic; empty if there is none. */
   deadLetters?: string;
-  /** Why again and givenUp are missing. */
+  /** Reason why the released and archived counts are missing. */
   problem?: string;
 }
 
 export interface QueuePartition {
   topic: string;
   partition: number;
-  /** Records that members hold now; null: the broker does not tell, as Apache Kafka's. */
+  /** Records currently acquired by members; null if the broker does not report it, as with Apache Kafka. */
   held: Int64 | null;
-  /** Records that came back without a result and are not done; null: unknown. */
+  /** Records released and awaiting redelivery; null if unknown. */
   again: Int64 | null;
-  /** null: unknown. */
+  /** Archived records; null if unknown. */
   givenUp: Int64 | null;
 }
 
 export interface Reset {
-  /** Topics and partitions; no partitions means all. Default: all topics with committed offsets. */
+  /** Topics and partitions to reset. An empty partition list selects all partitions. Default: all topics with committed offsets. */
   scope?: TopicPartitions[];
   to: ResetTo;
-  /** For offset. */
+  /** Target offset, if to is offset. */
   offset?: Int64;
-  /** For shift; negative: back. */
+  /** Number of records to shift by, if to is shift. Negative values move backward. */
   shift?: Int64;
-  /** For time. */
+  /** Target time, if to is time. */
   timestamp?: Int64;
-  /** For duration: that long ago. */
+  /** Time before now, if to is duration. */
   durationMs?: Int64;
-  /** For group: where that group is. */
+  /** Group whose offsets are copied, if to is group. */
   fromGroup?: string;
-  /** For plan: one by one, as of a file. */
+  /** Explicit offsets per partition, if to is plan. */
   offsets?: PlannedOffset[];
 }
 
@@ -1530,19 +1530,19 @@ export interface PlannedOffset {
 }
 
 export interface ResetResult {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   partitions: ResetRow[];
-  /** Records that will be read again. */
+  /** Records that will be consumed again. */
   reread: Int64;
-  /** Records that will not be read. */
+  /** Records that will be skipped. */
   skip: Int64;
-  /** Why it cannot be done now, for example: the group has members. */
+  /** Reason why the reset is not possible now, for example that the group has active members. */
   blocked?: string;
   /** A plan that restores the previous offsets, for partitions that had one. */
   undo: PlannedOffset[];
@@ -1551,16 +1551,16 @@ export interface ResetResult {
 export interface ResetRow {
   topic: string;
   partition: number;
-  /** null: nothing committed. */
+  /** null if there was no committed offset. */
   before: Int64 | null;
   after: Int64;
   start: Int64;
   end: Int64;
-  /** Afterwards. */
+  /** Lag after the reset. */
   lag: Int64;
-  /** Records skipped (positive) or read again (negative). */
+  /** Records skipped (positive) or consumed again (negative). */
   change: Int64;
-  /** For example: moved to the nearer end of the log. */
+  /** Explains an adjustment, for example that the offset was out of range. */
   note?: string;
   problem?: string;
 }
@@ -1572,24 +1572,24 @@ export interface DeleteOffsets {
 }
 
 export interface DeletedOffsets {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   partitions: PartitionResult[];
 }
 
 export interface TransactionQuery {
-  /** Part of the transactional id, any case, or a producer id. */
+  /** Case-insensitive substring of the transactional ID, or a producer ID. */
   q?: string;
-  /** Every transactional id that is known, not only those with an open transaction. */
+  /** Include transactional IDs that have no open transaction. */
   all?: boolean;
-  /** Only what is open in this topic, with its partitions there. */
+  /** Return only transactions that are open in this topic, and list only its partitions. */
   topic?: string;
-  /** Default: by age, oldest first. Ids without an open transaction come last. */
+  /** Default: by age, oldest first. IDs without an open transaction come last. */
   sort?: TransactionSort;
   desc?: boolean;
   offset?: number;
@@ -1603,31 +1603,31 @@ export interface TransactionPage {
   transactions: Transaction[];
   total: number;
   matched: number;
-  /** Why some are missing: a coordinator does not answer. */
+  /** Reason why the list is incomplete, such as an unreachable coordinator. */
   problem?: string;
   asOf: number;
 }
 
 export interface Transaction {
-  /** transactional.id; empty if no coordinator knows the producer. */
+  /** Transactional ID; empty if no coordinator tracks the producer. */
   id: string;
-  /** Kafka's word: Ongoing, PrepareCommit, CompleteAbort, …; empty if no coordinator knows the producer. */
+  /** Transaction state, such as Ongoing, PrepareCommit or CompleteAbort; empty if no coordinator tracks the producer. */
   state: string;
-  /** It is open in partitions, but no coordinator knows it. */
+  /** Whether the transaction is open in some partitions but not tracked by any coordinator. */
   hanging: boolean;
-  /** -1: none. */
+  /** -1 if there is none. */
   coordinator: number;
   producerId: Int64;
   /** -1 if unknown. */
   epoch: number;
   /** transaction.timeout.ms; 0 if unknown. */
   timeoutMs: number;
-  /** Of a hanging one: when it was last written to. */
+  /** Start time. For a hanging transaction, the time of its last write. */
   began?: number;
   partitions: number;
-  /** In a list the first 20. */
+  /** Limited to the first 20 partitions in list responses. */
   partitionList: TransactionPartition[];
-  /** Groups that have read everything before it: with read_committed they wait for its end. */
+  /** Groups that have consumed everything before the transaction. With read_committed, they are blocked until it ends. */
   groups: string[];
   asOf: number;
 }
@@ -1635,34 +1635,34 @@ export interface Transaction {
 export interface TransactionPartition {
   topic: string;
   partition: number;
-  /** Offset of its first record; absent: it has none there that is not decided. */
+  /** Offset of the transaction's first record; absent if it has no pending records in the partition. */
   from?: Int64;
-  /** It is the first that is open there: readers with read_committed get nothing from it on. */
+  /** Whether this is the oldest open transaction in the partition, which blocks read_committed consumers. */
   holdsUp: boolean;
-  /** Offsets that those readers do not get; 0 unless it holds them up. */
+  /** Number of offsets that read_committed consumers cannot read yet; 0 unless holdsUp is true. */
   waiting: Int64;
   hanging: boolean;
   groups: string[];
 }
 
 export interface AbortTransaction {
-  /** As it was shown, so that no later transaction of the producer is ended. */
+  /** The producer epoch that was displayed. It prevents aborting a later transaction of the same producer. */
   epoch: number;
-  /** As it was shown. */
+  /** The start time that was displayed. */
   began?: number;
 }
 
 export interface AbortedTransaction {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
-  /** Why it cannot be done now. */
+  /** Reason why the transaction cannot be aborted now. */
   blocked?: string;
-  /** Of a hanging one. */
+  /** Per-partition results. Set only for a hanging transaction. */
   partitions: PartitionResult[];
 }
 
@@ -1679,25 +1679,25 @@ export interface BrokerRow {
   host: string;
   port: number;
   rack?: string;
-  /** A broker that was seen and is gone stays in the list as offline. */
+  /** False for a broker that was seen earlier but is now offline. */
   online: boolean;
   controller: boolean;
   leaders: number;
   replicas: number;
-  /** Replicas on it that are not in the ISR. */
+  /** Number of the broker's replicas that are not in the ISR. */
   outOfSync: number;
-  /** -1 if unknown. */
+  /** Disk usage; -1 if unknown. */
   bytes: Int64;
-  /** Its leaders as a part of a fair share: 1 is even. */
+  /** Leader count relative to an even distribution; 1 is balanced. */
   leaderShare: number;
-  /** Partitions of which it is the preferred leader. */
+  /** Number of partitions for which the broker is the preferred leader. */
   preferred: number;
   logDirs: number;
-  /** Of its disks; -1 if unknown. */
+  /** Free disk space; -1 if unknown. */
   freeBytes: Int64;
-  /** Of its disks; -1 if unknown. */
+  /** Total disk space; -1 if unknown. */
   totalBytes: Int64;
-  /** Records written per second to partitions that it leads. */
+  /** Records written per second to the partitions that the broker leads. */
   in: number;
   problem?: string;
 }
@@ -1707,25 +1707,25 @@ export interface Broker {
   host: string;
   port: number;
   rack?: string;
-  /** A broker that was seen and is gone stays in the list as offline. */
+  /** False for a broker that was seen earlier but is now offline. */
   online: boolean;
   controller: boolean;
   leaders: number;
   replicas: number;
-  /** Replicas on it that are not in the ISR. */
+  /** Number of the broker's replicas that are not in the ISR. */
   outOfSync: number;
-  /** -1 if unknown. */
+  /** Disk usage; -1 if unknown. */
   bytes: Int64;
-  /** Its leaders as a part of a fair share: 1 is even. */
+  /** Leader count relative to an even distribution; 1 is balanced. */
   leaderShare: number;
-  /** Partitions of which it is the preferred leader. */
+  /** Number of partitions for which the broker is the preferred leader. */
   preferred: number;
   logDirs: number;
-  /** Of its disks; -1 if unknown. */
+  /** Free disk space; -1 if unknown. */
   freeBytes: Int64;
-  /** Of its disks; -1 if unknown. */
+  /** Total disk space; -1 if unknown. */
   totalBytes: Int64;
-  /** Records written per second to partitions that it leads. */
+  /** Records written per second to the partitions that the broker leads. */
   in: number;
   problem?: string;
   logDirList: LogDir[];
@@ -1735,14 +1735,14 @@ export interface Broker {
 export interface LogDir {
   path: string;
   problem?: string;
-  /** Of the replicas in it. */
+  /** Total size of the replicas in the directory. */
   bytes: Int64;
-  /** -1 if unknown. */
+  /** Free disk space; -1 if unknown. */
   freeBytes: Int64;
-  /** -1 if unknown. */
+  /** Total disk space; -1 if unknown. */
   totalBytes: Int64;
   replicas: number;
-  /** The 50 largest. */
+  /** The 50 largest replicas. */
   largest: LogDirLog[];
 }
 
@@ -1750,9 +1750,9 @@ export interface LogDirLog {
   topic: string;
   partition: number;
   bytes: Int64;
-  /** Records behind. */
+  /** Offset lag of the replica. */
   lag: Int64;
-  /** Being moved here from another directory. */
+  /** Whether the replica is being moved here from another log directory. */
   future: boolean;
 }
 
@@ -1783,7 +1783,7 @@ export interface Quorum {
   highWatermark: Int64;
   voters: QuorumNode[];
   observers: QuorumNode[];
-  /** The command line that shows the same. */
+  /** Equivalent command line. */
   command: string;
   listeners: QuorumPlace[];
 }
@@ -1814,28 +1814,28 @@ export interface Move {
   replicas: number[];
   adding: number[];
   removing: number[];
-  /** To be copied to each new replica; -1 if unknown. */
+  /** Bytes to copy to each new replica; -1 if unknown. */
   bytes: Int64;
-  /** By the slowest new replica; -1 if unknown. */
+  /** Bytes copied by the slowest new replica; -1 if unknown. */
   copied: Int64;
-  /** 0 to 1. */
+  /** Progress, from 0 to 1. */
   done: number;
 }
 
 export interface PlanQuery {
   topics: string[];
-  /** Default: all that are online. */
+  /** Default: all online brokers. */
   brokers?: number[];
   /** Default: unchanged. */
   replicationFactor?: number;
 }
 
 export interface Plan {
-  /** Only those that change. */
+  /** Only the partitions whose assignment changes. */
   partitions: PlannedMove[];
-  /** -1 if unknown. */
+  /** Total bytes to copy; -1 if unknown. */
   movedBytes: Int64;
-  /** The same for kafka-reassign-partitions. */
+  /** The plan in the JSON format of kafka-reassign-partitions. */
   json: string;
 }
 
@@ -1848,58 +1848,58 @@ export interface PlannedMove {
 
 export interface Reassign {
   partitions: NewReplicas[];
-  /** Most bytes per second that each broker copies for them. Default: no limit. It stays until it is removed, see changeThrottle. */
+  /** Replication throttle per broker, in bytes per second. Default: none. It remains in effect until it is removed with changeThrottle. */
   throttle?: Int64;
 }
 
 export interface NewReplicas {
   topic: string;
   partition: number;
-  /** The first is the preferred leader; empty: stop the move. */
+  /** The first replica is the preferred leader. An empty list cancels the reassignment. */
   replicas: number[];
 }
 
 export interface Reassigned {
-  /** What was done, one sentence. */
+  /** Summary of the change. */
   message: string;
-  /** The command line that does the same. */
+  /** Equivalent command line. */
   command: string;
-  /** Nothing was changed: the request was checked only. */
+  /** Whether the request was only validated and nothing was changed. */
   dryRun: boolean;
   warnings: string[];
   partitions: PartitionResult[];
 }
 
 export interface Throttle {
-  /** The smallest of all brokers; -1: none. */
+  /** Lowest throttle of any broker; -1 if none is set. */
   bytesPerSecond: Int64;
-  /** Those that have one. */
+  /** The brokers that have a throttle. */
   brokers: number[];
 }
 
 export interface NewThrottle {
-  /** 0 removes it. */
+  /** 0 removes the throttle. */
   bytesPerSecond: Int64;
 }
 
 export interface BrokerMetrics {
-  /** False if the broker is not brolga, or its metrics.listener cannot be reached from the console. */
+  /** False if the broker is not a brolga broker or the console cannot reach its metrics.listener. */
   known: boolean;
   asOf: number;
-  /** Those that take the most time first. */
+  /** Sorted by total time, in descending order. */
   requests: RequestMetrics[];
-  /** Every value, by name. */
+  /** All metric values, sorted by name. */
   values: Metric[];
 }
 
 export interface RequestMetrics {
   api: string;
   count: number;
-  /** Error codes in responses. */
+  /** Number of errors in responses. */
   errors: number;
-  /** Time of all together. */
+  /** Total time of all requests. */
   sumMs: number;
-  /** Absent if there were none lately. */
+  /** Absent if there were no recent requests. */
   medianMs?: number;
   p99Ms?: number;
 }
@@ -1918,9 +1918,9 @@ export interface ConnectCluster {
   name: string;
   url: string;
   version?: string;
-  /** Why it does not answer. */
+  /** Reason why the Connect cluster is unavailable. */
   problem?: string;
-  /** Those that failed first, then by name. */
+  /** Connectors with failures first, then sorted by name. */
   connectors: Connector[];
 }
 
@@ -1930,17 +1930,17 @@ export interface Connector {
   type: string;
   /** connector.class */
   class: string;
-  /** topics or topics.regex of a sink. */
+  /** The topics or topics.regex setting of a sink connector. */
   topics?: string;
-  /** Kafka's word: RUNNING, PAUSED, STOPPED, FAILED, UNASSIGNED, RESTARTING. */
+  /** RUNNING, PAUSED, STOPPED, FAILED, UNASSIGNED or RESTARTING. */
   state: string;
   worker: string;
-  /** Why the connector itself failed. */
+  /** Stack trace, if the connector itself has failed. */
   trace?: string;
   tasks: ConnectorTask[];
-  /** Tasks that run. */
+  /** Number of running tasks. */
   running: number;
-  /** Tasks that failed. */
+  /** Number of failed tasks, plus one if the connector itself has failed. */
   failed: number;
 }
 
@@ -1948,7 +1948,7 @@ export interface ConnectorTask {
   id: number;
   state: string;
   worker: string;
-  /** Why it failed. */
+  /** Stack trace, if the task has failed. */
   trace?: string;
 }
 
@@ -1958,7 +1958,7 @@ export interface ConnectorConfig {
 
 export interface ConnectorChange {
   action: ConnectorAction;
-  /** For restart: only this task. */
+  /** With restart, restart only this task. */
   task?: number;
 }
 
@@ -1966,12 +1966,12 @@ export type ConnectorAction = "restart" | "restartFailed" | "pause" | "resume" |
 
 export interface AccessQuery {
   resource: ACLResource;
-  /** Needless for CLUSTER. */
+  /** Resource name. Not required for CLUSTER. */
   name?: string;
   operation: ACLOperation;
-  /** User:alice; empty: everybody that an ACL is about. */
+  /** A principal such as User:alice. Default: every principal named in a matching ACL. */
   principal?: string;
-  /** The client's address; empty: every address that an ACL is about. */
+  /** Client IP address. Default: every address named in a matching ACL. */
   host?: string;
 }
 
@@ -1980,21 +1980,21 @@ export type ACLResource = "TOPIC" | "GROUP" | "CLUSTER" | "TRANSACTIONAL_ID" | "
 export type ACLOperation = "ALL" | "READ" | "WRITE" | "CREATE" | "DELETE" | "ALTER" | "DESCRIBE" | "CLUSTER_ACTION" | "DESCRIBE_CONFIGS" | "ALTER_CONFIGS" | "IDEMPOTENT_WRITE" | "CREATE_TOKENS" | "DESCRIBE_TOKENS" | "TWO_PHASE_COMMIT";
 
 export interface Access {
-  /** Super users first, then by principal. */
+  /** Super users first, then sorted by principal. */
   verdicts: AccessVerdict[];
-  /** super.users and allow.everyone.if.no.acl.found are known. Brokers do not tell them to clients; without them more may be allowed. */
+  /** Whether super.users and allow.everyone.if.no.acl.found are known. Brokers do not expose them to clients; if false, more access may be allowed than shown. */
   complete: boolean;
-  /** The ACLs that matter, on the command line. */
+  /** Command line that lists the matching ACLs. */
   command: string;
 }
 
 export interface AccessVerdict {
   principal: string;
-  /** * is every address without a row of its own. */
+  /** Client address. * stands for every address that has no row of its own. */
   host: string;
   allowed: boolean;
   by: DecidedBy;
-  /** The ACL that decided. */
+  /** The ACL that determined the decision. */
   rule?: ACL;
   sentence: string;
 }
@@ -2003,13 +2003,13 @@ export type DecidedBy = "superUser" | "acl" | "noAcl" | "everyone" | "unruled";
 
 export interface ACL {
   resource: ACLResource;
-  /** How the name is compared: PREFIXED holds for every name that begins with it. */
+  /** Pattern type. PREFIXED matches every resource name that starts with name. */
   pattern: ACLPattern;
-  /** * is every name; kafka-cluster for the cluster. */
+  /** Resource name: * for all resources, kafka-cluster for the cluster. */
   name: string;
-  /** User:alice, or User:* for everybody. */
+  /** A principal such as User:alice, or User:* for all users. */
   principal: string;
-  /** An address, a range such as 10.0.0.0/8, or *. */
+  /** An IP address, a CIDR range such as 10.0.0.0/8, or *. */
   host: string;
   operation: ACLOperation;
   permission: ACLPermission;
@@ -2031,11 +2031,11 @@ export interface Permissions {
 }
 
 export interface ACLQuery {
-  /** Part of the resource's name or the principal, any case. */
+  /** Case-insensitive substring of the resource name or principal. */
   q?: string;
   resource?: ACLResource;
   offset?: number;
-  /** 100 unless told. */
+  /** Default: 100. */
   limit?: number;
 }
 
@@ -2043,7 +2043,7 @@ export interface ACLPage {
   acls: ACL[];
   total: number;
   matched: number;
-  /** The same list on the command line. */
+  /** Equivalent command line. */
   command: string;
 }
 
@@ -2051,7 +2051,7 @@ export interface UserList {
   users: User[];
   /** The SCRAM mechanisms that the brokers have enabled, preferred first. */
   mechanisms: ScramMechanism[];
-  /** The same list on the command line. */
+  /** Equivalent command line. */
   command: string;
 }
 
@@ -2077,7 +2077,7 @@ export interface NewPassword {
 export interface PartitionerQuery {
   key?: string;
   encoding?: Encoding;
-  /** How many; without it those of topic. */
+  /** Partition count. Default: the partition count of topic. */
   partitions?: number;
   cluster?: string;
   topic?: string;
@@ -2088,9 +2088,9 @@ export interface Partitioner {
   /** The key's bytes in hex. */
   bytes: string;
   length: number;
-  /** 0x9747b28c, and what it is after xor with the length. */
+  /** The seed 0x9747b28c and the result of XORing it with the key length. */
   seed: string;
-  /** At most 16: longer keys show the first 15 and the last. */
+  /** At most 16 steps. Intermediate steps are omitted for long keys. */
   steps: Murmur2Step[];
   /** murmur2(key), signed. */
   hash: number;
@@ -2099,12 +2099,12 @@ export interface Partitioner {
   partitions: number;
   /** positive modulo partitions. */
   partition: number;
-  /** The same in one line. */
+  /** The whole computation on one line. */
   formula: string;
 }
 
 export interface Murmur2Step {
-  /** Which bytes, or the finish. */
+  /** The input bytes, or the finalization step. */
   what: string;
   /** The mixed word in hex. */
   k?: string;
@@ -2127,25 +2127,25 @@ export interface LearnFacts {
   replicationFactor: number;
   brokers: number;
   brokersOffline: number;
-  /** Partitions of the topic. */
+  /** Number of under-replicated partitions in the topic. */
   underReplicated: number;
   records: Int64;
-  /** Consumers that read the topic now, of any group. */
+  /** Number of consumers, in any group, that are currently reading the topic. */
   readers: number;
-  /** Among the last 1000 messages of the topic. */
+  /** Records without a key among the last 1000 records of the topic. */
   keyless: Int64;
   keyed: Int64;
-  /** Messages with the tour's key. */
+  /** Records with the tour's key. */
   withKey: Int64;
   perPartition: PartitionTally[];
-  /** Partitions in which the tour's key was found: one, if all is well. */
+  /** Partitions that contain the tour's key, normally exactly one. */
   keyPartitions: number[];
   partitioner: Partitioner;
   groupExists: boolean;
   groupState?: string;
   groupMembers: number;
   groupLag: Int64;
-  /** Sum of its committed offsets in the topic. */
+  /** Sum of the group's committed offsets in the topic. */
   groupCommitted: Int64;
   /** The largest recent lag of the group. */
   lagWas: Int64;
@@ -2170,7 +2170,7 @@ export interface Lab {
 export interface LabBroker {
   id: number;
   state: LabState;
-  /** host:port for clients. */
+  /** Client address, as host:port. */
   address: string;
   pid: number;
   since: number;
@@ -2186,7 +2186,7 @@ export type LabVerb = "start" | "stop" | "kill" | "pause" | "resume";
 
 export interface StreamEvent {
   seq: Int64;
-  /** The first. */
+  /** Always the first event. */
   hello?: StreamHello;
   snapshot?: Snapshot;
   delta?: Delta;
@@ -2203,19 +2203,19 @@ export interface Snapshot {
 
 export interface Delta {
   sub: string;
-  /** To be applied in order. */
+  /** Operations to apply, in order. */
   ops: Op[];
 }
 
 export interface Op {
-  /** Names of fields and indexes of lists, from the top; empty: everything. */
+  /** Field names and array indexes, starting from the root. An empty path selects the whole snapshot. */
   path: unknown[];
   value?: unknown;
   remove?: boolean;
 }
 
 export interface Dropped {
-  /** Since the stream began. */
+  /** Number of updates missed since the stream was opened. */
   events: Int64;
 }
 
@@ -2239,23 +2239,23 @@ export interface Subscription {
   name: string;
   kind: SubKind;
   cluster?: string;
-  /** For topic, topicGroups. */
+  /** Used if kind is topic or topicGroups. */
   topic?: string;
-  /** For group. */
+  /** Used if kind is group. */
   group?: string;
-  /** For broker. */
+  /** Used if kind is broker. */
   broker?: number;
-  /** For transaction. */
+  /** Used if kind is transaction. */
   producer?: Int64;
-  /** For topics. */
+  /** Used if kind is topics. */
   topics?: TopicQuery;
-  /** For groups. */
+  /** Used if kind is groups or topicGroups. */
   groups?: GroupQuery;
-  /** For transactions. */
+  /** Used if kind is transactions. */
   transactions?: TransactionQuery;
-  /** For events. */
+  /** Used if kind is events. */
   events?: EventQuery;
-  /** For learn. */
+  /** Used if kind is learn. */
   learn?: LearnQuery;
 }
 
@@ -2266,11 +2266,11 @@ export interface Looks {
 }
 
 export interface Subscribe {
-  /** A subscription of the same name is replaced. */
+  /** Subscriptions to add. Each replaces any subscription with the same name. */
   add?: Subscription[];
-  /** Tails to follow in the same stream, so that many pages need one connection. A tail that cannot begin says why and tries again. */
+  /** Tails to multiplex over this stream, so that several pages can share one connection. A tail that fails to start reports the error and retries. */
   follow?: Follow[];
-  /** Names of subscriptions and tails. */
+  /** Names of the subscriptions and tails to remove. */
   remove?: string[];
 }
 
@@ -2384,174 +2384,174 @@ export const routes = {
 
 /** What each route takes and answers. */
 export interface Api {
-  /** Who is asking, what may be done, which limits hold. */
+  /** Get the current user, the enabled features and the request limits. */
   getMeta: { params: undefined; query: undefined; body: undefined; answer: Meta };
-  /** Log in; sets a cookie. Ten failures a minute lock the name for a minute. */
+  /** Log in and set the session cookie. Ten failed attempts within a minute lock the user out for up to a minute. */
   login: { params: undefined; query: undefined; body: Credentials; answer: Session };
-  /** Log out; ends the streams of the session. */
+  /** Log out and close the session's streams. */
   logout: { params: undefined; query: DryRun; body: undefined; answer: Done };
-  /** All clusters and whether they answer. */
+  /** List all clusters and their connection status. */
   listClusters: { params: undefined; query: undefined; body: undefined; answer: ClusterList };
-  /** Add a cluster and keep it. With dryRun only try to connect. */
+  /** Add a cluster and save it. With dryRun, only test the connection. */
   addCluster: { params: undefined; query: DryRun; body: NewCluster; answer: Done };
-  /** Remove a cluster that was added in the page. */
+  /** Remove a cluster that was added in the console. */
   removeCluster: { params: { cluster: string }; query: DryRun; body: undefined; answer: Done };
-  /** How the cluster is, in words and numbers. */
+  /** Get the cluster's health and summary statistics. */
   getOverview: { params: { cluster: string }; query: undefined; body: undefined; answer: Overview };
-  /** What was read and written lately, how late groups are, how long requests take. */
+  /** Get the recent history of throughput, consumer lag and request latency. */
   getClusterHistory: { params: { cluster: string }; query: HistoryQuery; body: undefined; answer: ClusterHistory };
-  /** What was noticed lately, newest first. */
+  /** List recent cluster events, newest first. */
   listEvents: { params: { cluster: string }; query: EventQuery; body: undefined; answer: EventPage };
-  /** How to reach the cluster with one's own client. */
+  /** Get the addresses and code examples for connecting a client. */
   getConnect: { params: { cluster: string }; query: undefined; body: undefined; answer: Connect };
-  /** A page of topics: search, sort and paging are the server's. */
+  /** List topics, with server-side search, sorting and pagination. */
   listTopics: { params: { cluster: string }; query: TopicQuery; body: undefined; answer: TopicPage };
-  /** All topics that match, as CSV. */
+  /** Export all matching topics as CSV. */
   exportTopics: { params: { cluster: string }; query: TopicQuery; body: undefined; answer: undefined };
-  /** What the form for a new topic needs. */
+  /** Get the default settings for a new topic. */
   getTopicDefaults: { params: { cluster: string }; query: undefined; body: undefined; answer: TopicDefaults };
   /** Create a topic. */
   createTopic: { params: { cluster: string }; query: DryRun; body: NewTopic; answer: Done };
-  /** Do one thing to several topics. */
+  /** Delete, purge or reconfigure multiple topics. */
   bulkTopics: { params: { cluster: string }; query: DryRun; body: BulkTopics; answer: BulkResult };
-  /** One topic with its partitions. */
+  /** Get a topic and its partitions. */
   getTopic: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: Topic };
   /** Delete a topic. */
   deleteTopic: { params: { cluster: string; topic: string }; query: DryRun; body: undefined; answer: Done };
-  /** Create a topic like this one, without its records. */
+  /** Create an empty topic with the same settings as this one. */
   cloneTopic: { params: { cluster: string; topic: string }; query: DryRun; body: CloneTopic; answer: Done };
-  /** Delete every record of a topic. */
+  /** Delete all records in a topic. */
   purgeTopic: { params: { cluster: string; topic: string }; query: DryRun; body: undefined; answer: DeletedRecords };
-  /** The configs in force, with sources and documentation. */
+  /** Get a topic's effective configs, with their sources and documentation. */
   getTopicConfigs: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: ConfigList };
-  /** Set and unset configs, all or none. */
+  /** Set and unset topic configs atomically. */
   changeTopicConfigs: { params: { cluster: string; topic: string }; query: DryRun; body: ConfigChange; answer: Done };
-  /** Raise the number of partitions. */
+  /** Increase the number of partitions. */
   addPartitions: { params: { cluster: string; topic: string }; query: DryRun; body: AddPartitions; answer: Done };
-  /** Delete the beginning of partitions. */
+  /** Delete the records before an offset or timestamp. */
   deleteRecords: { params: { cluster: string; topic: string }; query: DryRun; body: DeleteRecords; answer: DeletedRecords };
-  /** Make partitions choose a leader. */
+  /** Trigger a preferred or unclean leader election. */
   electLeaders: { params: { cluster: string; topic: string }; query: DryRun; body: Election; answer: Elected };
-  /** The groups that read a topic. */
+  /** List the groups that consume a topic. */
   getTopicGroups: { params: { cluster: string; topic: string }; query: GroupQuery; body: undefined; answer: GroupPage };
-  /** Idempotent and transactional producers that leaders remember. */
+  /** List the topic's active idempotent and transactional producers. */
   getTopicProducers: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: ProducerList };
-  /** A page of messages, merged over partitions by time. */
+  /** List records, merged across partitions by timestamp. */
   listMessages: { params: { cluster: string; topic: string }; query: MessageQuery; body: undefined; answer: MessagePage };
-  /** Search: messages as they are found, progress, an end. Close the connection to cancel. */
+  /** Search records. Streams matches, progress events and a final result. Close the connection to cancel. */
   scanMessages: { params: { cluster: string; topic: string }; query: undefined; body: MessageQuery; answer: ScanEvent };
-  /** The messages of a query as a file. */
+  /** Export the records that match a query as a file. */
   exportMessages: { params: { cluster: string; topic: string }; query: ExportQuery; body: undefined; answer: undefined };
-  /** Follow a topic by server push; steer it with controlTail. */
+  /** Stream new records as server-sent events. Use controlTail to pause and resume. */
   tailMessages: { params: { cluster: string; topic: string }; query: TailQuery; body: undefined; answer: TailEvent };
-  /** Pause a tail or let it go on. */
+  /** Pause or resume a live tail. */
   controlTail: { params: { stream: string }; query: undefined; body: TailControl; answer: Done };
-  /** One message in full. */
+  /** Get a single record in full. */
   getMessage: { params: { cluster: string; topic: string; partition: string; offset: string }; query: FullMessage; body: undefined; answer: Message };
-  /** The bytes of key, value or header-<n>, whole. */
+  /** Download the raw bytes of a record's key, value or header-<n>. */
   downloadPayload: { params: { cluster: string; topic: string; partition: string; offset: string; part: string }; query: undefined; body: undefined; answer: undefined };
-  /** Write messages. */
+  /** Produce records. */
   produceMessages: { params: { cluster: string; topic: string }; query: DryRun; body: Produce; answer: Produced };
-  /** Write messages that exist once more. */
+  /** Produce copies of existing records. */
   resendMessages: { params: { cluster: string; topic: string }; query: DryRun; body: Resend; answer: Produced };
-  /** Copy the messages of a query to another topic: progress, then an end. Close the connection to stop. */
+  /** Copy the records that match a query to another topic. Streams progress events and a final result. Close the connection to cancel. */
   copyMessages: { params: { cluster: string; topic: string }; query: DryRun; body: CopyRange; answer: CopyEvent };
-  /** The saved searches of a topic. */
+  /** List the saved searches for a topic. */
   listSearches: { params: { cluster: string; topic: string }; query: undefined; body: undefined; answer: SavedSearches };
-  /** Save a search for everybody who uses the console. */
+  /** Save a search and share it with all console users. */
   saveSearch: { params: { cluster: string; topic: string }; query: DryRun; body: SavedSearch; answer: Done };
   /** Remove a saved search. */
   removeSearch: { params: { cluster: string; topic: string; search: string }; query: DryRun; body: undefined; answer: Done };
-  /** Check a filter, maybe on a message. */
+  /** Validate a filter and optionally test it against a record. */
   checkFilter: { params: undefined; query: undefined; body: FilterCheck; answer: FilterVerdict };
-  /** A page of records that could not be processed: where they come from, why, and whether they were sent back. */
+  /** List dead letters with their origin, error and redrive status. */
   listDeadLetters: { params: { cluster: string; topic: string }; query: DeadLetterQuery; body: undefined; answer: DeadLetterPage };
-  /** Send dead letters back to where they come from: progress, then an end. Close the connection to stop. */
+  /** Redrive dead letters to their original topics. Streams progress events and a final result. Close the connection to cancel. */
   redrive: { params: { cluster: string; topic: string }; query: DryRun; body: Redrive; answer: RedriveEvent };
-  /** Read a topic and describe its records: sizes, keys, times. Close the connection to stop. */
+  /** Scan a topic and compute statistics on record sizes, keys and timestamps. Close the connection to cancel. */
   countRecords: { params: { cluster: string; topic: string }; query: undefined; body: StatisticsQuery; answer: StatisticsEvent };
-  /** A page of groups. */
+  /** List groups. */
   listGroups: { params: { cluster: string }; query: GroupQuery; body: undefined; answer: GroupPage };
-  /** All groups that match, as CSV. */
+  /** Export all matching groups as CSV. */
   exportGroups: { params: { cluster: string }; query: GroupQuery; body: undefined; answer: undefined };
-  /** Delete several groups without members. */
+  /** Delete multiple empty groups. */
   deleteGroups: { params: { cluster: string }; query: DryRun; body: DeleteGroups; answer: BulkResult };
-  /** One group with members, committed offsets and why it is behind. */
+  /** Get a group with its members, committed offsets and lag diagnosis. */
   getGroup: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Group };
-  /** Delete a group without members. */
+  /** Delete an empty group. */
   deleteGroup: { params: { cluster: string; group: string }; query: DryRun; body: undefined; answer: Done };
   /** How the group did lately. */
   getGroupHistory: { params: { cluster: string; group: string }; query: HistoryQuery; body: undefined; answer: GroupHistory };
-  /** What members of a share group hold, what came back from them, what was given up. */
+  /** Get the acquired, released and archived record counts of a share group. */
   getGroupQueue: { params: { cluster: string; group: string }; query: undefined; body: undefined; answer: Queue };
-  /** Move the group's committed offsets; with dryRun show before and after. */
+  /** Reset a group's offsets. With dryRun, preview the old and new offsets. */
   resetGroup: { params: { cluster: string; group: string }; query: DryRun; body: Reset; answer: ResetResult };
-  /** Remove the group's committed offsets in a topic. */
+  /** Delete a group's committed offsets for a topic. */
   deleteGroupOffsets: { params: { cluster: string; group: string }; query: DryRun; body: DeleteOffsets; answer: DeletedOffsets };
-  /** A page of transactions, the oldest open one first. */
+  /** List transactions, by default with the oldest open transaction first. */
   listTransactions: { params: { cluster: string }; query: TransactionQuery; body: undefined; answer: TransactionPage };
-  /** The transaction of a producer id, with its partitions and who waits for its end. */
+  /** Get a producer's transaction, with its partitions and the groups that it blocks. */
   getTransaction: { params: { cluster: string; producer: string }; query: undefined; body: undefined; answer: Transaction };
   /** Abort an open transaction and fence its producer. */
   abortTransaction: { params: { cluster: string; producer: string }; query: DryRun; body: AbortTransaction; answer: AbortedTransaction };
-  /** All brokers. */
+  /** List brokers. */
   listBrokers: { params: { cluster: string }; query: undefined; body: undefined; answer: BrokerList };
-  /** One broker with its log directories. */
+  /** Get a broker and its log directories. */
   getBroker: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: Broker };
-  /** Leaders and replicas on a broker. */
+  /** List the partition replicas on a broker. */
   listBrokerPartitions: { params: { cluster: string; broker: string }; query: BrokerPartitionQuery; body: undefined; answer: BrokerPartitions };
-  /** The configs in force on a broker. */
+  /** Get a broker's effective configs. */
   getBrokerConfigs: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: ConfigList };
-  /** Set and unset dynamic configs of a broker; of all with the broker default. */
+  /** Set and unset dynamic broker configs. Use "default" as the broker to change the cluster-wide defaults. */
   changeBrokerConfigs: { params: { cluster: string; broker: string }; query: DryRun; body: ConfigChange; answer: Done };
-  /** The controllers and who follows them. */
+  /** Get the voters and observers of the metadata quorum. */
   getQuorum: { params: { cluster: string }; query: undefined; body: undefined; answer: Quorum };
-  /** Replicas on the move, with progress. */
+  /** List ongoing partition reassignments and their progress. */
   listReassignments: { params: { cluster: string }; query: undefined; body: undefined; answer: Reassignments };
-  /** Spread topics evenly over brokers, on paper. */
+  /** Generate a plan that spreads topics evenly across brokers, without executing it. */
   planReassignment: { params: { cluster: string }; query: undefined; body: PlanQuery; answer: Plan };
-  /** Move replicas, or stop a move. */
+  /** Start or cancel partition reassignments. */
   reassign: { params: { cluster: string }; query: DryRun; body: Reassign; answer: Reassigned };
-  /** The limit for moves of replicas. */
+  /** Get the reassignment throttle. */
   getThrottle: { params: { cluster: string }; query: undefined; body: undefined; answer: Throttle };
-  /** Change or remove the limit for moves of replicas. */
+  /** Change or remove the reassignment throttle. */
   changeThrottle: { params: { cluster: string }; query: DryRun; body: NewThrottle; answer: Done };
-  /** What a broker measures, if it is brolga: requests by API, and every value as in its /metrics. */
+  /** Get a broker's request statistics by API and all values of its /metrics endpoint. Available for brolga brokers only. */
   getBrokerMetrics: { params: { cluster: string; broker: string }; query: undefined; body: undefined; answer: BrokerMetrics };
-  /** The Kafka Connect clusters and their connectors. On a cluster with logins this needs ALTER on the cluster, because Connect knows no users. */
+  /** List the Kafka Connect clusters and their connectors. On a secured cluster this requires ALTER on the cluster, because Connect does not authorize Kafka principals. */
   listConnectors: { params: { cluster: string }; query: undefined; body: undefined; answer: ConnectClusters };
-  /** The config of a connector, without secrets. */
+  /** Get a connector's configuration, with secrets redacted. */
   getConnectorConfig: { params: { cluster: string; connect: string; connector: string }; query: undefined; body: undefined; answer: ConnectorConfig };
   /** Restart, pause, resume or stop a connector, or restart a task. */
   changeConnector: { params: { cluster: string; connect: string; connector: string }; query: DryRun; body: ConnectorChange; answer: Done };
-  /** Who may do something, and the rule that decides. */
+  /** Check which principals may perform an operation, and which rule applies. */
   getAccess: { params: { cluster: string }; query: AccessQuery; body: undefined; answer: Access };
   /** List the operations that the current user is denied. */
   getPermissions: { params: { cluster: string }; query: PermissionQuery; body: undefined; answer: Permissions };
-  /** A page of ACLs. */
+  /** List ACLs. */
   listAcls: { params: { cluster: string }; query: ACLQuery; body: undefined; answer: ACLPage };
   /** Add an ACL. */
   addAcl: { params: { cluster: string }; query: DryRun; body: ACL; answer: Done };
   /** Remove an ACL. */
   removeAcl: { params: { cluster: string }; query: DryRun; body: ACL; answer: Done };
-  /** The users with a password for SCRAM. */
+  /** List the users that have SCRAM credentials. */
   listUsers: { params: { cluster: string }; query: undefined; body: undefined; answer: UserList };
-  /** Create a user or change its password. */
+  /** Create a user or change a user's password. */
   setPassword: { params: { cluster: string }; query: DryRun; body: NewPassword; answer: Done };
-  /** Delete a user's passwords. */
+  /** Delete a user's SCRAM credentials. */
   deleteUser: { params: { cluster: string; user: string }; query: DryRun; body: undefined; answer: Done };
-  /** Where a key goes and why, number by number. */
+  /** Compute the partition for a key, step by step. */
   getPartitioner: { params: undefined; query: PartitionerQuery; body: undefined; answer: Partitioner };
-  /** What the cluster shows of the tour's steps. */
+  /** Get the cluster state that tracks progress through the guided tour. */
   getLearnFacts: { params: { cluster: string }; query: LearnQuery; body: undefined; answer: LearnFacts };
-  /** The brokers of the lab. */
+  /** List the brokers of the lab. */
   getLab: { params: undefined; query: undefined; body: undefined; answer: Lab };
-  /** Stop, start, pause a broker of the lab. */
+  /** Start, stop, kill, pause or resume a lab broker. */
   controlLab: { params: { broker: string }; query: DryRun; body: LabAction; answer: Done };
-  /** The push channel of a browser: snapshots, then deltas, at most four a second. */
+  /** Open a push channel that sends a snapshot of each subscription, followed by up to four deltas per second. */
   openStream: { params: undefined; query: undefined; body: undefined; answer: StreamEvent };
-  /** What subscriptions show now: for pages that cannot share a stream. */
+  /** Get a one-time snapshot of subscriptions, for pages that cannot share a stream. */
   look: { params: undefined; query: undefined; body: Look; answer: Looks };
-  /** Change what a stream shows. */
+  /** Change the subscriptions of a stream. */
   subscribe: { params: { stream: string }; query: undefined; body: Subscribe; answer: Subscribed };
 }
