@@ -13,6 +13,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
+	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
@@ -80,6 +81,8 @@ func (k *cluster) groupOperations(ctx context.Context, name string) operations {
 	g := k.Groups.Fresh(ctx, k.Now, k.Groups.Interval()).Get(name)
 	switch {
 	case g == nil:
+	case k.Denials.Recent(sampler.GroupDenial(name), k.Now()) != nil:
+		return 0
 	case g.Kind == "consumer":
 		req := kmsg.NewPtrConsumerGroupDescribeRequest()
 		req.Groups, req.IncludeAuthorizedOperations = []string{name}, true

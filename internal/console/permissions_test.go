@@ -22,6 +22,7 @@ func TestDeniedActionsNameTheMissingACL(t *testing.T) {
 	}{
 		{"POST", "topics/orders/messages", record, "TOPIC", "You need WRITE on topic orders."},
 		{"POST", "topics/orders/messages?dryRun=true", record, "TOPIC", "You need WRITE on topic orders."},
+		{"POST", "topics/orders/purge", struct{}{}, "TOPIC", "You need DELETE on topic orders."},
 		{"DELETE", "topics/orders", nil, "TOPIC", "You need DELETE on topic orders."},
 		{"GET", "topics/orders/configs", nil, "TOPIC", "You need DESCRIBE_CONFIGS on topic orders."},
 		{"POST", "topics", view.NewTopic{Name: "new", Partitions: 1, ReplicationFactor: 1}, "TOPIC", "You need CREATE on topic new."},

@@ -26,6 +26,10 @@ func (k *cluster) listReassignments(ctx context.Context, topics ...string) ([]ka
 	}
 	set := kadm.TopicsSet{}
 	m := k.Meta.Newest.Load()
+	if len(topics) == 0 && m != nil {
+		// kadm sends no request for an empty set. A reassignment lasts until its new replicas are in sync.
+		topics = slices.DeleteFunc(slices.Clone(m.Names), func(name string) bool { return m.Topics[name].UnderReplicated == 0 })
+	}
 	for _, name := range topics {
 		if m != nil && m.Topics[name] != nil {
 			for p := range m.Topics[name].Partitions {

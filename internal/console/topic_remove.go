@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -130,6 +131,9 @@ func (c *call) bulkOne(k *cluster, in view.BulkTopics, name string) (string, err
 func (c *call) deleteRecords(in view.DeleteRecords) (view.DeletedRecords, error) {
 	k, _, t, err := c.findTopic()
 	if err != nil {
+		return view.DeletedRecords{}, err
+	}
+	if err := k.checkTopic(c, auth.Delete, t.Name); err != nil {
 		return view.DeletedRecords{}, err
 	}
 	targets, from, err := c.deleteTargets(k, t, in)

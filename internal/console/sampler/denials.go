@@ -25,6 +25,9 @@ type Denials struct {
 // DenialKey identifies a request and the resource that it was denied on.
 type DenialKey struct{ Request, Resource string }
 
+// GroupDenial returns the key for requests that describe a group.
+func GroupDenial(group string) DenialKey { return DenialKey{"DescribeGroups", group} }
+
 type denial struct {
 	err   error
 	until time.Time

@@ -74,7 +74,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 	}
 	// DESCRIBE on the cluster lists all groups, including those that the user cannot describe.
 	round = slices.DeleteFunc(slices.Clone(round), func(name string) bool {
-		err := k.Denials.Recent(DenialKey{"DescribeGroups", name}, g.At)
+		err := k.Denials.Recent(GroupDenial(name), g.At)
 		if err != nil {
 			g.Groups[name].err = err
 		}
@@ -83,7 +83,7 @@ func (k *Cluster) fetchGroups(ctx context.Context, prev *Groups) (*Groups, error
 	k.addMembers(ctx, g, round)
 	k.addCommits(ctx, g, prev, round)
 	for _, name := range round {
-		k.Denials.Record(DenialKey{"DescribeGroups", name}, g.At, g.Groups[name].err)
+		k.Denials.Record(GroupDenial(name), g.At, g.Groups[name].err)
 	}
 	return g, nil
 }
