@@ -1,8 +1,7 @@
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vite";
 
-// Assets are referred to relative to <base href>, which the server writes into
-// the page, so that the console works under any sub-path.
+// Asset URLs are relative to <base href>, which the server sets, so that the console works under any base path.
 export default defineConfig({
   base: "./",
   plugins: [react()],
@@ -11,7 +10,7 @@ export default defineConfig({
     emptyOutDir: true,
     target: "es2022",
     modulePreload: { polyfill: false },
-    assetsInlineLimit: 0, // the policy allows no data: scripts or styles
+    assetsInlineLimit: 0, // the CSP forbids data: scripts and styles
     chunkSizeWarningLimit: 400,
   },
   server: { proxy: { "/api": "http://localhost:8080" } },

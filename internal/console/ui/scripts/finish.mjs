@@ -1,6 +1,5 @@
-// The end of a build: compresses every asset, and checks that the page is as
-// light as it has to be: 170 KB of JavaScript, styles and fonts for the first route,
-// 300 KB in all, gzip -9.
+// Final build step: compresses the assets and enforces the size budget, measured after gzip -9: 170 KB of
+// JavaScript, styles and fonts for the first route, and 300 KB in total.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, constants, gzipSync } from "node:zlib";
@@ -23,7 +22,7 @@ for (const name of readdirSync(join(dist, "assets"))) {
   rmSync(file);
 }
 
-/** What the entry loads before anything is seen: itself, its static imports, its styles, and all fonts. */
+/** Returns the files needed for the first render: the entry point, its static imports, its styles and all fonts. */
 function firstRoute() {
   const html = readFileSync(join(dist, "index.html"), "utf8");
   return [...[...html.matchAll(/assets\/([\w.-]+)/g)].map((m) => m[1]), ...[...sizes.keys()].filter((name) => name.endsWith(".woff2"))];

@@ -1,5 +1,5 @@
 /**
- * Where the console is mounted, without a slash at the end: "" or "/kafka-ui". The
- * worker that tabs share has no document and is told by its name.
+ * The console's base path without a trailing slash, such as "" or "/kafka-ui". The shared worker has no
+ * document, so it receives the path as its name.
  */
 export const basePath = typeof document === "undefined" ? self.name : new URL(document.baseURI).pathname.replace(/\/$/, "");

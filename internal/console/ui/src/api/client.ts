@@ -1,11 +1,11 @@
 import { basePath } from "./base.ts";
 
-/** The body of every refusal. */
+/** The body of an error response. */
 interface Failure {
   error: { id: string; code: string; message: string; field?: string; hint?: string };
 }
 
-/** A request that was refused or did not arrive. */
+/** An error response or a network failure. */
 export class ApiError extends Error {
   constructor(
     readonly code: string,
@@ -25,15 +25,15 @@ export class ApiError extends Error {
     if (e instanceof ApiError) return e;
     return new ApiError(
       "UNREACHABLE",
-      "The console's server does not answer.",
-      "Is the node still running? The page tries again by itself.",
+      "The console server is not responding.",
+      "Check that the node is running. The page will retry automatically.",
     );
   }
 }
 
 type Query = Record<string, string | number | boolean | string[] | number[] | undefined>;
 
-/** The address of a route under /api/v1, with its query. */
+/** Returns the URL of a route under /api/v1, including the query string. */
 export function address(path: string, query: Query = {}): string {
   const q = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
@@ -44,30 +44,30 @@ export function address(path: string, query: Query = {}): string {
   return `${basePath}/api/v1${path}${text ? `?${text}` : ""}`;
 }
 
-/** Encodes a name for a path: topics and groups may hold any character. */
+/** Encodes a path segment. Group IDs can contain any character. */
 export const seg = encodeURIComponent;
 
-/** Sends a request and reads its answer as JSON. */
+/** Sends a request and parses the response as JSON. */
 export async function request<T>(method: string, path: string, query: Query = {}, body?: unknown, signal?: AbortSignal): Promise<T> {
   const response = await fetch(address(path, query), {
     method,
     signal,
     credentials: "same-origin",
-    headers: method === "GET" ? {} : { "Content-Type": "application/json" }, // what a form of another site cannot send
+    headers: method === "GET" ? {} : { "Content-Type": "application/json" }, // CSRF protection: a cross-site form cannot set this type
     body: body === undefined ? undefined : JSON.stringify(body),
   });
   if (!response.ok) throw await failure(response);
   return (response.status === 204 ? undefined : await response.json()) as T;
 }
 
-/** Reads why a response is not a success. */
+/** Converts an error response to an ApiError. */
 export async function failure(response: Response): Promise<ApiError> {
   if (response.status === 401) dispatchEvent(new Event("brolga:login"));
   try {
     const { error } = (await response.json()) as Failure;
     return new ApiError(error.code, error.message, error.hint, error.field);
   } catch {
-    return new ApiError("INTERNAL", `The server answered ${response.status}.`);
+    return new ApiError("INTERNAL", `The server returned HTTP ${response.status}.`);
   }
 }
 

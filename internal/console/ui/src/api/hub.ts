@@ -1,6 +1,5 @@
-// The worker that all tabs of the console share. It holds the one connection by
-// which the server pushes: a browser opens six at most to a server, and a seventh
-// request would wait for ever. It ends with the last tab.
+// The shared worker that multiplexes all console tabs over one event stream. Browsers allow only six connections
+// per server, so one stream per tab would eventually block all requests. The worker exits with the last tab.
 import { address, ApiError, post, seg } from "./client.ts";
 import type { FromHub, ToHub } from "./port.ts";
 import { readEvents } from "./sse.ts";
@@ -27,7 +26,7 @@ const tellAll = (message: FromHub) => {
 };
 addEventListener("brolga:login", () => tellAll({ login: true }));
 
-/** Names of a tab as the server knows them. */
+/** Prefixes subscription names with the tab's ID to make them unique within the stream. */
 function named<T extends { name: string }>(tab: Tab, list: Iterable<T>): T[] {
   return [...list].map((s) => ({ ...s, name: `${tab.id}/${s.name}` }));
 }
@@ -38,12 +37,12 @@ async function steer(change: Subscribe): Promise<void> {
     await post(`/stream/${seg(streamId)}`, change);
   } catch (e) {
     const { code, message, hint, field } = ApiError.of(e);
-    if (code === "NOT_FOUND" || code === "UNREACHABLE") return channel.abort(); // a new stream is told everything
+    if (code === "NOT_FOUND" || code === "UNREACHABLE") return channel.abort(); // reconnecting resends all subscriptions
     for (const s of change.add ?? []) route({ seq: "0", error: { sub: s.name, problem: { code, message, hint, field } } });
   }
 }
 
-/** Hands an event to the tab that it is for. */
+/** Forwards an event to the tab that subscribed to it. */
 function route(event: StreamEvent): void {
   const part = event.snapshot ?? event.delta ?? event.tail ?? event.error;
   if (!part) return;
@@ -62,7 +61,7 @@ function onEvent(event: StreamEvent): void {
   void steer({ add: all.flatMap((t) => named(t, t.subs.values())), follow: all.flatMap((t) => named(t, t.tails.values())) });
 }
 
-/** Keeps the channel open while there are tabs; after a loss it waits a little longer each time. */
+/** Keeps the stream open while any tab is connected, reconnecting with exponential backoff. */
 async function run(): Promise<void> {
   for (let wait = 250; ; wait = Math.min(wait * 2, 5000)) {
     if (tabs.size === 0)
@@ -74,7 +73,7 @@ async function run(): Promise<void> {
     try {
       await readEvents(address("/stream"), channel.signal, (data) => onEvent(JSON.parse(data) as StreamEvent));
     } catch {
-      // Whatever it was, it is tried again; the pages say that it is lost.
+      // Retry after any error. The tabs show that the connection is lost.
     }
     streamId = "";
     connection = "lost";
@@ -107,7 +106,7 @@ function onMessage(tab: Tab, m: ToHub): void {
   void steer({ add: named(tab, m.add ?? []), follow: named(tab, m.follow ?? []), remove: m.remove?.map((name) => `${tab.id}/${name}`) });
 }
 
-/** A tab speaks twice a minute, in the background once: one that was killed does not. */
+/** Tabs send a heartbeat every 30 s, or every 60 s in the background. A tab that is silent for this long is removed. */
 const silenceMs = 150_000;
 setInterval(() => {
   for (const tab of tabs.values()) if (performance.now() - tab.heard > silenceMs) leave(tab);

@@ -6,13 +6,12 @@ import hubUrl from "./hub.ts?sharedworker&url";
 import type { FromHub, HubPort, ToHub } from "./port.ts";
 import type { Follow, StreamEvent, Subscription, TailEvent, TailQuery } from "./types.ts";
 
-// What this tab shows live. Views name what they look at; the server sends each
-// as a whole once and then what changes in it, through the worker that all tabs
-// share.
+// Live data for this tab. Components subscribe to a view; the server sends a snapshot followed by deltas through
+// the shared worker.
 
 export type Connection = "connecting" | "open" | "lost";
 
-/** What a view sees of a subscription. */
+/** The current state of a subscription. */
 export interface Live<T> {
   data?: T;
   error?: ApiError;
@@ -28,7 +27,7 @@ const views = new Map<string, View>();
 const listeners = new Set<() => void>();
 let connection: Connection = "connecting";
 let paused = false;
-/** What arrived since the last frame of the screen, to be shown with the next. */
+/** The pending animation frame. Updates are batched into one render per frame. */
 let frame = 0;
 
 function tell(): void {
@@ -47,7 +46,7 @@ function subscribeStore(f: () => void): () => void {
 export const useConnection = (): Connection => useSyncExternalStore(subscribeStore, () => connection);
 export const usePaused = (): boolean => useSyncExternalStore(subscribeStore, () => paused);
 
-/** Holds the numbers of the page still, or shows what there is now. */
+/** Pauses or resumes live updates. */
 export function setPaused(hold: boolean): void {
   paused = hold;
   if (!hold) for (const [name, data] of held) update(name, { data });
@@ -56,7 +55,7 @@ export function setPaused(hold: boolean): void {
 }
 
 const held = new Map<string, unknown>();
-/** The newest data of each view, also while paused: deltas build on it. */
+/** The latest data of each view. It is updated even while paused, because deltas are applied to it. */
 const newest = new Map<string, unknown>();
 
 function update(name: string, state: Live<unknown>): void {
@@ -84,7 +83,7 @@ function handle(event: StreamEvent): void {
 }
 
 let port: HubPort | undefined;
-/** This tab is looked at, and whoever fetches for it knows. */
+/** Whether this tab is registered with the hub. */
 let here = false;
 
 function say(message: ToHub): void {
@@ -113,12 +112,12 @@ function leave(): void {
   here = false;
 }
 
-/** A hidden tab is given nothing after this long. */
+/** A tab unsubscribes after being hidden for this long. */
 const hiddenMs = 60_000;
-/** How often a tab says that it still lives. */
+/** The interval between heartbeats to the hub. */
 const aliveMs = 30_000;
 
-/** Begins to show things live, for as long as the tab lives. */
+/** Connects to the hub for the lifetime of the tab. */
 export function connect(): void {
   const listen = (to: HubPort) => {
     port = to;
@@ -135,7 +134,7 @@ export function connect(): void {
     worker.onerror = alone;
     listen(worker.port as HubPort);
   } catch {
-    alone(); // this browser has no such workers
+    alone(); // SharedWorker is not supported
   }
   let timer = 0;
   addEventListener(
@@ -159,7 +158,7 @@ interface Tail {
 const tails = new Map<string, Tail>();
 let lastTail = 0;
 
-/** Follows a topic; hold pauses it, or lets it go on where it stopped or from the newest. */
+/** Starts a live tail of a topic. The returned functions stop, pause and resume it. */
 export function follow(
   cluster: string,
   topic: string,
@@ -189,7 +188,7 @@ export function follow(
   };
 }
 
-/** What was ever looked at; its place in the list is its name for the server. */
+/** The serialized subscriptions seen so far. The index of each is its name on the server. */
 const texts: string[] = [];
 
 function nameOf(text: string): string {
@@ -197,7 +196,7 @@ function nameOf(text: string): string {
   return String(at >= 0 ? at : texts.push(text) - 1);
 }
 
-/** Subscribes to one view while the component lives; nothing while what is undefined. */
+/** Subscribes to a view while the component is mounted. Pass undefined to skip the subscription. */
 export function useLive<T>(what: Omit<Subscription, "name"> | undefined): Live<T> {
   const name = what ? nameOf(JSON.stringify(what)) : "";
   useEffect(() => {
@@ -212,7 +211,7 @@ export function useLive<T>(what: Omit<Subscription, "name"> | undefined): Live<T
     tell();
     return () => {
       if (--view.users > 0) return;
-      // Left for another page and back again within a moment: nothing to do.
+      // Delay unsubscribing, in case the user navigates back immediately.
       setTimeout(() => {
         if (view.users > 0 || views.get(name) !== view) return;
         views.delete(name);

@@ -1,23 +1,23 @@
-// Where tabs cannot share a worker, each asks again and again. No connection is
-// held, so that any number of tabs stays responsive; they see a little later.
+// Polling fallback for browsers without SharedWorker. It holds no connection open, so any number of tabs stays
+// responsive, at the cost of slower updates.
 import { ApiError, get, post, seg } from "./client.ts";
 import type { FromHub, HubPort, ToHub } from "./port.ts";
 import type { Follow, Looks, Message, MessagePage, StreamEvent, Subscription, TailEvent } from "./types.ts";
 
 const everyMs = 2000;
-/** The most that a tail shows of what came meanwhile. */
+/** The maximum number of records that a tail fetches per poll. */
 const most = 500;
 
 interface Tail {
   follow: Follow;
-  /** What comes next in each partition; before the first look unknown. */
+  /** The next offset of each partition. Undefined before the first poll. */
   next?: Map<number, bigint>;
   seen: bigint;
   sent: number;
   paused: boolean;
 }
 
-/** A port behind which this page fetches for itself. */
+/** Returns a HubPort that polls the server from this tab. */
 export function pollingPort(): HubPort {
   const subs = new Map<string, Subscription>();
   const tails = new Map<string, Tail>();
@@ -63,7 +63,7 @@ export function pollingPort(): HubPort {
   return port;
 }
 
-/** Reads the newest page of a topic and tells what is new in it. */
+/** Fetches the newest page of a topic and emits the records that are new since the last poll. */
 async function lookAtTail(t: Tail, tell: (event: TailEvent) => void): Promise<void> {
   if (t.paused) return;
   const { cluster, topic, query } = t.follow;

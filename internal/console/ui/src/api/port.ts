@@ -1,29 +1,29 @@
 import type { Follow, StreamEvent, Subscription } from "./types.ts";
 
-/** What a tab tells who fetches for it. Names are the tab's own. */
+/** A message from a tab to the hub. Subscription names are scoped to the tab. */
 export interface ToHub {
-  /** The tab begins, or begins again: what follows is all that it looks at. */
+  /** Registers the tab and replaces all of its subscriptions with those in this message. */
   fresh?: boolean;
   add?: Subscription[];
   follow?: Follow[];
   remove?: string[];
-  /** Pauses a tail that the server does not know. */
+  /** Pauses or resumes a tail in polling mode. */
   hold?: { name: string; paused: boolean; skip: boolean };
-  /** The tab is closed, or nobody has looked at it for a while. */
+  /** The tab was closed or has been hidden for too long. */
   bye?: boolean;
 }
 
-/** What a tab is told. */
+/** A message from the hub to a tab. */
 export interface FromHub {
   event?: StreamEvent;
   connection?: "open" | "lost";
-  /** The server wants to know who is here. */
+  /** The server requires authentication. */
   login?: boolean;
-  /** The tab was forgotten: it should say all anew. */
+  /** The hub has removed the tab, which must register again. */
   again?: boolean;
 }
 
-/** The part of a MessagePort that tabs need. */
+/** The subset of MessagePort that tabs use. */
 export interface HubPort {
   postMessage: (message: ToHub) => void;
   onmessage: ((e: { data: FromHub }) => void) | null;

@@ -1,11 +1,11 @@
 import { ApiError, failure } from "./client.ts";
 
-/** The server says something every 15 s; after this long without a word it is gone. */
+/** The server sends a heartbeat every 15 s. The connection is considered lost after this long without data. */
 const silenceMs = 40_000;
 
 /**
- * Reads server-sent events with fetch, which unlike EventSource tells why it was
- * refused. Returns when the server has ended the stream; throws if it was cut.
+ * Reads server-sent events with fetch, because EventSource does not expose error responses. Returns when the
+ * server ends the stream, and throws if the connection is lost.
  */
 export async function readEvents(url: string, signal: AbortSignal, each: (data: string) => void): Promise<void> {
   const silence = new AbortController();
@@ -28,7 +28,7 @@ export async function readEvents(url: string, signal: AbortSignal, each: (data: 
   }
 }
 
-/** Reads a POST's answer as lines of JSON. */
+/** Sends a POST request and parses the response as newline-delimited JSON. */
 export async function readNdjson<T>(url: string, body: unknown, signal: AbortSignal, each: (event: T) => void): Promise<void> {
   const response = await fetch(url, {
     method: "POST",
@@ -43,7 +43,7 @@ export async function readNdjson<T>(url: string, body: unknown, signal: AbortSig
   });
 }
 
-/** The longest line that is kept; a server that sends more is not ours. */
+/** The maximum length of a line, which bounds memory use. */
 const maxLine = 64 << 20;
 
 async function readLines(body: ReadableStream<Uint8Array>, each: (line: string) => void): Promise<void> {
@@ -54,7 +54,7 @@ async function readLines(body: ReadableStream<Uint8Array>, each: (line: string) 
     if (done) break;
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
-    if (rest.length > maxLine) throw new ApiError("INTERNAL", "The server sent a line without end.");
+    if (rest.length > maxLine) throw new ApiError("INTERNAL", "The server response contains a line that is too long.");
     for (const line of lines) each(line.endsWith("\r") ? line.slice(0, -1) : line);
   }
   if (rest !== "") each(rest);

@@ -3,7 +3,7 @@ import type { Connect } from "../api/types.ts";
 import { api, useCluster } from "./cluster.ts";
 import { useLoad } from "./load.ts";
 
-/** Where command lines that the page makes up itself connect to. */
+/** Returns the bootstrap server for commands that are generated in the browser. */
 export function useBootstrap(): string {
   const { id } = useCluster();
   const connect = useLoad(`connect/${id}`, (signal) => get<Connect>(api(id, "/connect"), {}, signal)).data;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { asText, fromHex, toBase64, toHex } from "./bytes.ts";
 
-test("hex there and back", () => {
+test("hex encoding round-trips", () => {
   const all = Uint8Array.from({ length: 256 }, (_, i) => i);
   assert.deepEqual(fromHex(toHex(all)), all);
   assert.deepEqual(fromHex(" 00FF\n1 2 "), Uint8Array.of(0, 255, 18));
@@ -11,12 +11,12 @@ test("hex there and back", () => {
   assert.equal(fromHex("0g"), undefined);
 });
 
-test("base64 of more than a stack holds", () => {
+test("base64 encodes input larger than the call stack", () => {
   const long = new Uint8Array(1_000_000).fill(255);
   assert.equal(toBase64(long), Buffer.from(long).toString("base64"));
 });
 
-test("text only where a field gives the same bytes back", () => {
+test("asText accepts only text that survives an input field", () => {
   const of = (text: string) => new TextEncoder().encode(text);
   assert.equal(asText(of("a\tb é"), false), "a\tb é");
   assert.equal(asText(of("a\nb"), true), "a\nb");

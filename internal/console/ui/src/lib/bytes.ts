@@ -1,11 +1,11 @@
-// Bytes as a person writes them: text, or hex where text would not be exact.
+// Conversions between bytes and their editable forms: text, hex and base64.
 
-/** Two hex digits a byte, with spaces between. */
+/** Formats bytes as space-separated hex pairs. */
 export function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, (b) => b.toString(16).padStart(2, "0")).join(" ");
 }
 
-/** The bytes of hex digits in any grouping; undefined where it is something else. */
+/** Parses hex digits, ignoring whitespace. Returns undefined for invalid input. */
 export function fromHex(text: string): Uint8Array | undefined {
   const digits = text.replaceAll(/\s+/g, "");
   if (digits.length % 2 !== 0 || /[^0-9a-fA-F]/.test(digits)) return undefined;
@@ -22,9 +22,8 @@ export function toBase64(bytes: Uint8Array): string {
 }
 
 /**
- * The text of bytes, if a field of the page gives exactly these bytes back:
- * UTF-8 without signs that cannot be seen, and with lines only where there can be
- * some. The field makes every end of a line the same.
+ * Decodes bytes as UTF-8 if an input field would preserve them exactly. Returns undefined for control
+ * characters, for carriage returns (which fields normalize), and for newlines unless lines is true.
  */
 export function asText(bytes: Uint8Array, lines: boolean): string | undefined {
   let text: string;

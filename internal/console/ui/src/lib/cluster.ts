@@ -3,16 +3,16 @@ import { seg } from "../api/client.ts";
 import type { Limits } from "../api/types.ts";
 import type { Denied } from "./permissions.ts";
 
-/** The cluster that a page is about. */
+/** The currently selected cluster. */
 export interface ClusterContext {
   id: string;
-  /** Nothing may be changed in it. */
+  /** Whether changes are disabled. */
   readOnly: boolean;
-  /** Brokers can be stopped and started from the page. */
+  /** Whether the console can stop and start the brokers. */
   lab: boolean;
-  /** Its brokers tell about transactions. */
+  /** Whether the brokers support ListTransactions. */
   transactions: boolean;
-  /** There are Kafka Connect clusters beside it. */
+  /** Whether a Kafka Connect cluster is configured. */
   connect: boolean;
   limits: Limits;
   denied: Denied;
@@ -30,19 +30,19 @@ export const Cluster = createContext<ClusterContext>({
 
 export const useCluster = () => useContext(Cluster);
 
-/** Names that Spring Kafka, share groups and people give to topics of dead letters. */
+/** Matches the conventional names of dead letter topics. */
 export const deadLetters = /(^|[-._])(dlq|dlt|dead)/i;
 
-/** Addresses of pages. */
+/** Builders for page URLs. */
 export const to = {
   cluster: (c: string, page = "overview") => `/clusters/${seg(c)}/${page}`,
   topic: (c: string, topic: string, tab = "messages") => `/clusters/${seg(c)}/topics/${seg(topic)}/${tab}`,
-  /** Where a topic is opened from a list: why its records failed comes before what they are. */
+  /** The default page of a topic: the Dead letters tab for a dead letter topic, otherwise Records. */
   topicFirst: (c: string, topic: string) => to.topic(c, topic, deadLetters.test(topic) ? "dead-letters" : "messages"),
   group: (c: string, group: string) => `/clusters/${seg(c)}/groups/${seg(group)}`,
   transaction: (c: string, producer: string) => `/clusters/${seg(c)}/transactions/${seg(producer)}`,
   broker: (c: string, broker: number, tab = "configs") => `/clusters/${seg(c)}/brokers/${broker}/${tab}`,
 };
 
-/** The path of the API below a cluster. */
+/** Returns the API path of a cluster resource. */
 export const api = (c: string, rest: string) => `/clusters/${seg(c)}${rest}`;

@@ -7,7 +7,7 @@ test("counts beyond 2^53 are exact", () => {
   assert.equal(minus("9223372036854775807", "1"), 9223372036854775806n);
 });
 
-test("what is not known is a dash", () => {
+test("unknown values are shown as a dash", () => {
   assert.equal(count(null), "–");
   assert.equal(bytes(undefined), "–");
   assert.equal(time(-1, "UTC"), "–");
@@ -26,16 +26,16 @@ test("durations show their two largest units", () => {
   assert.equal(duration(-90_000), "-1 min 30 s");
 });
 
-test("one thing, two things", () => {
+test("plural selects the singular or plural form", () => {
   assert.equal(plural(1, "topic"), "1 topic");
   assert.equal(plural("2", "topic"), "2 topics");
 });
 
-test("times are written in the zone asked for", () => {
+test("times are formatted in the selected time zone", () => {
   assert.equal(time(0, "UTC"), "1970-01-01 00:00:00.000 Z");
 });
 
-test("a time is read as it is written", () => {
+test("parseTime accepts the output of time", () => {
   for (const zone of ["UTC", "local"] as const)
     for (const ms of ["1797597906000", "1797597906123"]) assert.equal(parseTime(time(ms, zone), zone), ms);
   assert.equal(parseTime("2026-12-18 12:45", "UTC"), "1797597900000");

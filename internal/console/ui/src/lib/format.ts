@@ -1,9 +1,9 @@
-// How numbers, sizes and times are written. Counts and offsets arrive as decimal
-// text, because JavaScript's numbers are exact only up to 2^53.
+// Formatting of numbers, sizes and times. Counts and offsets arrive as decimal strings, because JavaScript
+// numbers are exact only up to 2^53.
 
 const plain = new Intl.NumberFormat("en-US");
 
-/** A whole number, given as text or number, with thousands separators. */
+/** Formats an integer with thousands separators. */
 export function count(value: string | number | bigint | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
   try {
@@ -15,19 +15,19 @@ export function count(value: string | number | bigint | null | undefined): strin
 
 const short = new Intl.NumberFormat("en-US", { notation: "compact", maximumFractionDigits: 1 });
 
-/** A number for an axis or a legend: 950, 1.2K, 35M. */
+/** Formats a number for an axis or a legend: 950, 1.2K, 35M. */
 export function compact(value: number): string {
   return short.format(value);
 }
 
-/** a - b for numbers that arrive as text. */
+/** Subtracts two decimal strings. */
 export function minus(a: string, b: string): bigint {
   return BigInt(a) - BigInt(b);
 }
 
 const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
 
-/** A size in bytes with a binary unit. */
+/** Formats a size in bytes with a binary unit. */
 export function bytes(value: string | number | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
   let n = Number(value);
@@ -40,14 +40,14 @@ export function bytes(value: string | number | null | undefined): string {
   return `${unit === 0 || n >= 100 || Number.isInteger(n) ? Math.round(n) : n.toFixed(1)} ${units[unit]}`;
 }
 
-/** A rate per second. */
+/** Formats a per-second rate. */
 export function rate(value: number | null | undefined, unit = ""): string {
   if (value === null || value === undefined || !Number.isFinite(value)) return "–";
   const n = value >= 100 || Number.isInteger(value) ? plain.format(Math.round(value)) : value.toFixed(1);
   return `${n}${unit}/s`;
 }
 
-/** A duration in milliseconds in its two largest units. */
+/** Formats a duration in milliseconds using its two largest units. */
 export function duration(value: string | number | null | undefined): string {
   if (value === null || value === undefined || value === "") return "–";
   let ms = Number(value);
@@ -86,7 +86,7 @@ function formatter(zone: Zone): Intl.DateTimeFormat {
 }
 const formatters: Record<Zone, Intl.DateTimeFormat> = { local: formatter("local"), UTC: formatter("UTC") };
 
-/** A time in milliseconds since 1970 as 2026-11-23 10:15:00.000. */
+/** Formats epoch milliseconds as 2026-11-23 10:15:00.000. */
 export function time(ms: string | number | null | undefined, zone: Zone): string {
   if (ms === null || ms === undefined || ms === "" || Number(ms) < 0) return "–";
   const date = new Date(Number(ms));
@@ -94,7 +94,7 @@ export function time(ms: string | number | null | undefined, zone: Zone): string
   return formatters[zone].format(date).replace(",", ".") + (zone === "UTC" ? " Z" : "");
 }
 
-/** The milliseconds since 1970, as text, of a time written as above, down to the minute at least; "" if it is none. */
+/** Parses the format of time(), with optional seconds, into epoch milliseconds. Returns "" for invalid input. */
 export function parseTime(text: string, zone: Zone): string {
   const match = /^\s*(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d(:\d\d(\.\d{1,3})?)?)\s*Z?\s*$/.exec(text);
   if (!match) return "";
@@ -102,19 +102,19 @@ export function parseTime(text: string, zone: Zone): string {
   return Number.isNaN(ms) ? "" : String(ms);
 }
 
-/** A time in a list of what happened lately: without the date if that is today's. */
+/** Formats the time of an event, omitting the date if it is today. */
 export function recent(ms: number, zone: Zone, now = Date.now()): string {
   const text = time(ms, zone).slice(0, 19);
   return text.slice(0, 10) === time(now, zone).slice(0, 10) ? text.slice(11) : text;
 }
 
-/** How long ago a time was, in words. */
+/** Formats a time relative to now, such as "5 min ago". */
 export function ago(ms: number, now: number): string {
   const passed = now - ms;
   return passed < 1000 ? "just now" : `${duration(passed).split(" ").slice(0, 2).join(" ")} ago`;
 }
 
-/** one thing, two things. */
+/** Formats a count with the singular or plural form of a noun. */
 export function plural(n: number | bigint | string, one: string, many = `${one}s`): string {
   return `${count(n)} ${String(n) === "1" ? one : many}`;
 }

@@ -1,10 +1,10 @@
-/** A plain definition of a word that Kafka uses. */
+/** The definition of a Kafka term. */
 interface Definition {
   title: string;
   text: string;
-  /** Configuration keys that decide about it. */
+  /** Related configuration keys. */
   keys: string[];
-  /** The step of the tour that shows it. */
+  /** The tutorial step that demonstrates the term. */
   step?: string;
 }
 
@@ -12,108 +12,113 @@ function term(title: string, text: string, keys: string[] = [], step?: string): 
   return { title, text, keys, step };
 }
 
-/** The words that can be asked about in place. */
+/** Terms that have an inline definition. */
 export const glossary = {
   topic: term(
     "Topic",
-    "A named stream of records. It is cut into partitions, and each record is in exactly one of them.",
+    "A named stream of records. A topic is divided into partitions, and each record belongs to exactly one of them.",
     ["num.partitions", "auto.create.topics.enable"],
     "create",
   ),
   partition: term(
     "Partition",
-    "A log of records in the order of their arrival. Order holds within a partition and not between partitions; a group reads a partition with one member at a time, so partitions are how far reading can be shared out.",
+    "An ordered, append-only log of records. Order is guaranteed within a partition but not across partitions. A consumer group assigns each partition to one member, so the partition count limits its parallelism.",
     ["num.partitions"],
     "spread",
   ),
   offset: term(
     "Offset",
-    "The number of a record within its partition, from 0 upwards. It never changes and is never given again.",
+    "The position of a record within its partition, starting at 0. Offsets never change and are never reused.",
     [],
     "read",
   ),
   key: term(
     "Key",
-    "Bytes that say which records belong together. All records of a key land in one partition, so their order is kept; a key that is far more common than others makes its partition hot.",
+    "An optional value that determines a record's partition. Records with the same key go to the same partition and stay in order. A very frequent key creates a hot partition.",
     ["partitioner.class"],
     "key",
   ),
   lag: term(
     "Lag",
-    "How many records a group has still to read: the end of the partition minus the group's committed offset. It grows while nobody reads, or reads too slowly.",
+    "The number of records that a group has not yet consumed: the log end offset minus the group's committed offset. Lag grows when consumers are stopped or too slow.",
     [],
     "lag",
   ),
   group: term(
     "Consumer group",
-    "Consumers that share the reading of topics. The group's committed offsets remember its position: who comes back under the same group id goes on where it stopped.",
+    "A set of consumers that share the partitions of their topics. The group's committed offsets store its position, so a consumer that restarts with the same group ID resumes where the group stopped.",
     ["group.id", "auto.offset.reset"],
     "group",
   ),
   isr: term(
     "In-sync replicas (ISR)",
-    "The replicas that have everything the leader has, or nearly. A record counts as committed when all of them have it, and only they may become leader.",
+    "The replicas that are caught up with the leader. A record is committed once all of them have it. Only in-sync replicas are normally eligible to become leader.",
     ["min.insync.replicas", "replica.lag.time.max.ms"],
     "failover",
   ),
   leader: term(
     "Leader",
-    "The one replica of a partition that takes writes and answers reads. The others copy from it. When its broker stops, another in-sync replica takes over.",
+    "The replica that handles reads and writes for a partition. The other replicas fetch from it. If its broker fails, another in-sync replica becomes leader.",
     ["auto.leader.rebalance.enable"],
     "failover",
   ),
   replica: term(
     "Replica",
-    "A copy of a partition on a broker. With three replicas two brokers may be lost without losing committed records.",
+    "A copy of a partition on a broker. With three in-sync replicas, two brokers can fail without losing committed records.",
     ["default.replication.factor"],
     "failover",
   ),
   underReplicated: term(
     "Under-replicated",
-    "A partition with fewer in-sync replicas than replicas: it still works, with less in reserve.",
+    "A partition with fewer in-sync replicas than assigned replicas. It remains available but tolerates fewer failures.",
     ["replica.lag.time.max.ms"],
     "failover",
   ),
   controller: term(
     "Controller",
-    "The node that decides about the cluster's metadata: who leads which partition, which topics exist. Several stand by; one is active.",
+    "The node that manages cluster metadata, such as topics and partition leaders. One controller is active and the others are standbys.",
     ["controller.quorum.voters"],
     "failover",
   ),
-  retention: term("Retention", "How long, or up to which size, records are kept. Reading does not remove them.", [
+  retention: term("Retention", "The age or size limit after which records are deleted. Consuming records does not remove them.", [
     "retention.ms",
     "retention.bytes",
   ]),
   compaction: term(
     "Compaction",
-    "A topic with cleanup.policy=compact keeps at least the newest record of each key and drops older ones in the background. A record with an empty value deletes its key.",
+    "With cleanup.policy=compact, a topic retains at least the latest record for each key and removes older ones in the background. A record with a null value (a tombstone) deletes its key.",
     ["cleanup.policy", "min.cleanable.dirty.ratio", "delete.retention.ms"],
   ),
-  highWatermark: term("High watermark", "The offset up to which all in-sync replicas have the records. Consumers see nothing beyond it.", [
-    "min.insync.replicas",
-  ]),
-  timeBehind: term("Time behind", "How old the first record is that the group has not read yet. A lag of 1,000 may be a second or a week."),
+  highWatermark: term(
+    "High watermark",
+    "The offset up to which all in-sync replicas have replicated the log. Consumers cannot read past it.",
+    ["min.insync.replicas"],
+  ),
+  timeBehind: term(
+    "Time lag",
+    "The age of the oldest record that the group has not consumed. A lag of 1,000 records can mean a second or a week.",
+  ),
   rebalance: term(
     "Rebalance",
-    "Sharing the partitions out anew, because a member came, went, or went silent.",
+    "The reassignment of partitions among the members of a group after a member joins, leaves or times out.",
     ["session.timeout.ms", "max.poll.interval.ms"],
     "group",
   ),
   readCommitted: term(
-    "Reading committed records",
-    "With isolation.level=read_committed a consumer gets the records of a transaction when it is committed, and none if it is aborted. Up to then it stops before the first record of the oldest open transaction of a partition, at the last stable offset, whoever wrote what follows.",
+    "Read committed",
+    "With isolation.level=read_committed, a consumer receives a transaction's records only after it commits, and never if it aborts. The consumer cannot read past the last stable offset, which is the first offset of the oldest open transaction in the partition.",
     ["isolation.level", "transaction.timeout.ms"],
   ),
-  header: term("Header", "A name with bytes beside a record's key and value, for what is about the record and not in it."),
+  header: term("Header", "A key-value pair of metadata attached to a record, such as a trace ID."),
   preferredLeader: term(
     "Preferred leader",
-    "The first replica of a partition's list. Leadership goes back to it by and by, so that brokers share the work evenly.",
+    "The first replica in a partition's replica list. Leadership periodically returns to it to keep the load balanced across brokers.",
     ["auto.leader.rebalance.enable", "leader.imbalance.check.interval.seconds"],
     "failover",
   ),
   source: term(
-    "Where a value comes from",
-    "A topic's own setting wins over the broker's dynamic one, that over the cluster's default, that over the broker's file, and that over the built-in default.",
+    "Config source",
+    "In order of precedence: topic config, dynamic broker config, dynamic cluster-wide default, static broker config, built-in default.",
   ),
 } as const satisfies Record<string, Definition>;
 

@@ -1,5 +1,4 @@
-// Reading JSON without JSON.parse: numbers keep every digit, keys keep their
-// order and their duplicates, and what is no JSON is told from what is.
+// A JSON parser for display. Unlike JSON.parse, it preserves number precision, key order and duplicate keys.
 
 export type Json =
   | { kind: "object"; entries: [string, Json][] }
@@ -12,7 +11,7 @@ const string = /"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*"/y;
 const literal = /true|false|null/y;
 const space = /[ \t\r\n]*/y;
 
-/** How deep a value may nest; deeper text is shown raw. */
+/** The maximum nesting depth. Deeper values are shown as raw text. */
 const maxDepth = 200;
 
 class Scanner {
@@ -37,7 +36,7 @@ class Scanner {
   }
 }
 
-/** Parses a text, or returns undefined if it is not one JSON value. */
+/** Parses a single JSON value. Returns undefined for invalid input. */
 export function parseJson(text: string): Json | undefined {
   const s = new Scanner(text);
   try {
@@ -49,7 +48,7 @@ export function parseJson(text: string): Json | undefined {
 }
 
 function parseValue(s: Scanner, depth: number): Json {
-  if (depth > maxDepth) throw new SyntaxError("too deep");
+  if (depth > maxDepth) throw new SyntaxError("nesting too deep");
   const next = s.skip();
   if (next === "{") return parseObject(s, depth);
   if (next === "[") return parseArray(s, depth);
@@ -63,7 +62,7 @@ function parseValue(s: Scanner, depth: number): Json {
 
 function parseString(s: Scanner): string {
   const raw = s.take(string);
-  if (raw === undefined) throw new SyntaxError(`no string at ${s.at}`);
+  if (raw === undefined) throw new SyntaxError(`expected a string at ${s.at}`);
   return JSON.parse(raw) as string;
 }
 
@@ -100,7 +99,7 @@ function parseArray(s: Scanner, depth: number): Json {
   return { kind: "array", items };
 }
 
-/** Writes a value again, indented by two spaces, every digit as it was. */
+/** Formats a value with two-space indentation, preserving number precision. */
 export function prettyJson(value: Json, indent = ""): string {
   const inner = `${indent}  `;
   switch (value.kind) {

@@ -1,13 +1,13 @@
 import { useEffect } from "react";
 
-/** Whether a key press belongs to what is being typed in. */
+/** Returns whether the target of a key event is an editable element. */
 export function typing(target: EventTarget | null): boolean {
   return target instanceof HTMLElement && (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName));
 }
 
 /**
- * Shortcuts of the whole page. A name is a key ("/"), a sequence ("g t") or one
- * with control or command ("mod+k"), which also works while typing.
+ * Registers global keyboard shortcuts. A shortcut is a key ("/"), a sequence ("g t"), or a key with Ctrl or Cmd
+ * ("mod+k"). Only the last kind works while an input has focus.
  */
 export function useKeys(shortcuts: Record<string, () => void>): void {
   useEffect(() => {
@@ -29,7 +29,7 @@ export function useKeys(shortcuts: Record<string, () => void>): void {
   });
 }
 
-/** Puts the cursor into the page's search box, if it has one. */
+/** Focuses the page's search box, if there is one. */
 export function focusSearch(): void {
   document.querySelector<HTMLInputElement>("input[type=search]")?.focus();
 }

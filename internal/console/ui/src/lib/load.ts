@@ -1,7 +1,7 @@
 import { useCallback, useEffect, useRef, useState } from "react";
 import { ApiError } from "../api/client.ts";
 
-/** What a request has brought so far. data stays while it is loaded anew. */
+/** The state of a request. The previous data is retained during a reload. */
 export interface Loaded<T> {
   data?: T;
   error?: ApiError;
@@ -10,9 +10,8 @@ export interface Loaded<T> {
 }
 
 /**
- * Runs a request when the page appears, again when key changes, again on reload,
- * and every everyMs while the page is visible. A later answer wins over an
- * earlier one; what is on its way is given up when nobody wants it.
+ * Runs a request on mount, when key changes, on reload, and every everyMs while the page is visible. Superseded
+ * requests are aborted. Polling stops after an authorization error.
  */
 export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promise<T>, everyMs?: number): Loaded<T> {
   const [state, setState] = useState<{ key: string; data?: T; error?: ApiError }>({ key });

@@ -13,7 +13,7 @@ const payload = (p: Partial<Payload>): Payload => ({
   ...p,
 });
 
-test("a payload on one line", () => {
+test("oneLine formats a payload", () => {
   assert.equal(oneLine(payload({ null: true })), "null");
   assert.equal(oneLine(payload({})), "(empty)");
   assert.equal(oneLine(payload({ data: "a\n  b" })), "a b");
@@ -21,16 +21,16 @@ test("a payload on one line", () => {
   assert.equal(oneLine(payload({ data: "AAASZw==", size: 4, encoding: "base64", text: "4711" })), "4711");
 });
 
-test("bytes of text and of base64", () => {
+test("bytesOf decodes text and base64", () => {
   assert.deepEqual([...bytesOf(payload({ data: "é" }))], [0xc3, 0xa9]);
   assert.deepEqual([...bytesOf(payload({ data: "AP8=", encoding: "base64" }))], [0, 255]);
 });
 
-test("a dump has position, hex and text", () => {
+test("hexDump shows offset, hex and text", () => {
   assert.equal(hexDump(new TextEncoder().encode("Hi\n")), `00000000  ${"48 69 0a".padEnd(47)}  Hi.`);
 });
 
-test("a ring keeps the newest", () => {
+test("Ring keeps the newest records", () => {
   const ring = new Ring(3);
   for (let i = 0; i < 5; i++) ring.push({ offset: String(i) } as Message);
   assert.deepEqual(

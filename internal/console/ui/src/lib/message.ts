@@ -1,9 +1,9 @@
 import type { Message, Payload } from "../api/types.ts";
 
-/** What names a message in an address: 3-1024. */
+/** Returns the ID of a record in a URL: partition and offset, such as 3-1024. */
 export const messageId = (m: { partition: number; offset: string }) => `${m.partition}-${m.offset}`;
 
-/** A payload on one line. */
+/** Formats a payload as a single line. */
 export function oneLine(p: Payload): string {
   if (p.null) return "null";
   if (p.size === 0) return "(empty)";
@@ -11,7 +11,7 @@ export function oneLine(p: Payload): string {
   return (p.text ?? p.data).slice(0, 400).replaceAll(/\s+/g, " ");
 }
 
-/** The bytes of a payload, as far as they are here. */
+/** Returns the raw bytes of a payload, which may be truncated. */
 export function bytesOf(p: Payload): Uint8Array {
   if (p.encoding === "text") return new TextEncoder().encode(p.data);
   return Uint8Array.from(atob(p.data), (c) => c.charCodeAt(0));
@@ -22,10 +22,10 @@ function hexOf(p: Payload, most: number): string {
   return [...all.subarray(0, most)].map((b) => b.toString(16).padStart(2, "0")).join(" ") + (all.length > most ? " …" : "");
 }
 
-/** How many lines of sixteen bytes are shown. */
+/** The maximum number of 16-byte lines in a hex dump. */
 const maxHexLines = 4096;
 
-/** Bytes as people look at them: position, hex, and what can be printed. */
+/** Formats bytes as a hex dump with offsets and printable characters. */
 export function hexDump(data: Uint8Array, most = maxHexLines): string {
   const lines: string[] = [];
   for (let at = 0; at < data.length && lines.length < most; at += 16) {
@@ -41,16 +41,16 @@ export function hexDump(data: Uint8Array, most = maxHexLines): string {
   return lines.join("\n");
 }
 
-/** How many messages of the past a tail begins with, at most. */
+/** The maximum number of existing records that a tail sends when it starts. */
 const overlap = 50;
 const place = (m: Message) => `${messageId(m)}/${m.timestamp}`;
 
-/** A ring of the newest messages of a live tail: the oldest leave when it is full. */
+/** A ring buffer of the newest records of a live tail. */
 export class Ring {
   private readonly items: (Message | undefined)[];
   private next = 0;
   length = 0;
-  /** Messages that were pushed out. */
+  /** The number of evicted records. */
   forgotten = 0;
 
   constructor(private readonly size: number) {
@@ -64,14 +64,14 @@ export class Ring {
     this.next = (this.next + 1) % this.size;
   }
 
-  /** Adds what comes, without what a tail that began anew shows once more. */
+  /** Appends records, skipping the duplicates that a restarted tail sends. */
   add(messages: Message[]): void {
     const known = new Set<string>();
     for (let i = 0; i < Math.min(this.length, overlap); i++) known.add(place(this.newest(i)!));
     for (const m of messages) if (!known.has(place(m))) this.push(m);
   }
 
-  /** The i-th newest. */
+  /** Returns the i-th newest record. */
   newest(i: number): Message | undefined {
     return i < this.length ? this.items[(this.next - 1 - i + 2 * this.size) % this.size] : undefined;
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { applyOps } from "./ops.ts";
 
-test("a place is set and the rest is shared", () => {
+test("setting a path shares the unchanged values", () => {
   const old = { a: { x: 1 }, list: [{ n: 1 }, { n: 2 }] };
   const now = applyOps(old, [{ path: ["list", 1, "n"], value: 3 }]) as typeof old;
   assert.deepEqual(now, { a: { x: 1 }, list: [{ n: 1 }, { n: 3 }] });
@@ -11,7 +11,7 @@ test("a place is set and the rest is shared", () => {
   assert.equal(old.list[1]!.n, 2);
 });
 
-test("places are removed and added", () => {
+test("elements are removed and added", () => {
   assert.deepEqual(
     applyOps({ a: [1, 2, 3], b: 1 }, [
       { path: ["a", 1], remove: true },
@@ -22,6 +22,6 @@ test("places are removed and added", () => {
   );
 });
 
-test("an empty path is everything", () => {
+test("an empty path replaces the whole value", () => {
   assert.deepEqual(applyOps({ a: 1 }, [{ path: [], value: [1] }]), [1]);
 });

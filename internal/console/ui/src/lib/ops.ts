@@ -1,11 +1,11 @@
-/** One change of a JSON value: a place set or removed. */
+/** An operation that sets or removes the value at a JSON path. */
 export interface Op {
   path: (string | number)[];
   value?: unknown;
   remove?: boolean;
 }
 
-/** Applies changes and returns the new value; the old one and what did not change in it stay as they were. */
+/** Applies operations without mutating data. Unchanged subtrees are shared with the result. */
 export function applyOps(data: unknown, ops: Op[]): unknown {
   return ops.reduce((at, op) => applyOp(at, op, 0), data);
 }

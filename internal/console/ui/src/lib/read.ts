@@ -1,4 +1,4 @@
-// Whether a topic was read from its beginning in this browser: the tour asks for it.
+// Tracks whether this browser has read a topic from the beginning, which completes a tutorial step.
 
 export const readKey = (cluster: string, topic: string) => `brolga.read.${cluster}/${topic}`;
 
@@ -6,7 +6,7 @@ export function noteRead(cluster: string, topic: string): void {
   try {
     localStorage.setItem(readKey(cluster, topic), "1");
   } catch {
-    // Then the tour does not know.
+    // Storage is unavailable; the tutorial step remains incomplete.
   }
 }
 

@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from "react";
 import type { Zone } from "./format.ts";
 
-/** What a person has chosen for this browser. */
+/** User preferences, stored in the browser. */
 export interface Settings {
   theme: "auto" | "light" | "dark";
   zone: Zone;
@@ -20,19 +20,19 @@ function stored(): Partial<Settings> {
   }
 }
 
-/** Changes some settings, here and for the next visit. */
+/** Updates and persists settings. */
 export function change(patch: Partial<Settings>): void {
   current = { ...current, ...patch };
   try {
     localStorage.setItem(key, JSON.stringify(current));
   } catch {
-    // A browser that keeps nothing still works for this visit.
+    // Storage is unavailable; the settings last until the page is reloaded.
   }
   applyTheme();
   for (const tell of listeners) tell();
 }
 
-/** Puts the chosen theme into effect. */
+/** Applies the selected theme to the document. */
 export function applyTheme(): void {
   if (current.theme === "auto") delete document.documentElement.dataset.theme;
   else document.documentElement.dataset.theme = current.theme;

@@ -1,7 +1,7 @@
 import { useSyncExternalStore } from "react";
 import type { Level } from "../parts/Status.tsx";
 
-/** A short message about what was just done, with the command that does the same. */
+/** A notification about a completed action, with the equivalent command. */
 export interface Toast {
   id: number;
   level: Level;
@@ -18,7 +18,7 @@ function set(next: Toast[]): void {
   for (const tell of listeners) tell();
 }
 
-/** Shows a message; good ones go away by themselves, bad ones stay until closed. */
+/** Shows a notification. Errors stay until dismissed; others disappear after 10 seconds. */
 export function toast(level: Level, text: string, command?: string): void {
   const id = ++last;
   set([...toasts.slice(-3), { id, level, text, command }]);

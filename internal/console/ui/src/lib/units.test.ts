@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { amount, inWords } from "./units.ts";
 
-test("amounts as people write them", () => {
+test("amount parses durations and sizes", () => {
   const cases: [string, string, string][] = [
     ["7 days", "ms", "604800000"],
     ["1 week", "ms", "604800000"],
@@ -12,7 +12,7 @@ test("amounts as people write them", () => {
     ["1 GiB", "bytes", "1073741824"],
     ["5 MB", "bytes", "5242880"],
     ["10 k", "bytes", "10240"],
-    // not amounts of this kind: the broker says what it thinks of them
+    // Invalid amounts are passed through for the broker to reject.
     ["a week", "ms", "a week"],
     ["604800001", "ms", "604800001"],
     ["7 days", "bytes", "7 days"],
@@ -24,7 +24,7 @@ test("amounts as people write them", () => {
   for (const [text, unit, want] of cases) assert.equal(amount(text, unit), want, `${text} in ${unit}`);
 });
 
-test("what is shown can be typed", () => {
+test("formatted amounts can be parsed back", () => {
   for (const [value, unit, words] of [
     ["604800000", "ms", "7 days"],
     ["5400000", "ms", "1 hour 30 minutes"],

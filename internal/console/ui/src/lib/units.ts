@@ -1,5 +1,5 @@
-// Times and sizes as people write them, such as "7 days" or "1.5 GiB", for configs
-// that count in milliseconds, seconds, minutes, hours or bytes.
+// Human-readable durations and sizes, such as "7 days" or "1.5 GiB", for configs measured in milliseconds,
+// seconds, minutes, hours or bytes.
 
 const spans: [number, string, string[]][] = [
   [86_400_000, "day", ["d", "day", "days"]],
@@ -12,7 +12,7 @@ const weeks = ["w", "week", "weeks"];
 const sizes = ["B", "KiB", "MiB", "GiB", "TiB"];
 const inMs: Record<string, number> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 };
 
-/** How many units a text stands for; the text itself if it is no such amount. */
+/** Converts a human-readable amount to the config's unit. Returns the input unchanged if it cannot be parsed. */
 export function amount(text: string, unit: string | undefined): string {
   const parts = [...text.trim().matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*,?\s*/gi)];
   if (parts.length === 0 || parts.map((p) => p[0]).join("") !== text.trim()) return text;
@@ -34,10 +34,10 @@ function sizeOf(word: string, unit: string | undefined): number | undefined {
   return unit && inMs[unit] && ms ? ms / inMs[unit] : undefined;
 }
 
-/** The largest values of Java's long and int: Kafka's way to say that there is no limit. */
+/** Long.MAX_VALUE and Integer.MAX_VALUE, which Kafka uses to mean "unlimited". */
 const endless = ["9223372036854775807", "2147483647"];
 
-/** An amount in words that amount() reads back exactly; undefined where the number itself is as good. */
+/** Formats a value so that amount() parses it back exactly. Returns undefined if the plain number is just as readable. */
 export function inWords(value: string | null | undefined, unit: string | undefined): string | undefined {
   if (!value || !/^\d{1,15}$/.test(value) || value === "0" || endless.includes(value)) return undefined;
   let n = Number(value);
@@ -60,5 +60,5 @@ export function inWords(value: string | null | undefined, unit: string | undefin
   return parts.length <= 2 ? parts.join(" ") : undefined;
 }
 
-/** Whether a config has no limit, in Kafka's way of saying so. */
+/** Returns whether a config value means "unlimited". */
 export const isEndless = (value: string | null | undefined, unit: string | undefined) => Boolean(unit && value && endless.includes(value));

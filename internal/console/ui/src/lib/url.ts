@@ -4,8 +4,8 @@ import { useLocation, useSearch } from "wouter";
 type Patch = Record<string, string | null | undefined>;
 
 /**
- * The query of the URL as the page's state. set changes some of it; an empty
- * value removes its name. Typing replaces the entry of the history, choosing adds one.
+ * Stores page state in the URL query. The setter updates the given parameters and removes those with empty
+ * values. It pushes a history entry unless replace is true.
  */
 export function useQuery(): [URLSearchParams, (patch: Patch, replace?: boolean, state?: unknown) => void] {
   const search = useSearch();

@@ -1,21 +1,21 @@
 import { useCallback, useRef, useState } from "react";
 
-/** How many rows are asked for at a time; the server's pages may be as long as three. */
+/** The number of rows per block. A request covers up to three blocks. */
 const block = 100;
 
-/** A list of any length of which only the rows in view are kept up to date. */
+/** A virtualized list in which only the visible rows are kept up to date. */
 export interface Windowed<T> {
-  /** What to ask the server for. */
+  /** The range to request from the server. */
   offset: number;
   limit: number;
   onRange: (first: number, last: number) => void;
-  /** The row at an index, if it has come already. */
+  /** Returns the row at an index, or undefined if it is not loaded. */
   row: (index: number) => T | undefined;
-  /** Notes the rows that the server sent for the window. */
+  /** Stores the rows that the server returned for the window. */
   fill: (offset: number, rows: T[], version: unknown) => void;
 }
 
-/** Rows are forgotten when key, which names the query without its window, changes. */
+/** Returns a virtualized list. Cached rows are discarded when key, which identifies the query, changes. */
 export function useWindow<T>(key: string): Windowed<T> {
   const [range, setRange] = useState({ offset: 0, limit: block });
   const rows = useRef({ key, version: undefined as unknown, at: new Map<number, T>() });

@@ -4,7 +4,7 @@ import { Empty } from "../parts/Plain.tsx";
 import { OverviewPage } from "./overview/OverviewPage.tsx";
 import { TopicsPage } from "./topics/TopicsPage.tsx";
 
-// What the first page does not need comes when it is asked for.
+// Pages that are not needed for the first render are loaded lazily.
 const TopicPage = lazy(() => import("./topic/TopicPage.tsx"));
 const GroupsPage = lazy(() => import("./groups/GroupsPage.tsx"));
 const GroupPage = lazy(() => import("./groups/GroupPage.tsx"));
@@ -17,7 +17,7 @@ const AccessPage = lazy(() => import("./access/AccessPage.tsx"));
 const LearnPage = lazy(() => import("./learn/LearnPage.tsx"));
 const LabPage = lazy(() => import("./lab/LabPage.tsx"));
 
-/** The pages of one cluster. */
+/** Routes to the pages of a cluster. */
 export function ClusterPages() {
   return (
     <Suspense fallback={null}>
@@ -56,7 +56,7 @@ export function ClusterPages() {
           <LabPage />
         </Route>
         <Route>
-          <Empty title="There is no such page">Choose one on the left, or press Ctrl-K.</Empty>
+          <Empty title="Page not found">Select a page in the sidebar, or press Ctrl-K.</Empty>
         </Route>
       </Switch>
     </Suspense>

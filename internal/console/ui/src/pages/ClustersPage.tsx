@@ -11,10 +11,10 @@ import { Page } from "../parts/Page.tsx";
 import { PlainTable } from "../parts/Plain.tsx";
 import { Status } from "../parts/Status.tsx";
 
-const sources = { builtin: "this node", environment: "environment", commandline: "command line", added: "added here" };
+const sources = { builtin: "this node", environment: "environment", commandline: "command line", added: "added in console" };
 const levels = { online: "good", connecting: "info", offline: "bad" } as const;
 
-/** All clusters that this console knows; more can be added by their address. */
+/** Lists the configured clusters and lets the user add or remove them. */
 export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Meta }) {
   const [adding, setAdding] = useState(false);
   const [removing, setRemoving] = useState<Cluster>();
@@ -23,7 +23,7 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
       title="Clusters"
       actions={
         <button type="button" className="btn primary" disabled={meta.readOnly} onClick={() => setAdding(true)}>
-          Add a cluster
+          Add cluster
         </button>
       }
     >
@@ -38,7 +38,7 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
             <th className="num">Brokers</th>
             <th className="num">Topics</th>
             <th className="num">Partitions</th>
-            <th>From</th>
+            <th>Source</th>
             <th>
               <span className="sr">Actions</span>
             </th>
@@ -73,13 +73,13 @@ export function ClustersPage({ list, meta }: { list: Live<ClusterList>; meta: Me
       {adding && <AddCluster onClose={() => setAdding(false)} />}
       {removing && (
         <ChangeDialog
-          title={`Remove ${removing.name} from this list`}
+          title={`Remove cluster ${removing.name}`}
           action="Remove"
           danger
           onClose={() => setRemoving(undefined)}
           change={{ method: "DELETE", path: `/clusters/${seg(removing.id)}` }}
         >
-          <p>The cluster itself stays as it is; only this console forgets it.</p>
+          <p>The cluster will be removed from this console. The cluster itself is not affected.</p>
         </ChangeDialog>
       )}
     </Page>
@@ -95,7 +95,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
   const body: NewCluster = { name, bootstrapServers, readOnly, properties: parseProperties(properties) };
   return (
     <ChangeDialog
-      title="Add a cluster"
+      title="Add cluster"
       action="Add"
       onClose={onClose}
       change={name && bootstrapServers.length > 0 ? { method: "POST", path: "/clusters", body } : undefined}
@@ -105,13 +105,13 @@ function AddCluster({ onClose }: { onClose: () => void }) {
           <Field label="Name">
             <input className="input" data-first value={name} onChange={(e) => setName(e.target.value)} />
           </Field>
-          <Field label="Bootstrap servers" hint="host:port of one or more brokers, with commas between">
+          <Field label="Bootstrap servers" hint="Comma-separated list of host:port pairs">
             <input className="input mono" placeholder="localhost:9092" value={servers} onChange={(e) => setServers(e.target.value)} />
           </Field>
-          <Field label="Client properties" hint="One key=value a line, as for Java's clients; needed only for a secured cluster">
+          <Field label="Client properties" hint="Java client properties, one key=value per line. Required only for secured clusters">
             <textarea className="input" rows={3} value={properties} onChange={(e) => setProperties(e.target.value)} />
           </Field>
-          <Check label="Read-only: nothing may be changed in it from here" checked={readOnly} onChange={setReadOnly} />
+          <Check label="Read-only" checked={readOnly} onChange={setReadOnly} />
           {trial.result && <Status level="good">{trial.result.message}</Status>}
         </>
       )}

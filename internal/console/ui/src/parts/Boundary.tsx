@@ -1,7 +1,7 @@
 import { Component, type ReactNode } from "react";
 import { Note } from "./Status.tsx";
 
-/** Draws its children, or says that they cannot be drawn; another address tries anew. */
+/** An error boundary. It resets when the location changes. */
 export class Boundary extends Component<{ at: string; children: ReactNode }, { at: string; error?: Error }> {
   override state: { at: string; error?: Error } = { at: this.props.at };
 
@@ -18,11 +18,11 @@ export class Boundary extends Component<{ at: string; children: ReactNode }, { a
     if (!error) return this.props.children;
     return (
       <div className="stack" style={{ padding: "var(--s4)" }}>
-        <h1>This page cannot be shown</h1>
+        <h1>Failed to display this page</h1>
         <Note level="bad">{error.message}</Note>
         <div>
           <button type="button" className="btn" onClick={() => location.reload()}>
-            Load it again
+            Reload
           </button>
         </div>
       </div>

@@ -11,21 +11,21 @@ interface Props {
   thing: string;
   names: string[];
   change: Change;
-  /** What is lost. */
+  /** Describes the data that will be lost. */
   lost: string;
   onClose: () => void;
   onDone: () => void;
 }
 
-/** Deletes several things: what can go and what cannot is listed first, and what failed stays to be read. */
+/** Deletes several topics or groups. It previews the result for each and stays open if any deletion fails. */
 export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone }: Props) {
-  const [names] = useState(chosen); // what was deleted is no longer chosen
+  const [names] = useState(chosen); // the selection changes after deletion
   const [result, setResult] = useState<BulkResult>();
   if (result) {
     return (
       <Dialog title={`Delete ${plural(names.length, thing)}`} onClose={onClose}>
         <Note level="warning">{result.message}</Note>
-        <ItemResults label={`What became of each ${thing}`} results={result.results} good="deleted" />
+        <ItemResults label={`Result for each ${thing}`} results={result.results} good="deleted" />
         <DialogButtons>
           <button type="button" className="btn primary" data-first onClick={onClose}>
             Close
@@ -55,7 +55,7 @@ export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone
           <p>{lost}</p>
           {trial.result?.results.some((r) => !r.ok) && <Note level="warning">{trial.result.message}</Note>}
           <ItemResults
-            label={`Each ${thing}`}
+            label={`Selected ${thing}s`}
             results={trial.result?.results ?? names.map((name) => ({ name, ok: true }))}
             good="will be deleted"
           />

@@ -7,7 +7,7 @@ import { Dialog, DialogButtons } from "./Dialog.tsx";
 import { Field } from "./Field.tsx";
 import { Note } from "./Status.tsx";
 
-/** A request that changes something. */
+/** A mutating API request. */
 export interface Change {
   method: "POST" | "PATCH" | "DELETE";
   path: string;
@@ -17,44 +17,44 @@ export interface Change {
 interface Props<T extends Done> {
   title: string;
   action: string;
-  /** What would be sent now; undefined while something is missing. */
+  /** The request to send, or undefined while the form is incomplete. */
   change: Change | undefined;
   danger?: boolean;
   wide?: boolean;
-  /** Fields of the request that the form marks itself, see fault. */
+  /** The request fields whose errors the form displays inline. See fieldError. */
   fields?: string[];
-  /** A name to be typed before this can be done. */
+  /** A name that the user must type to confirm. */
   confirm?: string;
   onClose: () => void;
   onDone?: (result: T) => void;
-  /** onDone decides when the dialog goes. */
+  /** Keeps the dialog open after success, so that onDone can close it. */
   stays?: boolean;
-  /** The form; told what the server thinks of it so far. */
+  /** The form, or a function that renders it from the latest dry run. */
   children?: ReactNode | ((trial: Trial<T>) => ReactNode);
 }
 
-/** What a request would do, by the server's own word. */
+/** The outcome of a dry run. */
 export interface Trial<T> {
   result?: T;
   error?: ApiError;
 }
 
-/** Faults of the moment, which a click may well meet no more. */
+/** Transient error codes, which do not disable the submit button. */
 const passing = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
 
-/** Whether the server would refuse the change as things are. */
+/** Returns whether the dry run shows that the server would reject the change. */
 const refused = (t: Trial<Done & { blocked?: string }>) =>
   Boolean(t.result?.blocked) || (t.error !== undefined && !passing.includes(t.error.code));
 
-/** What is refused now may be allowed soon, as when a group's members leave. */
+/** The retry interval of a rejected dry run. It may succeed later, for example after a group's members leave. */
 const againMs = 2000;
 
-/** What the server says against a field of the request, for the form's own field. */
+/** Returns the server's validation error for a request field, if any. */
 export function fault(trial: Trial<Done>, field: string): string | undefined {
   return trial.error?.field === field ? [trial.error.message, trial.error.hint].filter(Boolean).join(" ") : undefined;
 }
 
-/** The server's word on a change, a moment after it last moved. */
+/** Sends a debounced dry run whenever the change is modified. */
 export function useTrial<T extends Done>(change: Change | undefined): Trial<T> {
   const [trial, setTrial] = useState<Trial<T>>({});
   const key = change ? JSON.stringify(change) : "";
@@ -84,7 +84,7 @@ export function useTrial<T extends Done>(change: Change | undefined): Trial<T> {
   return trial;
 }
 
-/** A dialog that changes something: checked by the server while it is filled in, with the command that does the same. */
+/** A dialog for a mutating request. It validates the form with dry runs and shows the equivalent command. */
 export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const [busy, setBusy] = useState(false);
   const [typed, setTyped] = useState("");

@@ -4,7 +4,7 @@ import { toast } from "../lib/toast.ts";
 import css from "./Command.module.css";
 import { Icon } from "./Icon.tsx";
 
-/** Copies a text, which may have to be fetched first; the label says for a moment that it has. */
+/** Copies text to the clipboard, fetching it first if necessary, and briefly shows a confirmation. */
 export function CopyButton({ text, label = "Copy" }: { text: string | (() => Promise<string>); label?: string }) {
   const [done, setDone] = useState(false);
   const copy = async () => {
@@ -12,7 +12,7 @@ export function CopyButton({ text, label = "Copy" }: { text: string | (() => Pro
     try {
       whole = typeof text === "string" ? text : await text();
     } catch (e) {
-      return toast("bad", `It was not copied: ${ApiError.of(e).message}`);
+      return toast("bad", `Failed to copy: ${ApiError.of(e).message}`);
     }
     await write(whole);
     setDone(true);
@@ -29,7 +29,7 @@ async function write(text: string): Promise<void> {
   try {
     await navigator.clipboard.writeText(text);
   } catch {
-    copyBySelection(text); // a page without https has no clipboard
+    copyBySelection(text); // the Clipboard API requires HTTPS
   }
 }
 
@@ -42,19 +42,19 @@ function copyBySelection(text: string): void {
   area.remove();
 }
 
-/** A text to be typed elsewhere, such as an address or the next step of the tour. */
+/** Shows a command or an address with a copy button. */
 export function CommandLine({ text }: { text: string }) {
   if (!text) return null;
   return (
     <div className={css.command}>
       <Icon name="terminal" />
       <code className={css.text}>{text}</code>
-      <CopyButton text={text} label="Copy the command" />
+      <CopyButton text={text} label="Copy command" />
     </div>
   );
 }
 
-/** The command line that does the same as the page: a click copies it and shows what was copied. */
+/** A button that copies and displays the command equivalent to the current view or action. */
 export function Command({ text }: { text: string }) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);
@@ -73,7 +73,7 @@ export function Command({ text }: { text: string }) {
       <button ref={button} type="button" className={`btn quiet small ${css.copy}`} aria-controls={id} onClick={() => void click()}>
         <Icon name="terminal" size={14} /> Copy as command
       </button>
-      <div ref={shown} id={id} popover="auto" role="group" aria-label="The command" className={`popover ${css.shown}`}>
+      <div ref={shown} id={id} popover="auto" role="group" aria-label="Command" className={`popover ${css.shown}`}>
         <p className={css.copied} role="status">
           <Icon name="good" size={14} /> Copied
         </p>

@@ -24,7 +24,7 @@ const sources: Record<string, string> = {
   unknown: "unknown",
 };
 
-/** The configs of a topic or a broker: value, where it comes from, what it means; some can be changed. */
+/** Lists and edits the configs of a topic or a broker, with their sources and documentation. */
 export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>; path: string; own: string[] }) {
   const { denied } = useCluster();
   const [query, set] = useQuery();
@@ -40,12 +40,12 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
           type="search"
           className="input"
           size={28}
-          placeholder="Search names and texts ( / )"
+          placeholder="Search configs ( / )"
           aria-label="Search configs"
           defaultValue={query.get("config") ?? ""}
           onChange={(e) => set({ config: e.target.value }, true)}
         />
-        <Check label="Only what is set here" checked={onlySet} onChange={(on) => set({ set: on ? "1" : null }, true)} />
+        <Check label="Overrides only" checked={onlySet} onChange={(on) => set({ set: on ? "1" : null }, true)} />
       </div>
       <Show of={loaded}>
         {({ configs }) => (
@@ -56,7 +56,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
                 <th>Name</th>
                 <th>Value</th>
                 <th>
-                  <Term name="source">From</Term>
+                  <Term name="source">Source</Term>
                 </th>
                 <th>
                   <span className="sr">Actions</span>
@@ -83,7 +83,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
                     <td className={own.includes(c.source) ? "nowrap" : "nowrap muted"}>{sources[c.source]}</td>
                     <td className="num nowrap">
                       {c.readOnly ? (
-                        <span className="muted">needs a restart</span>
+                        <span className="muted">requires restart</span>
                       ) : (
                         <button
                           type="button"
@@ -116,9 +116,9 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
   );
 }
 
-/** What was set here first, then the others by what they are about. */
+/** Groups configs by category, with overrides first. */
 function bySubject(configs: Config[], own: string[]): [string, Config[]][] {
-  const groups = new Map<string, Config[]>([["Set here", configs.filter((c) => own.includes(c.source))]]);
+  const groups = new Map<string, Config[]>([["Overrides", configs.filter((c) => own.includes(c.source))]]);
   const others = configs.filter((c) => !own.includes(c.source));
   for (const subject of [...new Set(others.map((c) => c.subject))].sort((a, b) => subjectRank(a) - subjectRank(b) || a.localeCompare(b))) {
     groups.set(
@@ -129,15 +129,15 @@ function bySubject(configs: Config[], own: string[]): [string, Config[]][] {
   return [...groups].filter(([, list]) => list.length > 0);
 }
 
-/** What people change most comes first, what nobody sorted last. */
+/** Ranks frequently changed categories first and "Other" last. */
 const subjectRank = (subject: string) =>
   ["Retention", "Records", "Replication", "Compaction"].indexOf(subject) + 1 || (subject === "Other" ? 99 : 50);
 
-/** A value as people say it, with what Kafka has below. */
+/** Shows a config value in human-readable form, with the raw value below it. */
 function Value({ config: c }: { config: Config }) {
   if (c.sensitive) return <span className="muted">hidden</span>;
   if (c.value === null || c.value === "") return <span className="muted">{c.value === null ? "–" : "empty"}</span>;
-  const words = isEndless(c.value, c.unit) ? "no limit" : inWords(c.value, c.unit);
+  const words = isEndless(c.value, c.unit) ? "unlimited" : inWords(c.value, c.unit);
   return words ? (
     <>
       {words}
@@ -182,7 +182,7 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
             hint={[
               value !== text && `${value} ${c.unit}`,
               c.rule,
-              value === text && c.unit && `in ${c.unit}, or such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`,
+              value === text && c.unit && `in ${c.unit}, or with a unit such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`,
               c.default !== null && `default ${inWords(c.default, c.unit) ?? (c.default || "empty")}`,
             ]
               .filter(Boolean)
@@ -205,7 +205,7 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
               />
             )}
           </Field>
-          {isSet && <Check label={`Unset: back to ${next?.value ?? c.default ?? "the default"}`} checked={unset} onChange={setUnset} />}
+          {isSet && <Check label={`Unset (revert to ${next?.value ?? c.default ?? "the default"})`} checked={unset} onChange={setUnset} />}
         </>
       )}
     </ChangeDialog>

@@ -6,12 +6,12 @@ import { Icon } from "./Icon.tsx";
 export interface Column<T> {
   id: string;
   title: string;
-  /** A track of a CSS grid: "160px", "minmax(200px, 2fr)". */
+  /** A CSS grid track size, such as "160px" or "minmax(200px, 2fr)". */
   width: string;
   cell: (row: T, index: number) => ReactNode;
   num?: boolean;
   sortable?: boolean;
-  /** Instead of the title, as for a box that selects all. */
+  /** Custom header content that replaces the title, such as a select-all checkbox. */
   head?: ReactNode;
 }
 
@@ -24,30 +24,30 @@ interface Props<T> {
   label: string;
   columns: Column<T>[];
   total: number;
-  /** The row at an index, or undefined while it is on its way. */
+  /** Returns the row at an index, or undefined while it is loading. */
   row: (index: number) => T | undefined;
   rowKey: (row: T) => string;
   selected?: (row: T) => boolean;
-  /** Told which rows are looked at. */
+  /** Called when the range of visible rows changes. */
   onRange?: (first: number, last: number) => void;
   sort?: Sort;
   onSort?: (sort: Sort) => void;
   empty?: ReactNode;
-  /** A click on a row, beside its links and buttons. */
+  /** Called when a row is clicked outside its links and buttons. */
   onRow?: (row: T) => void;
-  /** A row to be brought into view; a new object each time. */
+  /** A row to scroll into view. Pass a new object to scroll again. */
   reveal?: { index: number };
-  /** The head is only for who does not see the table. */
+  /** Hides the header from everything except screen readers. */
   headless?: boolean;
   rowHeight?: number;
-  /** The width under which the table scrolls sideways. */
+  /** The width below which the table scrolls horizontally. */
   minWidth?: number;
   height?: string;
 }
 
 /**
- * A table of any length: only the rows in view exist. Rows are those of the
- * ARIA table pattern, so that a screen reader knows where it is.
+ * A virtualized table that renders only the visible rows. It follows the ARIA table pattern, so screen readers
+ * can report the row position.
  */
 export function DataTable<T>(p: Props<T>) {
   const scroll = useRef<HTMLDivElement>(null);
@@ -89,7 +89,7 @@ export function DataTable<T>(p: Props<T>) {
           <div role="rowgroup">
             <div role="row">
               <div role="cell" className={css.empty}>
-                {p.empty ?? "Nothing here."}
+                {p.empty ?? "No data."}
               </div>
             </div>
           </div>

@@ -9,7 +9,7 @@ interface Props {
   wide?: boolean;
 }
 
-/** A modal dialog: the browser's own, which keeps the focus and closes on Escape. */
+/** A modal based on the native dialog element, which traps focus and closes on Escape. */
 export function Dialog({ title, onClose, children, wide = false }: Props) {
   const ref = useRef<HTMLDialogElement>(null);
   const id = useId();
@@ -17,7 +17,7 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
     const dialog = ref.current;
     const before = document.activeElement;
     if (dialog && !dialog.open) dialog.showModal();
-    // The browser would begin at the button that closes.
+    // By default the browser would focus the close button.
     const first = dialog?.querySelector<HTMLElement>("[data-first]") ?? dialog?.querySelector<HTMLElement>("input, select, textarea");
     first?.focus();
     return () => {
@@ -49,7 +49,7 @@ export function Dialog({ title, onClose, children, wide = false }: Props) {
   );
 }
 
-/** The row of buttons at a dialog's end. */
+/** The row of buttons at the bottom of a dialog. */
 export function DialogButtons({ children }: { children: ReactNode }) {
   return <div className={css.foot}>{children}</div>;
 }

@@ -5,12 +5,12 @@ interface FieldProps {
   label: string;
   hint?: string;
   error?: string;
-  /** Stands at the right of the label. */
+  /** Content shown to the right of the label. */
   beside?: ReactNode;
   children: ReactElement<{ id?: string; "aria-describedby"?: string; "aria-invalid"?: boolean }>;
 }
 
-/** An input with its label, a hint, and what is wrong with the value. */
+/** An input with a label, a hint and a validation error. */
 export function Field({ label, hint, error, beside, children }: FieldProps) {
   const id = useId();
   const about = hint || error ? `${id}-about` : undefined;
@@ -49,7 +49,7 @@ interface CheckProps {
   disabled?: boolean;
 }
 
-/** A box to tick, with its label. */
+/** A checkbox with a label. */
 export function Check({ label, checked, onChange, disabled }: CheckProps) {
   return (
     <label className={css.check}>

@@ -1,5 +1,5 @@
-// Line icons on a grid of 16, drawn for this page. An icon never stands alone
-// for a state: a word is always beside it or in its label.
+// Line icons on a 16-pixel grid. An icon that indicates a state must be accompanied by text or an accessible
+// label.
 
 const paths = {
   overview: "M2 9l6-6 6 6M4 8v5h8V8",

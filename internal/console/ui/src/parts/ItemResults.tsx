@@ -2,10 +2,10 @@ import type { ItemResult } from "../api/types.ts";
 import { PlainTable } from "./Plain.tsx";
 import { Status } from "./Status.tsx";
 
-/** How many are listed; what went wrong comes first. */
+/** The maximum number of listed items. Failures are listed first. */
 const most = 200;
 
-/** What would become, or became, of each of several things. */
+/** Lists the per-item results of a bulk operation or its dry run. */
 export function ItemResults({ label, results, good }: { label: string; results: ItemResult[]; good: string }) {
   const sorted = [...results.filter((r) => !r.ok), ...results.filter((r) => r.ok)];
   return (

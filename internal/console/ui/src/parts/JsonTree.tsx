@@ -2,10 +2,10 @@ import { useState } from "react";
 import type { Json } from "../lib/json.ts";
 import css from "./JsonTree.module.css";
 
-/** How many members of one object or list are drawn at once. */
+/** The number of object or array members rendered at a time. */
 const step = 200;
 
-/** A JSON value that can be folded; branches are made when they are opened. */
+/** A collapsible JSON tree. Branches are rendered when they are expanded. */
 export function JsonTree({ value }: { value: Json }) {
   return (
     <div className={css.tree} tabIndex={0} role="region" aria-label="JSON tree">

@@ -11,7 +11,7 @@ export interface MenuItem {
   denied?: string;
 }
 
-/** A button that opens a list of actions (the menu button of the ARIA practices). */
+/** A button that opens a list of actions, following the ARIA menu button pattern. */
 export function Menu({ label, items }: { label: string; items: MenuItem[] }) {
   const id = useId();
   const button = useRef<HTMLButtonElement>(null);

@@ -6,14 +6,14 @@ import { Empty } from "./Plain.tsx";
 
 interface PageProps {
   title: string;
-  /** What stands beside the title. */
+  /** Content shown next to the title. */
   beside?: ReactNode;
   crumbs?: ReactNode;
   actions?: ReactNode;
   children: ReactNode;
 }
 
-/** A page: its name, what can be done, what there is. */
+/** The layout of a page: title, actions and content. */
 export function Page({ title, beside, crumbs, actions, children }: PageProps) {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
@@ -42,18 +42,18 @@ export function Page({ title, beside, crumbs, actions, children }: PageProps) {
   );
 }
 
-/** A page of something that is not there any more, or never was. */
+/** The page for a resource that does not exist. */
 export function Gone({ title, crumbs, what }: { title: string; crumbs: ReactNode; what: string }) {
   return (
     <Page title={title} crumbs={crumbs}>
-      <Empty title={`There is no ${what} of this name`}>
-        It was deleted, or the address is wrong. If it comes back, it appears here by itself.
+      <Empty title={`This ${what} does not exist`}>
+        It may have been deleted, or the URL may be wrong. This page will update if it is created.
       </Empty>
     </Page>
   );
 }
 
-/** A part of a page under a heading. */
+/** A page section with a heading. */
 export function Section({ title, beside, end, children }: { title: string; beside?: ReactNode; end?: ReactNode; children: ReactNode }) {
   return (
     <section className={css.section}>
@@ -67,7 +67,7 @@ export function Section({ title, beside, end, children }: { title: string; besid
   );
 }
 
-/** What was loaded, or that it is on its way, or why it is not there and what to do. */
+/** Renders loaded data, a loading indicator, or an error with a retry button. */
 export function Show<T>({ of, children }: { of: Loaded<T>; children: (data: T) => ReactNode }) {
   return (
     <>
@@ -76,7 +76,7 @@ export function Show<T>({ of, children }: { of: Loaded<T>; children: (data: T) =
           {of.error.message} {of.error.hint}{" "}
           {of.error.code !== "SECURITY_DISABLED" && (
             <button type="button" className="btn small" onClick={of.reload}>
-              Try again
+              Retry
             </button>
           )}
         </Note>

@@ -1,7 +1,7 @@
 import type { ReactNode } from "react";
 import css from "./Plain.module.css";
 
-/** A short table, whole on the page. head and rows are tr elements. */
+/** A non-virtualized table for short lists. head and children are tr elements. */
 export function PlainTable({ label, head, children }: { label: string; head: ReactNode; children: ReactNode }) {
   return (
     <div className={css.wrap} tabIndex={0} role="region" aria-label={`${label}, scrollable`}>
@@ -13,7 +13,7 @@ export function PlainTable({ label, head, children }: { label: string; head: Rea
   );
 }
 
-/** Facts about one thing, each with its name. */
+/** A list of labeled values. */
 export function Facts({ facts }: { facts: [ReactNode, ReactNode, string?][] }) {
   return (
     <dl className={css.facts}>
@@ -27,7 +27,7 @@ export function Facts({ facts }: { facts: [ReactNode, ReactNode, string?][] }) {
   );
 }
 
-/** What to do where nothing is yet. */
+/** An empty state with a title and a suggested action. */
 export function Empty({ title, children }: { title: string; children?: ReactNode }) {
   return (
     <div className={css.empty}>

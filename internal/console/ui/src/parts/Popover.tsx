@@ -2,14 +2,14 @@ import { type ReactNode, useId, useRef } from "react";
 import { Icon } from "./Icon.tsx";
 
 interface Props {
-  /** What the button says, and what the popover is called. */
+  /** The button text. name is the accessible name of the popover. */
   label: string;
   name: string;
   onOpen?: () => void;
   children: ReactNode;
 }
 
-/** A button that opens something small to choose in. */
+/** A button that opens a popover. */
 export function Popover({ label, name, onOpen, children }: Props) {
   const id = useId();
   const pop = useRef<HTMLDivElement>(null);

@@ -1,4 +1,4 @@
-/** A line without axes: how a number moved. The words beside it say its value. */
+/** A small line chart without axes. */
 export function Sparkline({
   values,
   width = 96,

@@ -1,7 +1,7 @@
 import { Link, useLocation } from "wouter";
 import css from "./Tabs.module.css";
 
-/** Views of one thing, each with an address of its own. */
+/** Navigation tabs, each with its own URL. */
 export function Tabs({ label, tabs }: { label: string; tabs: { name: string; to: string }[] }) {
   const [path] = useLocation();
   return (

@@ -4,7 +4,7 @@ import { to, useCluster } from "../lib/cluster.ts";
 import { glossary, type TermName } from "../lib/glossary.ts";
 import css from "./Term.module.css";
 
-/** A word that can be asked about: a short definition, its keys, the tour's step. */
+/** A glossary term that opens a popover with its definition, related configs and tutorial step. */
 export function Term({ name, children }: { name: TermName; children?: ReactNode }) {
   const term = glossary[name];
   const cluster = useCluster();
@@ -29,12 +29,12 @@ export function Term({ name, children }: { name: TermName; children?: ReactNode 
         <p>{term.text}</p>
         {term.keys.length > 0 && (
           <p className="muted">
-            Keys: <code>{term.keys.join(", ")}</code>
+            Related configs: <code>{term.keys.join(", ")}</code>
           </p>
         )}
         {term.step && (
           <p>
-            <Link href={`${to.cluster(cluster.id, "learn")}?step=${term.step}`}>See it in the tour</Link>
+            <Link href={`${to.cluster(cluster.id, "learn")}?step=${term.step}`}>Open the tutorial</Link>
           </p>
         )}
       </div>

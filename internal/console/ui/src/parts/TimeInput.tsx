@@ -7,12 +7,12 @@ import css from "./TimeInput.module.css";
 interface Props {
   id?: string;
   label?: string;
-  /** Milliseconds since 1970 as text; empty: none. */
+  /** Epoch milliseconds as a decimal string, or "" for no value. */
   value: string;
   onChange: (value: string) => void;
 }
 
-/** A time, written and read as everywhere on the page, or chosen from a calendar. */
+/** A time input that uses the console's time format and has a calendar picker. */
 export function TimeInput({ value, onChange, label, ...rest }: Props) {
   const { zone } = useSettings();
   const calendar = useRef<HTMLInputElement>(null);
@@ -28,7 +28,7 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
       setText(written);
       setTyped(value);
     }
-    // What is being typed stays as it is; another time or zone is written anew.
+    // Preserve the text while the user is typing; reformat it when the value or time zone changes.
   }, [value]);
   useEffect(() => setText(written), [zone]);
   const put = (now: string) => {
@@ -55,7 +55,7 @@ export function TimeInput({ value, onChange, label, ...rest }: Props) {
       <button
         type="button"
         className="btn quiet small"
-        aria-label={`Choose ${label ?? "the time"} from a calendar`}
+        aria-label={`Select ${label ?? "time"} from a calendar`}
         onClick={() => calendar.current!.showPicker()}
       >
         <Icon name="clock" size={14} />

@@ -7,7 +7,7 @@ import { useLoad } from "../lib/load.ts";
 interface Props {
   value: string;
   onChange: (topic: string) => void;
-  /** Offered first, before anything is typed. */
+  /** Suggestions that are listed first, even when the input is empty. */
   first?: string[];
   placeholder?: string;
   id?: string;
@@ -15,7 +15,7 @@ interface Props {
   "aria-invalid"?: boolean;
 }
 
-/** The name of any topic, completed while it is typed. */
+/** A topic name input with autocompletion. */
 export function TopicInput({ value, onChange, first = [], ...input }: Props) {
   const { id } = useCluster();
   const list = useId();

@@ -2,7 +2,7 @@ import type { Trend as Kind } from "../api/types.ts";
 import { Icon } from "./Icon.tsx";
 import { Status } from "./Status.tsx";
 
-/** Where a lag is going, in a word and an arrow. */
+/** Shows the trend of a group's lag as a label and an arrow. */
 export function Trend({ trend }: { trend: Kind }) {
   switch (trend) {
     case "growing":

@@ -19,7 +19,7 @@ import css from "./Shell.module.css";
 import { Toasts } from "./Toasts.tsx";
 import { TopBar } from "./TopBar.tsx";
 
-/** The whole page: who is here, which cluster, which place. */
+/** The root component. It shows the login form or the application shell. */
 export function App() {
   const needed = useLogin();
   const meta = useLoad("meta", (signal) => get<Meta>("/meta", {}, signal));
@@ -60,7 +60,8 @@ function Shell({ meta }: { meta: Meta }) {
     [id, readOnly, transactions, connect, meta, denied],
   );
 
-  // A new page begins at its beginning, for the keyboard and for who hears it; a tab is no new page.
+  // Reset focus and scroll position on navigation, for keyboard and screen reader users. Switching tabs does not
+  // count.
   const place = path.split("/").slice(0, 5).join("/");
   const before = useRef(place);
   useEffect(() => {
@@ -86,7 +87,7 @@ function Shell({ meta }: { meta: Meta }) {
           document.getElementById("main")?.focus();
         }}
       >
-        Skip to the content
+        Skip to content
       </a>
       <div className={css.shell}>
         <Rail open={menu} onClose={() => setMenu(false)} meta={meta} />

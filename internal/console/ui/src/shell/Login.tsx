@@ -5,11 +5,11 @@ import { Field } from "../parts/Field.tsx";
 import { Note } from "../parts/Status.tsx";
 import css from "./Login.module.css";
 
-/** Whether the server wants to know who is here. */
+/** Returns whether the user must log in. */
 export function useLogin(): boolean {
   const [needed, setNeeded] = useState(false);
   useEffect(() => {
-    // The refusal may be of a request from before a login: the server has the last word.
+    // The 401 may be for a request sent before the login, so confirm with the server.
     const ask = () =>
       void get<Meta>("/meta").then(
         (m) => setNeeded(m.loginRequired && !m.user),
@@ -29,7 +29,7 @@ export function Login({ cluster }: { cluster: boolean }) {
     e.preventDefault();
     try {
       await post("/login", { user, password });
-      location.reload(); // nothing that somebody else saw stays
+      location.reload(); // discard the previous user's data
     } catch (problem) {
       setError(ApiError.of(problem));
     }
@@ -38,7 +38,7 @@ export function Login({ cluster }: { cluster: boolean }) {
     <main className={css.login}>
       <form className="stack" onSubmit={(e) => void submit(e)}>
         <h1>brolga</h1>
-        {cluster && <p>Log in with your user of the cluster. You see and do here what it allows you.</p>}
+        {cluster && <p>Log in with your Kafka credentials. The cluster's ACLs determine what you can see and change.</p>}
         {error && (
           <Note level="bad">
             {error.message} {error.hint}

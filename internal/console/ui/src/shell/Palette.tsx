@@ -16,7 +16,7 @@ interface Entry {
   run: () => void;
 }
 
-/** Ctrl-K: every place, topic, group, broker and a few actions by a part of their name. */
+/** The command palette (Ctrl-K), which searches pages, topics, groups, brokers and actions by name. */
 export function Palette({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState("");
   const [at, setAt] = useState(0);
@@ -40,7 +40,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           className={`input ${css.input}`}
           data-first
           value={text}
-          placeholder="A page, topic, group, broker or action"
+          placeholder="Search pages, topics, groups, brokers and actions"
           role="combobox"
           aria-expanded="true"
           aria-controls={id}
@@ -67,7 +67,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
             </li>
           ))}
         </ul>
-        {entries.length === 0 && <p className="muted">Nothing has that in its name.</p>}
+        {entries.length === 0 && <p className="muted">No matches.</p>}
       </div>
     </Dialog>
   );
@@ -119,13 +119,13 @@ function useEntries(text: string, onClose: () => void): Entry[] {
   const fixed: Entry[] = [
     ...placesOf(cluster).map((p): Entry => ({ name: p.name, kind: "Page", icon: p.icon, run: go(to.cluster(cluster.id, p.page)) })),
     { name: "Clusters", kind: "Page", icon: "clusters", run: go("/clusters") },
-    { name: "Create a topic", kind: "Action", icon: "plus", run: go(`${to.cluster(cluster.id, "topics")}?create=1`) },
+    { name: "Create topic", kind: "Action", icon: "plus", run: go(`${to.cluster(cluster.id, "topics")}?create=1`) },
     { name: "Dark theme", kind: "Action", icon: "moon", run: act(() => change({ theme: "dark" })) },
     { name: "Light theme", kind: "Action", icon: "sun", run: act(() => change({ theme: "light" })) },
-    { name: "Times in UTC", kind: "Action", icon: "clock", run: act(() => change({ zone: "UTC" })) },
-    { name: "Local times", kind: "Action", icon: "clock", run: act(() => change({ zone: "local" })) },
+    { name: "Show times in UTC", kind: "Action", icon: "clock", run: act(() => change({ zone: "UTC" })) },
+    { name: "Show local times", kind: "Action", icon: "clock", run: act(() => change({ zone: "local" })) },
   ];
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
-  // What was found may be that of a shorter text: Enter takes nothing that does not match.
+  // The results may be for an earlier, shorter query. Filter them again so that Enter cannot select a stale match.
   return [...fixed, ...found].filter((e) => words.every((w) => e.name.toLowerCase().includes(w)));
 }

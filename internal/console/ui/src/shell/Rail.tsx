@@ -6,7 +6,7 @@ import { Icon, type IconName } from "../parts/Icon.tsx";
 import icon from "../icon.svg";
 import css from "./Shell.module.css";
 
-/** The places of a cluster; keys are what follows "g" on the keyboard. */
+/** The navigation items of a cluster. key is the shortcut that follows "g". */
 export const places: { page: string; name: string; icon: IconName; key: string; only?: "lab" | "transactions" | "connect" }[] = [
   { page: "overview", name: "Overview", icon: "overview", key: "o" },
   { page: "topics", name: "Topics", icon: "topics", key: "t" },
@@ -19,7 +19,7 @@ export const places: { page: string; name: string; icon: IconName; key: string; 
   { page: "lab", name: "Lab", icon: "lab", key: "x", only: "lab" },
 ];
 
-/** The places that a cluster has. */
+/** Returns the navigation items that apply to a cluster. */
 export const placesOf = (cluster: ClusterContext) => places.filter((p) => !p.only || cluster[p.only]);
 
 async function logOut(): Promise<void> {
@@ -32,8 +32,8 @@ export function Rail({ open, onClose, meta }: { open: boolean; onClose: () => vo
   const [path] = useLocation();
   return (
     <>
-      {open && <button type="button" className={css.scrim} aria-label="Close the menu" onClick={onClose} />}
-      <nav className={`${css.rail} ${open ? css.open : ""}`} aria-label="Places">
+      {open && <button type="button" className={css.scrim} aria-label="Close menu" onClick={onClose} />}
+      <nav className={`${css.rail} ${open ? css.open : ""}`} aria-label="Main navigation">
         <Link href={to.cluster(cluster.id)} className={css.brand} onClick={onClose}>
           <img src={icon} alt="" width={22} height={22} /> brolga
         </Link>

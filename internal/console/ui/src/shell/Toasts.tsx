@@ -6,7 +6,7 @@ import css from "./Toasts.module.css";
 
 const words = { good: "Done", info: "Note", warning: "Warning", bad: "Failed", none: "" };
 
-/** Messages in the corner; screen readers hear them. */
+/** Shows notifications in a live region, so that screen readers announce them. */
 export function Toasts() {
   const toasts = useToasts();
   return (

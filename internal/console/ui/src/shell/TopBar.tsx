@@ -41,13 +41,13 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           <span className={css.wideOnly}>
             Go to… <kbd>Ctrl K</kbd>
           </span>
-          <span className="sr">Search everything</span>
+          <span className="sr">Search</span>
         </button>
         <button
           type="button"
           className="btn quiet"
           aria-pressed={paused}
-          title={paused ? "Let numbers move again" : "Hold numbers still"}
+          title={paused ? "Resume live updates" : "Pause live updates"}
           aria-label="Pause live updates"
           onClick={() => setPaused(!paused)}
         >
@@ -56,8 +56,8 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
         <button
           type="button"
           className="btn quiet"
-          title="Times in UTC or local"
-          aria-label={`Times are ${zone === "UTC" ? "UTC" : "local"}; switch`}
+          title="Switch between UTC and local time"
+          aria-label={`Switch time zone (currently ${zone === "UTC" ? "UTC" : "local"})`}
           onClick={() => change({ zone: zone === "UTC" ? "local" : "UTC" })}
         >
           {zone === "UTC" ? "UTC" : "Local"}
@@ -66,7 +66,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           type="button"
           className="btn quiet"
           title={`Theme: ${theme}`}
-          aria-label={`Theme: ${theme}; switch`}
+          aria-label={`Switch theme (currently ${theme})`}
           onClick={() => change({ theme: nextTheme[theme] })}
         >
           <Icon name={theme === "dark" ? "moon" : theme === "light" ? "sun" : "auto"} />
@@ -76,7 +76,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
   );
 }
 
-/** The cluster's state in a few words, or that the page has lost its server. */
+/** Shows the cluster's health, or that the console server is unreachable. */
 function Health() {
   const connection = useConnection();
   const { id } = useCluster();
@@ -85,10 +85,10 @@ function Health() {
   if (connection === "lost")
     return (
       <Status level="bad" pill>
-        The console's server does not answer; trying again
+        Console server not responding; retrying
       </Status>
     );
-  if (!verdict || path === to.cluster(id, "overview")) return null; // there it stands in full
+  if (!verdict || path === to.cluster(id, "overview")) return null; // the overview shows it in full
   return (
     <Link href={to.cluster(id, "overview")} className={`clip ${css.verdict}`} aria-live="polite">
       <Status level={verdict.status} pill>

@@ -5,16 +5,16 @@ import { Acls } from "./Acls.tsx";
 import { Users } from "./Users.tsx";
 import { WhoMay } from "./WhoMay.tsx";
 
-/** Who may do what, and why; the ACLs and users behind it. */
+/** The Access page: permission checks, ACLs and SCRAM users. */
 export default function AccessPage({ tab }: { tab: string }) {
   const { id } = useCluster();
   const address = (name: string) => to.cluster(id, name ? `access/${name}` : "access");
   return (
     <Page title="Access">
       <Tabs
-        label="Views of access"
+        label="Access tabs"
         tabs={[
-          { name: "Who may", to: address("") },
+          { name: "Check access", to: address("") },
           { name: "ACLs", to: address("acls") },
           { name: "Users", to: address("users") },
         ]}

@@ -14,7 +14,7 @@ import { Show } from "../../parts/Page.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { principal, resourceNames, resources, target } from "./words.ts";
 
-/** All ACLs, to be searched, added and removed. */
+/** Lists, searches, adds and removes ACLs. */
 export function Acls() {
   const { id, denied, limits } = useCluster();
   const [query, set] = useQuery();
@@ -28,8 +28,8 @@ export function Acls() {
         <input
           type="search"
           className="input"
-          placeholder="Search by name or user ( / )"
-          aria-label="Search ACLs by name or user"
+          placeholder="Search by name or principal ( / )"
+          aria-label="Search ACLs by name or principal"
           defaultValue={filter.q}
           onChange={(e) => set({ q: e.target.value }, true)}
         />
@@ -42,7 +42,7 @@ export function Acls() {
           ))}
         </select>
         <button type="button" className="btn primary" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setAdding(true)}>
-          Add an ACL
+          Add ACL
         </button>
       </div>
       <Show of={page}>
@@ -57,13 +57,13 @@ export function Acls() {
               minWidth={900}
               empty={
                 p.total > 0
-                  ? "No ACL matches."
-                  : "There are no ACLs yet: only super users may do anything, unless allow.everyone.if.no.acl.found is true."
+                  ? "No matching ACLs."
+                  : "No ACLs are defined. Only super users have access, unless allow.everyone.if.no.acl.found is true."
               }
             />
             {p.matched > p.acls.length && (
               <p className="muted">
-                The first {count(p.acls.length)} of {count(p.matched)}. Search to see others.
+                Showing {count(p.acls.length)} of {count(p.matched)} ACLs. Refine the search to see others.
               </p>
             )}
             <Command text={p.command} />
@@ -73,14 +73,14 @@ export function Acls() {
       {adding && <AddAcl onClose={() => setAdding(false)} onDone={page.reload} />}
       {removed && (
         <ChangeDialog
-          title="Remove an ACL"
+          title="Remove ACL"
           action="Remove"
           danger
           onClose={() => setRemoved(undefined)}
           onDone={page.reload}
           change={{ method: "POST", path: api(id, "/acls/remove"), body: removed }}
         >
-          {(trial) => <p>{trial.result?.message} This rule would hold no more, at once.</p>}
+          {(trial) => <p>{trial.result?.message} This ACL will be removed immediately.</p>}
         </ChangeDialog>
       )}
     </>
@@ -90,13 +90,13 @@ export function Acls() {
 const columns = (denied: string | undefined, remove: (a: ACL) => void): Column<ACL>[] => [
   { id: "resource", title: "Resource", width: "130px", cell: (a) => resources[a.resource].name },
   { id: "name", title: "Name", width: "minmax(160px, 2fr)", cell: (a) => <span title={a.name}>{target(a)}</span> },
-  { id: "principal", title: "Who", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
-  { id: "host", title: "From", width: "130px", cell: (a) => (a.host === "*" ? <span className="muted">anywhere</span> : a.host) },
+  { id: "principal", title: "Principal", width: "minmax(140px, 1fr)", cell: (a) => <span title={a.principal}>{a.principal}</span> },
+  { id: "host", title: "Host", width: "130px", cell: (a) => (a.host === "*" ? <span className="muted">any</span> : a.host) },
   {
     id: "permission",
-    title: "Rule",
+    title: "Permission",
     width: "90px",
-    cell: (a) => (a.permission === "ALLOW" ? <Status level="good">allow</Status> : <Status level="bad">deny</Status>),
+    cell: (a) => (a.permission === "ALLOW" ? <Status level="good">Allow</Status> : <Status level="bad">Deny</Status>),
   },
   { id: "operation", title: "Operation", width: "150px", cell: (a) => a.operation },
   {
@@ -132,7 +132,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
   const ready = acl.principal && (acl.name || acl.resource === "CLUSTER");
   return (
     <ChangeDialog
-      title="Add an ACL"
+      title="Add ACL"
       action="Add"
       onClose={onClose}
       onDone={onDone}
@@ -141,7 +141,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
     >
       {(trial) => (
         <>
-          <Field label="User" hint="* is everybody" error={fault(trial, "principal")}>
+          <Field label="Principal" hint="A user name, or * for all users" error={fault(trial, "principal")}>
             <input
               className="input"
               data-first
@@ -151,14 +151,14 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
             />
           </Field>
           <div className="fields">
-            <Field label="Rule">
+            <Field label="Permission">
               <select
                 className="input"
                 value={acl.permission}
                 onChange={(e) => change({ permission: e.target.value as ACL["permission"] })}
               >
-                <option value="ALLOW">may</option>
-                <option value="DENY">may not</option>
+                <option value="ALLOW">Allow</option>
+                <option value="DENY">Deny</option>
               </select>
             </Field>
             <Field label="Operation">
@@ -190,20 +190,20 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
           </div>
           {acl.resource !== "CLUSTER" && (
             <div className="fields">
-              <Field label="Name" hint="* is every name" error={fault(trial, "name")}>
+              <Field label="Name" hint="Use * to match all names" error={fault(trial, "name")}>
                 <input className="input" autoComplete="off" value={acl.name} onChange={(e) => change({ name: e.target.value })} />
               </Field>
-              <Field label="Compared">
+              <Field label="Pattern type">
                 <select className="input" value={acl.pattern} onChange={(e) => change({ pattern: e.target.value as ACL["pattern"] })}>
-                  <option value="LITERAL">exactly</option>
-                  <option value="PREFIXED">as a beginning</option>
+                  <option value="LITERAL">Literal</option>
+                  <option value="PREFIXED">Prefixed</option>
                 </select>
               </Field>
             </div>
           )}
           <Field
-            label="Client's address"
-            hint="An address or a range such as 10.0.0.0/8; empty: from anywhere"
+            label="Host"
+            hint="An IP address or a CIDR range such as 10.0.0.0/8. Leave empty for any host"
             error={fault(trial, "host")}
           >
             <input className="input" autoComplete="off" value={acl.host} onChange={(e) => change({ host: e.target.value.trim() })} />

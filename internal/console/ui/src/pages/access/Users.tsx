@@ -11,10 +11,10 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 
-/** The users that the cluster keeps: those who log in by SCRAM. */
+/** Lists and manages SCRAM users. */
 export function Users() {
   const { id, denied } = useCluster();
-  const [changed, setChanged] = useState<string>(); // "" makes a new one
+  const [changed, setChanged] = useState<string>(); // "" creates a new user
   const [deleted, setDeleted] = useState<string>();
   const users = useLoad(`users/${id}`, (signal) => get<UserList>(api(id, "/users"), {}, signal));
   const mechanisms = users.data?.mechanisms;
@@ -24,9 +24,9 @@ export function Users() {
     <>
       <div className="row">
         <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => setChanged("")}>
-          Create a user
+          Create user
         </button>
-        <span className="muted">Users of PLAIN are in the brokers' configuration, not here.</span>
+        <span className="muted">SASL/PLAIN users are defined in the broker configuration and are not listed here.</span>
       </div>
       <Show of={users}>
         {(l) => (
@@ -38,7 +38,7 @@ export function Users() {
               row={(i) => l.users[i]}
               rowKey={(u) => u.name}
               minWidth={640}
-              empty="There are no users with a password for SCRAM yet."
+              empty="No SCRAM users."
             />
             <Command text={l.command} />
           </>
@@ -56,7 +56,7 @@ export function Users() {
           onDone={users.reload}
           change={{ method: "DELETE", path: api(id, `/users/${seg(deleted)}`) }}
         >
-          <p>Nobody can log in as {deleted} any more. Connections that are open stay until they end, and the ACLs of the user stay.</p>
+          <p>{deleted} will no longer be able to authenticate. Open connections and the user's ACLs are not affected.</p>
         </ChangeDialog>
       )}
     </>
@@ -67,24 +67,24 @@ const columns = (denied: string | undefined, change: (name: string) => void, rem
   { id: "name", title: "Name", width: "minmax(160px, 1fr)", cell: (u) => <span title={u.name}>{u.name}</span> },
   {
     id: "mechanisms",
-    title: "Logs in by",
+    title: "Mechanisms",
     width: "minmax(240px, 2fr)",
     cell: (u) => u.credentials.map((c) => `${c.mechanism} (${count(c.iterations)} iterations)`).join(", "),
   },
   {
     id: "actions",
     title: "",
-    width: "230px",
+    width: "250px",
     cell: (u) => (
       <span className="row">
         <button
           type="button"
           className="btn small"
           {...disabledBy(denied)}
-          aria-label={`New password for ${u.name}`}
+          aria-label={`Change password for ${u.name}`}
           onClick={() => change(u.name)}
         >
-          New password…
+          Change password…
         </button>
         <button
           type="button"
@@ -114,7 +114,7 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
   const [password, setPassword] = useState("");
   return (
     <ChangeDialog
-      title={user ? `New password for ${user}` : "Create a user"}
+      title={user ? `Change password for ${user}` : "Create user"}
       action={user ? "Change" : "Create"}
       onClose={onClose}
       onDone={onDone}

@@ -11,7 +11,7 @@ import { Show } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { principal, resourceNames, resources } from "./words.ts";
 
-/** Who may do something, or why one client may or may not; with a topic the question is about that. */
+/** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
 export function WhoMay({ topic }: { topic?: string }) {
   const [query, set] = useQuery();
   const resource = topic ? "TOPIC" : ((query.get("resource") ?? "TOPIC") as ACLResource);
@@ -23,7 +23,7 @@ export function WhoMay({ topic }: { topic?: string }) {
   const host = query.get("host") ?? "";
   return (
     <>
-      <div className="fields" role="group" aria-label="Question" style={{ maxWidth: 1024 }}>
+      <div className="fields" role="group" aria-label="Access check" style={{ maxWidth: 1024 }}>
         {!topic && (
           <Field label="Resource">
             <select className="input" value={resource} onChange={(e) => set({ resource: e.target.value, operation: null })}>
@@ -43,13 +43,13 @@ export function WhoMay({ topic }: { topic?: string }) {
             ))}
           </select>
         </Field>
-        <Typed label="User" hint="Empty: everybody" value={user} onChange={(v) => set({ user: v }, true)} />
-        <Typed label="Client's address" hint="Empty: from anywhere" value={host} onChange={(v) => set({ host: v }, true)} />
+        <Typed label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
+        <Typed label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
       {name || resource === "CLUSTER" ? (
         <Answer resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
       ) : (
-        <p className="muted">Type the name of the resource to see who may do this with it.</p>
+        <p className="muted">Enter a resource name to see which principals are authorized.</p>
       )}
     </>
   );
@@ -94,11 +94,12 @@ function Answer({
         <>
           {!a.complete && (
             <Note level="warning">
-              This cluster does not tell what super.users and allow.everyone.if.no.acl.found are: they may allow more than you see here.
+              This cluster does not expose super.users or allow.everyone.if.no.acl.found. These settings may grant more access than is shown
+              here.
             </Note>
           )}
           <DataTable
-            label="Verdicts"
+            label="Authorization results"
             columns={columns(a.complete)}
             total={a.verdicts.length}
             row={(i) => a.verdicts[i]}
@@ -117,14 +118,14 @@ function Answer({
 const columns = (complete: boolean): Column<AccessVerdict>[] => [
   {
     id: "principal",
-    title: "Who",
+    title: "Principal",
     width: "minmax(140px, 1fr)",
-    cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "Everybody else" : v.principal}</span>,
+    cell: (v) => <span title={v.principal}>{v.principal === "User:*" ? "All other users" : v.principal}</span>,
   },
-  { id: "host", title: "From", width: "140px", cell: (v) => (v.host === "*" ? <span className="muted">anywhere</span> : v.host) },
+  { id: "host", title: "Host", width: "140px", cell: (v) => (v.host === "*" ? <span className="muted">any</span> : v.host) },
   {
     id: "verdict",
-    title: "Verdict",
+    title: "Result",
     width: complete ? "100px" : "210px",
     cell: (v) =>
       v.allowed ? (
@@ -135,5 +136,5 @@ const columns = (complete: boolean): Column<AccessVerdict>[] => [
         <Status level="warning">denied unless super user</Status>
       ),
   },
-  { id: "why", title: "Why", width: "minmax(340px, 3fr)", cell: (v) => <span title={v.sentence}>{v.sentence}</span> },
+  { id: "why", title: "Reason", width: "minmax(340px, 3fr)", cell: (v) => <span title={v.sentence}>{v.sentence}</span> },
 ];

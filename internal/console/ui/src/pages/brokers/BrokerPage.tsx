@@ -15,7 +15,7 @@ import { Tabs } from "../../parts/Tabs.tsx";
 
 const MetricsTab = lazy(() => import("./MetricsTab.tsx"));
 
-/** One broker: what it is set to, what is on its disks, what it leads. */
+/** The page of a broker: configs, log directories, partitions and metrics. */
 export default function BrokerPage({ broker, tab }: { broker: number; tab: string }) {
   const { id } = useCluster();
   const live = useLive<Broker>({ kind: "broker", cluster: id, broker });
@@ -48,7 +48,7 @@ export default function BrokerPage({ broker, tab }: { broker: number; tab: strin
         </Note>
       )}
       <Tabs
-        label="Views of the broker"
+        label="Broker tabs"
         tabs={[
           { name: "Configs", to: to.broker(id, broker) },
           { name: "Log directories", to: to.broker(id, broker, "logdirs") },
@@ -76,7 +76,12 @@ function Configs({ broker }: { broker: number }) {
 }
 
 function LogDirs({ broker: b }: { broker: Broker }) {
-  if (b.logDirList.length === 0) return <Empty title="Not known">The broker does not say what is on its disks.</Empty>;
+  if (b.logDirList.length === 0)
+    return (
+      <Empty title="No log directory data">
+        Failed to describe the log directories. The broker must be online, and you need DESCRIBE on the cluster.
+      </Empty>
+    );
   return (
     <>
       {b.logDirList.map((d) => (
@@ -91,12 +96,12 @@ function LogDirs({ broker: b }: { broker: Broker }) {
         >
           {d.problem && <Note level="bad">{d.problem}</Note>}
           <PlainTable
-            label={`Largest in ${d.path}`}
+            label={`Largest replicas in ${d.path}`}
             head={
               <tr>
                 <th>Partition</th>
                 <th className="num">Size</th>
-                <th className="num">Behind</th>
+                <th className="num">Offset lag</th>
               </tr>
             }
           >
@@ -104,7 +109,7 @@ function LogDirs({ broker: b }: { broker: Broker }) {
               <tr key={`${l.topic}/${l.partition}/${String(l.future)}`}>
                 <td>
                   {l.topic}-{l.partition}
-                  {l.future && <span className="muted"> being moved here</span>}
+                  {l.future && <span className="muted">future replica</span>}
                 </td>
                 <td className="num">{bytes(l.bytes)}</td>
                 <td className="num">{count(l.lag)}</td>
@@ -157,7 +162,7 @@ function Partitions({ broker }: { broker: number }) {
                   <th>Role</th>
                   <th>Leader</th>
                   <th>Replicas</th>
-                  <th>In sync</th>
+                  <th>ISR</th>
                 </tr>
               }
             >
@@ -185,7 +190,7 @@ function Partitions({ broker }: { broker: number }) {
                 disabled={asked.offset === 0}
                 onClick={() => set({ skip: String(Math.max(0, asked.offset - pageSize)) })}
               >
-                Back
+                Previous
               </button>
               <button
                 type="button"
@@ -193,7 +198,7 @@ function Partitions({ broker }: { broker: number }) {
                 disabled={asked.offset + pageSize >= page.matched}
                 onClick={() => set({ skip: String(asked.offset + pageSize) })}
               >
-                Further
+                Next
               </button>
             </div>
           </>

@@ -15,7 +15,7 @@ import { Term } from "../../parts/Term.tsx";
 import { Moves } from "./Moves.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
 
-/** The brokers, the controllers, and replicas on the move. */
+/** The Brokers page: brokers, the metadata quorum and reassignments. */
 export default function BrokersPage() {
   const { id, denied } = useCluster();
   const [moving, setMoving] = useState(false);
@@ -25,7 +25,7 @@ export default function BrokersPage() {
       title="Brokers"
       actions={
         <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setMoving(true)}>
-          Move replicas…
+          Reassign partitions…
         </button>
       }
     >
@@ -41,12 +41,12 @@ export default function BrokersPage() {
                   <th>Address</th>
                   <th>Rack</th>
                   <th className="num">Leaders</th>
-                  <th className="num">Share</th>
+                  <th className="num">Leader share</th>
                   <th className="num">Replicas</th>
                   <th className="num">Out of sync</th>
-                  <th className="num">On disk</th>
-                  <th className="num">Free</th>
-                  <th className="num">Written</th>
+                  <th className="num">Disk usage</th>
+                  <th className="num">Free space</th>
+                  <th className="num">Records in</th>
                 </tr>
               }
             >
@@ -86,7 +86,7 @@ function Row({ broker: b }: { broker: BrokerRow }) {
       </td>
       <td>{b.rack || "–"}</td>
       <td className="num">{count(b.leaders)}</td>
-      <td className="num" title="Its leaders as a part of an even share">
+      <td className="num" title="Leader count relative to an even distribution">
         {Math.round(b.leaderShare * 100)} %
       </td>
       <td className="num">{count(b.replicas)}</td>
@@ -107,7 +107,7 @@ function QuorumSection() {
       title="Metadata quorum"
       beside={
         <span className="muted">
-          which <Term name="controller">controller</Term> is active, and who follows
+          active <Term name="controller">controller</Term>, voters and observers
         </span>
       }
     >
@@ -120,7 +120,7 @@ function QuorumSection() {
                 <tr>
                   <th>Node</th>
                   <th>Role</th>
-                  <th className="num">Log end</th>
+                  <th className="num">Log end offset</th>
                   <th className="num">Lag</th>
                   <th>Last fetch</th>
                 </tr>

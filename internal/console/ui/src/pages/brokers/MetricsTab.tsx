@@ -9,7 +9,7 @@ import { Section, Show } from "../../parts/Page.tsx";
 import { Facts, PlainTable } from "../../parts/Plain.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 
-/** What a broker measures: its requests, and every value with its rate. */
+/** Shows a broker's request latencies, and all its metrics with their rates. */
 export default function MetricsTab({ broker: b }: { broker: Broker }) {
   const { id } = useCluster();
   const path = api(id, `/brokers/${b.id}/metrics`);
@@ -23,17 +23,17 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
         ) : (
           <>
             <Note level="info">
-              This broker has no metrics for the console: it is not brolga, or its metrics.listener cannot be reached from here. What every
-              Kafka tells:
+              No metrics data. Metrics require a brolga broker whose metrics.listener is reachable from the console, and DESCRIBE_CONFIGS on
+              the cluster. The values below come from the Kafka protocol.
             </Note>
             <Facts
               facts={[
-                ["Written", rate(b.in, " records")],
+                ["Records in", rate(b.in, " records")],
                 ["Leaders", count(b.leaders)],
                 ["Replicas", count(b.replicas)],
                 ["Out of sync", count(b.outOfSync)],
-                ["On disk", bytes(b.bytes)],
-                ["Free", bytes(b.freeBytes)],
+                ["Disk usage", bytes(b.bytes)],
+                ["Free space", bytes(b.freeBytes)],
               ]}
             />
           </>
@@ -43,7 +43,7 @@ export default function MetricsTab({ broker: b }: { broker: Broker }) {
   );
 }
 
-/** By how much each counter grew per second between the last two answers. */
+/** Returns the per-second rate of each counter between the last two samples. */
 function useRates(now: BrokerMetrics | undefined): (name: string) => number | undefined {
   const seen = useRef<{ asOf: number; values: Map<string, number>; rates: Map<string, number> }>({
     asOf: 0,
@@ -100,16 +100,16 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
     <>
       <Facts
         facts={[
-          ["In", flow("kafka_server_brokertopicmetrics_bytesin_total")],
-          ["Out", flow("kafka_server_brokertopicmetrics_bytesout_total")],
-          ["Copied here", flow("kafka_server_brokertopicmetrics_replicationbytesin_total")],
-          ["Copied away", flow("kafka_server_brokertopicmetrics_replicationbytesout_total")],
+          ["Bytes in", flow("kafka_server_brokertopicmetrics_bytesin_total")],
+          ["Bytes out", flow("kafka_server_brokertopicmetrics_bytesout_total")],
+          ["Replication in", flow("kafka_server_brokertopicmetrics_replicationbytesin_total")],
+          ["Replication out", flow("kafka_server_brokertopicmetrics_replicationbytesout_total")],
           ["CPU", cpu === undefined ? "–" : `${(cpu * 100).toFixed(1)} %`],
           ["Memory", bytes(value("process_resident_memory_bytes"))],
           ["Open files", count(value("process_open_fds"))],
         ]}
       />
-      <Section title="Requests" beside={<span className="muted">since it started; times of the last minutes</span>}>
+      <Section title="Requests" beside={<span className="muted">counts since startup; latencies over the last few minutes</span>}>
         <PlainTable
           label="Requests"
           head={
@@ -117,9 +117,9 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
               <th>API</th>
               <th className="num">Requests</th>
               <th className="num">Errors</th>
-              <th className="num">Half within</th>
-              <th className="num">99 % within</th>
-              <th className="num">Time of all</th>
+              <th className="num">p50</th>
+              <th className="num">p99</th>
+              <th className="num">Total time</th>
             </tr>
           }
         >
@@ -163,7 +163,7 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
           rowKey={(v) => v.name}
           minWidth={640}
           height="480px"
-          empty="No metric matches."
+          empty="No matching metrics."
         />
       </Section>
     </>

@@ -10,22 +10,22 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import css from "./Moves.module.css";
 import { ThrottleNote } from "./Throttle.tsx";
 
-/** Replicas on the move, with how far each has come. */
+/** Lists the partition reassignments in progress. */
 export function Moves() {
   const { id, denied } = useCluster();
   const live = useLive<Reassignments>({ kind: "reassignments", cluster: id });
   const [stopping, setStopping] = useState<Move>();
   const moves = live.data?.moves ?? [];
   return (
-    <Section title="Moves under way">
+    <Section title="Reassignments in progress">
       <ThrottleNote moving={moves.length > 0} />
       {live.error ? (
         <p className="muted">{live.error.message}</p>
       ) : moves.length === 0 ? (
-        <p className="muted">No replicas are being moved.</p>
+        <p className="muted">No reassignments are in progress.</p>
       ) : (
         <PlainTable
-          label="Moves under way"
+          label="Reassignments in progress"
           head={
             <tr>
               <th>Partition</th>
@@ -55,7 +55,7 @@ export function Moves() {
                 <div
                   className={css.bar}
                   role="progressbar"
-                  aria-label={`Move of ${m.topic}-${m.partition}`}
+                  aria-label={`Reassignment of ${m.topic}-${m.partition}`}
                   aria-valuemin={0}
                   aria-valuemax={100}
                   aria-valuenow={Math.round(m.done * 100)}
@@ -65,7 +65,7 @@ export function Moves() {
               </td>
               <td className="num">
                 <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setStopping(m)}>
-                  Stop
+                  Cancel…
                 </button>
               </td>
             </tr>
@@ -74,8 +74,8 @@ export function Moves() {
       )}
       {stopping && (
         <ChangeDialog<Reassigned>
-          title={`Stop moving ${stopping.topic}-${stopping.partition}`}
-          action="Stop the move"
+          title={`Cancel reassignment of ${stopping.topic}-${stopping.partition}`}
+          action="Cancel reassignment"
           onClose={() => setStopping(undefined)}
           change={{
             method: "POST",
@@ -83,7 +83,7 @@ export function Moves() {
             body: { partitions: [{ topic: stopping.topic, partition: stopping.partition, replicas: [] }] },
           }}
         >
-          <p>The partition goes back to the replicas that it had before.</p>
+          <p>The partition will revert to its original replicas.</p>
         </ChangeDialog>
       )}
     </Section>

@@ -11,7 +11,7 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { LimitField, limitOf } from "./Throttle.tsx";
 
-/** Spreads topics over brokers: first on paper, then for real. */
+/** Previews and executes a plan that distributes topics evenly across brokers. */
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
   const brokers = useLive<BrokerList>({ kind: "brokers", cluster: id }).data?.brokers ?? [];
@@ -50,16 +50,16 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   };
   return (
     <ChangeDialog<Reassigned>
-      title="Move replicas"
-      action="Move"
+      title="Reassign partitions"
+      action="Reassign"
       wide
       onClose={onClose}
       change={body && body.partitions.length > 0 ? { method: "POST", path: api(id, "/reassignments"), body } : undefined}
     >
-      <Field label="Topics" hint="Names with commas or spaces between">
+      <Field label="Topics" hint="Topic names, separated by commas or spaces">
         <input className="input" data-first value={text} onChange={(e) => setText(e.target.value)} />
       </Field>
-      <div className="row" role="group" aria-label="Brokers to use">
+      <div className="row" role="group" aria-label="Target brokers">
         {brokers.map((b) => (
           <Check
             key={b.id}
@@ -76,7 +76,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
         ))}
       </div>
       <div className="row">
-        <Field label="Replication factor" hint="Empty: as it is">
+        <Field label="Replication factor" hint="Leave empty to keep the current value">
           <input className="input" inputMode="numeric" value={factor} onChange={(e) => setFactor(e.target.value)} />
         </Field>
         <LimitField value={limit} onChange={setLimit} />
@@ -88,11 +88,11 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
       )}
       {plan &&
         (plan.partitions.length === 0 ? (
-          <Note level="good">Nothing has to move.</Note>
+          <Note level="good">No reassignment is needed.</Note>
         ) : (
           <>
             <p className="row">
-              {plural(plan.partitions.length, "partition")} would change, {bytes(plan.movedBytes)} be copied.{" "}
+              {plural(plan.partitions.length, "partition")} will be reassigned and {bytes(plan.movedBytes)} will be copied.{" "}
               <CopyButton text={plan.json} label="Copy the plan for kafka-reassign-partitions" />
             </p>
             <PlainTable

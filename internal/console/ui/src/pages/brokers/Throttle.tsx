@@ -11,7 +11,7 @@ import { Note } from "../../parts/Status.tsx";
 
 const mebibyte = 1 << 20;
 
-/** Bytes per second of what was typed; undefined: no limit. */
+/** Converts input in MiB/s to bytes per second. Returns undefined for no throttle. */
 export function limitOf(mebibytes: string): string | undefined {
   const n = Number(mebibytes);
   return n > 0 ? String(Math.max(1, Math.round(n * mebibyte))) : undefined;
@@ -19,13 +19,13 @@ export function limitOf(mebibytes: string): string | undefined {
 
 export function LimitField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
   return (
-    <Field label="At most, in MiB/s" hint="For each broker; empty: no limit">
+    <Field label="Throttle (MiB/s)" hint="Per broker. Leave empty for no throttle">
       <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
     </Field>
   );
 }
 
-/** The limit for moves, which stays when they are done until somebody removes it. */
+/** Shows the reassignment throttle, which remains set after a reassignment completes until it is removed. */
 export function ThrottleNote({ moving }: { moving: boolean }) {
   const { id, denied } = useCluster();
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
@@ -39,19 +39,19 @@ export function ThrottleNote({ moving }: { moving: boolean }) {
       <Note level={moving ? "info" : "warning"}>
         <span className="row">
           {moving
-            ? `Each broker copies at most ${bytes(t.bytesPerSecond)} a second for moves.`
-            : `The moves are done, but their limit of ${bytes(t.bytesPerSecond)} a second is still set: it slows replicas that catch up.`}
+            ? `Reassignment traffic is throttled to ${bytes(t.bytesPerSecond)}/s per broker.`
+            : `No reassignment is in progress, but a throttle of ${bytes(t.bytesPerSecond)}/s is still set. It slows down replicas that are catching up.`}
           <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("change")}>
-            Change the limit…
+            Change throttle…
           </button>
           <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("remove")}>
-            Remove the limit…
+            Remove throttle…
           </button>
         </span>
       </Note>
       {open && (
         <ChangeDialog
-          title={open === "remove" ? "Remove the limit for moves" : "Change the limit for moves"}
+          title={open === "remove" ? "Remove reassignment throttle" : "Change reassignment throttle"}
           action={open === "remove" ? "Remove" : "Change"}
           change={change ? { method: "POST", path: api(id, "/throttle"), body: { bytesPerSecond: change } } : undefined}
           onClose={() => setOpen(undefined)}
@@ -60,7 +60,7 @@ export function ThrottleNote({ moving }: { moving: boolean }) {
           {open === "change" ? (
             <LimitField value={limit} onChange={setLimit} />
           ) : (
-            <p>{moving ? "The moves under way go on at full speed." : "Nothing is being moved."}</p>
+            <p>{moving ? "Reassignments in progress will continue at full speed." : "No reassignments are in progress."}</p>
           )}
         </ChangeDialog>
       )}

@@ -30,7 +30,7 @@ const levels: Record<string, Level> = {
 };
 const State = ({ state }: { state: string }) => <Status level={levels[state] ?? "none"}>{state.toLowerCase()}</Status>;
 
-/** The Kafka Connect clusters beside a cluster: connectors, their tasks, and why one failed. */
+/** The Connect page: connectors, their tasks and failure traces. */
 export default function ConnectPage() {
   const { id } = useCluster();
   const [query, set] = useQuery();
@@ -45,9 +45,8 @@ export default function ConnectPage() {
       <Show of={loaded}>
         {(all) =>
           all.clusters.length === 0 ? (
-            <Empty title="No Kafka Connect is configured">
-              Name one with <code>console.connect.urls=http://connect:8083</code>, or <code>--connect</code> for <code>brolga console</code>
-              .
+            <Empty title="No Kafka Connect cluster is configured">
+              Set <code>console.connect.urls=http://connect:8083</code>, or pass <code>--connect</code> to <code>brolga console</code>.
             </Empty>
           ) : (
             all.clusters.map((c) => (
@@ -73,11 +72,11 @@ export default function ConnectPage() {
 }
 
 const says: Record<ConnectorChange["action"], string> = {
-  restart: "It begins again where its offsets are. Records may be written twice.",
-  restartFailed: "Only what has failed begins again; tasks that run go on.",
-  pause: "Its tasks stay, and do nothing until it is resumed.",
-  resume: "Its tasks go on where they were.",
-  stop: "Its tasks end and free their memory. Its config and offsets stay.",
+  restart: "It will restart from its committed offsets. Some records may be written twice.",
+  restartFailed: "Only the failed connector and tasks will be restarted. Running tasks are not affected.",
+  pause: "Its tasks will stay assigned but process no records until it is resumed.",
+  resume: "Its tasks will resume from their current offsets.",
+  stop: "Its tasks will be shut down. Its config and offsets will be kept.",
 };
 
 function Connectors({
@@ -108,7 +107,7 @@ function Connectors({
       {c.problem ? (
         <Note level="bad">{c.problem}</Note>
       ) : c.connectors.length === 0 ? (
-        <p className="muted">It has no connectors.</p>
+        <p className="muted">No connectors.</p>
       ) : (
         <PlainTable
           label={`Connectors of ${c.name}`}
@@ -150,7 +149,7 @@ function Connectors({
                 <Menu
                   label="Actions"
                   items={[
-                    ...(k.failed > 0 ? [ask(k.name, "Restart what failed in", { action: "restartFailed" })] : []),
+                    ...(k.failed > 0 ? [ask(k.name, "Restart failed tasks of", { action: "restartFailed" })] : []),
                     ask(k.name, "Restart", { action: "restart" }),
                     k.state === "RUNNING" || k.state === "FAILED"
                       ? ask(k.name, "Pause", { action: "pause" })
@@ -185,7 +184,7 @@ function Details({
   return (
     <Dialog title={k.name} onClose={onClose} wide>
       {k.trace && (
-        <pre className={css.trace} tabIndex={0} aria-label={`Why ${k.name} failed`}>
+        <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of ${k.name}`}>
           {k.trace}
         </pre>
       )}
@@ -233,8 +232,8 @@ function Details({
         .filter((t) => t.trace)
         .map((t) => (
           <section key={t.id} className="stack tight">
-            <h3>Why task {t.id} failed</h3>
-            <pre className={css.trace} tabIndex={0} aria-label={`Why task ${t.id} failed`}>
+            <h3>Stack trace of task {t.id}</h3>
+            <pre className={css.trace} tabIndex={0} aria-label={`Stack trace of task ${t.id}`}>
               {t.trace}
             </pre>
           </section>

@@ -5,7 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 
-/** Removes a group's committed offsets in one topic. */
+/** Deletes a group's committed offsets for one topic. */
 export function DeleteOffsetsDialog({ group: g, onClose }: { group: Group; onClose: () => void }) {
   const { id } = useCluster();
   const topics = [...new Set(g.offsets.map((o) => o.topic))];
@@ -25,7 +25,7 @@ export function DeleteOffsetsDialog({ group: g, onClose }: { group: Group; onClo
           ))}
         </select>
       </Field>
-      <p>The group forgets where it was in this topic. It must not be subscribed to it.</p>
+      <p>The group's committed offsets for this topic will be deleted. The group must not be subscribed to the topic.</p>
     </ChangeDialog>
   );
 }

@@ -5,7 +5,7 @@ import { count, duration, rate } from "../../lib/format.ts";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Status } from "../../parts/Status.tsx";
 
-/** A group's committed offsets, one row per partition. */
+/** Lists a group's committed offsets by partition. */
 export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
   const { id } = useCluster();
   const columns: Column<GroupOffset>[] = [
@@ -21,13 +21,13 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
     },
     { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
     { id: "committed", title: "Committed", width: "104px", num: true, cell: (o) => count(o.committed) },
-    { id: "end", title: "End", width: "104px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
+    { id: "end", title: "End offset", width: "104px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
     { id: "lag", title: "Lag", width: "96px", num: true, cell: (o) => count(o.lag) },
-    { id: "behind", title: "Behind", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
+    { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
     { id: "rates", title: "In / out", width: "112px", num: true, cell: (o) => `${rate(o.in)} / ${rate(o.out)}` },
     {
       id: "client",
-      title: "Read by",
+      title: "Consumer",
       width: "minmax(120px, 1.5fr)",
       cell: (o) =>
         o.problem ? (
@@ -37,7 +37,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
         ) : o.clientId ? (
           `${o.clientId} ${o.host ?? ""}`
         ) : (
-          <span className="muted">nobody</span>
+          <span className="muted">unassigned</span>
         ),
     },
     {
@@ -48,9 +48,9 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
         o.committed !== null && (
           <Link
             href={`${to.topic(id, o.topic)}?from=offset&offset=${o.committed}&partitions=${o.partition}`}
-            title="What the group reads next"
+            title="View the next records that the group will consume"
           >
-            peek
+            view
           </Link>
         ),
     },
@@ -64,7 +64,7 @@ export function GroupOffsets({ offsets }: { offsets: GroupOffset[] }) {
       rowKey={(o) => `${o.topic}/${o.partition}`}
       minWidth={940}
       height="480px"
-      empty="It has committed nothing."
+      empty="No committed offsets."
     />
   );
 }

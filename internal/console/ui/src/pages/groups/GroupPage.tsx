@@ -23,7 +23,7 @@ import { ResetDialog } from "./ResetDialog.tsx";
 import { ShareQueue } from "./ShareQueue.tsx";
 import { UndoReset } from "./UndoReset.tsx";
 
-/** One group: how far behind, why, who reads what. */
+/** The page of a group: lag, diagnosis, members and offsets. */
 export default function GroupPage({ group }: { group: string }) {
   const { id, denied } = useCluster();
   const [, navigate] = useLocation();
@@ -52,7 +52,7 @@ export default function GroupPage({ group }: { group: string }) {
           <Menu
             label="More"
             items={[
-              { name: "Delete offsets of a topic…", run: () => setOpen("offsets"), denied: denied("group", "DELETE"), danger: true },
+              { name: "Delete offsets…", run: () => setOpen("offsets"), denied: denied("group", "DELETE"), danger: true },
               { name: "Delete group…", run: () => setOpen("delete"), denied: denied("group", "DELETE"), danger: true },
             ]}
           />
@@ -64,14 +64,14 @@ export default function GroupPage({ group }: { group: string }) {
         {(g) => (
           <>
             <Summary group={g} />
-            <Section title="Why is it behind?">
+            <Section title="Lag diagnosis">
               {g.why.map((f) => (
                 <Note key={f.code + f.sentence} level={f.status}>
                   {f.sentence} {f.fix}
                   {f.producer && (
                     <>
                       {" "}
-                      <Link href={to.transaction(id, f.producer)}>Look at the transaction</Link>
+                      <Link href={to.transaction(id, f.producer)}>View transaction</Link>
                     </>
                   )}
                   {f.command && <Command text={f.command} />}
@@ -88,7 +88,7 @@ export default function GroupPage({ group }: { group: string }) {
             </Section>
             <Section
               title="Members"
-              beside={<span className="muted">{g.memberList.length === 0 ? "nobody is connected" : count(g.memberList.length)}</span>}
+              beside={<span className="muted">{g.memberList.length === 0 ? "no active members" : count(g.memberList.length)}</span>}
             >
               <Members group={g} />
             </Section>
@@ -115,7 +115,8 @@ export default function GroupPage({ group }: { group: string }) {
           onDone={() => setTimeout(() => navigate(to.cluster(id, "groups")))}
         >
           <p>
-            Its committed offsets are gone for good. Whoever comes back under this id begins where <code>auto.offset.reset</code> says.
+            The group and its committed offsets will be permanently deleted. Consumers that use this group ID again will start at the
+            position set by <code>auto.offset.reset</code>.
           </p>
         </ChangeDialog>
       )}
@@ -123,11 +124,11 @@ export default function GroupPage({ group }: { group: string }) {
   );
 }
 
-/** What each type of group is, in words. */
+/** Labels for group types. */
 const kinds: Record<string, string> = {
-  classic: "classic consumers",
-  consumer: "consumers (KIP-848)",
-  share: "a queue (share group)",
+  classic: "classic protocol",
+  consumer: "consumer protocol (KIP-848)",
+  share: "share group",
   streams: "Kafka Streams",
 };
 
@@ -136,17 +137,17 @@ function Summary({ group: g }: { group: Group }) {
     <Facts
       facts={[
         [<Term name="lag">Lag</Term>, g.lag === "-1" ? "no committed offsets" : count(g.lag), "lag"],
-        [<Term name="timeBehind">Time behind</Term>, duration(g.timeBehind), "behind"],
+        [<Term name="timeBehind">Time lag</Term>, duration(g.timeBehind), "behind"],
         ["Trend", <Trend trend={g.trend} />],
-        ...(g.drainMs === undefined ? [] : [["Caught up in", duration(g.drainMs)] as [string, string]]),
-        ["Written", rate(g.in)],
-        [g.type === "share" ? "Done" : "Committed", rate(g.out)],
+        ...(g.drainMs === undefined ? [] : [["Estimated catch-up time", duration(g.drainMs)] as [string, string]]),
+        ["Produce rate", rate(g.in)],
+        [g.type === "share" ? "Acknowledgement rate" : "Commit rate", rate(g.out)],
       ]}
     />
   );
 }
 
-/** What does not change from day to day, in a line. */
+/** Returns a one-line summary of a group's type, assignor, epoch and coordinator. */
 function about(g: Group): string {
   return [
     kinds[g.type] ?? g.type,

@@ -14,12 +14,12 @@ interface Props {
   sort?: Sort;
   onSort?: (sort: Sort) => void;
   empty?: React.ReactNode;
-  /** Where several can be chosen: which are, and what a click on one does. */
+  /** The selected groups. If set, rows have checkboxes. */
   chosen?: ReadonlySet<string>;
   onChoose?: (name: string) => void;
 }
 
-/** Groups as rows. */
+/** A table of groups. */
 export function GroupTable({ chosen, onChoose, ...table }: Props) {
   const { id } = useCluster();
   const all = columns(id);
@@ -55,7 +55,7 @@ const levels: Record<string, Level> = {
 };
 const words: Record<string, string> = { PreparingRebalance: "rebalancing", CompletingRebalance: "rebalancing", Empty: "no members" };
 
-/** A group's state as Kafka calls it, and in plain words where that helps. */
+/** Shows a group's state, with a descriptive label for some of Kafka's state names. */
 export function GroupState({ state }: { state: string }) {
   return (
     <Status level={levels[state.toLowerCase()] ?? "none"}>
@@ -83,7 +83,7 @@ function columns(cluster: string): Column<GroupRow>[] {
     { id: "members", title: "Members", width: "64px", num: true, sortable: true, cell: (g) => count(g.members) },
     { id: "topics", title: "Topics", width: "56px", num: true, sortable: true, cell: (g) => count(g.topics) },
     { id: "lag", title: "Lag", width: "80px", num: true, sortable: true, cell: (g) => (g.lag === "-1" ? "–" : count(g.lag)) },
-    { id: "timeBehind", title: "Behind", width: "88px", num: true, sortable: true, cell: (g) => duration(g.timeBehind) },
+    { id: "timeBehind", title: "Time lag", width: "88px", num: true, sortable: true, cell: (g) => duration(g.timeBehind) },
     {
       id: "history",
       title: "Last hour",

@@ -11,10 +11,10 @@ import { Page } from "../../parts/Page.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { GroupTable } from "./GroupTable.tsx";
 
-/** As many as the server deletes at once. */
+/** The maximum number of groups in one delete request. */
 const mostAtOnce = 5000;
 
-/** All groups, live. */
+/** The Consumer groups page, with live updates. */
 export default function GroupsPage() {
   const { id, readOnly, limits } = useCluster();
   const [query, set] = useQuery();
@@ -84,7 +84,7 @@ export default function GroupsPage() {
               Delete…
             </button>
             <button type="button" className="btn small quiet" onClick={() => setChosen(new Set())}>
-              Clear
+              Clear selection
             </button>
           </span>
         )}
@@ -103,7 +103,11 @@ export default function GroupsPage() {
         sort={{ by: filter.sort, descending: filter.desc }}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
         empty={
-          !live.data ? "Loading…" : filter.q || filter.state ? "No group matches." : "No groups yet: a consumer with a group id makes one."
+          !live.data
+            ? "Loading…"
+            : filter.q || filter.state
+              ? "No matching groups."
+              : "No consumer groups. A group is created when a consumer connects with a group ID."
         }
       />
       {deleting && (
@@ -111,7 +115,7 @@ export default function GroupsPage() {
           thing="group"
           names={deleting}
           change={{ method: "POST", path: api(id, "/groups/delete"), body: { groups: deleting } }}
-          lost="Their committed offsets are gone for good. Whoever comes back under such an id begins where auto.offset.reset says."
+          lost="These groups and their committed offsets will be permanently deleted. Consumers that use these group IDs again will start at the position set by auto.offset.reset."
           onClose={() => setDeleting(undefined)}
           onDone={() => setChosen(new Set())}
         />

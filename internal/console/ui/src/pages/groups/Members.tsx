@@ -4,14 +4,13 @@ import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
 const nobody: Record<string, string> = {
-  share: "Records wait in the queue until a consumer comes back under this group id.",
-  streams: "Who is in a group of Kafka Streams, kafka-streams-groups tells.",
+  share: "Records will accumulate until a consumer joins this group.",
+  streams: "Use kafka-streams-groups to list members.",
 };
 
-/** Who is in a group, what each holds, and in groups of the newer protocols what each waits for. */
+/** Lists a group's members with their current assignments and, for KIP-848 groups, their pending partitions. */
 export function Members({ group: g }: { group: Group }) {
-  if (g.memberList.length === 0)
-    return <p className="muted">{nobody[g.type] ?? "Lag grows until a consumer comes back under this group id."}</p>;
+  if (g.memberList.length === 0) return <p className="muted">{nobody[g.type] ?? "Lag will grow until a consumer joins this group."}</p>;
   const waits = g.memberList.some((m) => m.waitsFor.length > 0);
   const epochs = g.epoch !== undefined;
   return (
@@ -19,25 +18,25 @@ export function Members({ group: g }: { group: Group }) {
       {g.type === "consumer" && (
         <p className="muted">
           {waits
-            ? "Partitions are changing hands: each is handed over when its member has committed what it read."
-            : "Everybody has what is meant for him."}
+            ? "The group is reconciling. Each partition moves to its new member after the current member revokes it."
+            : "All members have their target assignment."}
         </p>
       )}
       {g.type === "share" && (
         <p className="muted">
-          Members share partitions: each record goes to one of them, and again to another if it is not accepted in time.
+          Members share partitions. Each record is delivered to one member, and is redelivered if it is not acknowledged in time.
         </p>
       )}
       <PlainTable
         label="Members"
         head={
           <tr>
-            <th>Client</th>
+            <th>Client ID</th>
             <th>Host</th>
-            <th>Member</th>
+            <th>Member ID</th>
             {epochs && <th>Epoch</th>}
-            <th>{g.type === "share" ? "Takes records of" : "Holds"}</th>
-            {waits && <th>Waits for</th>}
+            <th>Assignment</th>
+            {waits && <th>Pending partitions</th>}
             {g.type !== "share" && <th className="num">Lag</th>}
           </tr>
         }
@@ -72,7 +71,7 @@ export function Members({ group: g }: { group: Group }) {
                   </div>
                 ))
               ) : m.waitsFor.length > 0 ? (
-                "nothing yet"
+                "none yet"
               ) : (
                 <Status level="info">idle: more members than partitions</Status>
               )}
@@ -83,7 +82,7 @@ export function Members({ group: g }: { group: Group }) {
                   ? "–"
                   : held(m.waitsFor, g.memberList).map(([holder, n]) => (
                       <div key={holder}>
-                        {plural(n, "partition")} of {holder}
+                        {plural(n, "partition")} from {holder}
                       </div>
                     ))}
               </td>
@@ -96,12 +95,12 @@ export function Members({ group: g }: { group: Group }) {
   );
 }
 
-/** How many partitions a member waits for, by who still holds them. */
+/** Counts a member's pending partitions by their current owner. */
 function held(waits: Waiting[], members: Member[]): [string, number][] {
   const counts = new Map<string, number>();
   for (const w of waits) {
     const holder = members.find((m) => m.id === w.holder);
-    const name = holder ? `${holder.clientId} (${holder.host})` : "nobody";
+    const name = holder ? `${holder.clientId} (${holder.host})` : "no owner";
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts];

@@ -11,33 +11,33 @@ import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 
 const ways: [ResetTo, string][] = [
-  ["earliest", "to the beginning"],
-  ["latest", "to the end: skip everything"],
-  ["offset", "to an offset"],
-  ["shift", "by a number of records"],
-  ["time", "to a time"],
-  ["duration", "back by a time span"],
-  ["current", "to where it is now"],
-  ["group", "to where another group is"],
-  ["plan", "by a list, as from a file"],
+  ["earliest", "Earliest offset"],
+  ["latest", "Latest offset (skip all records)"],
+  ["offset", "Specific offset"],
+  ["shift", "Shift by a number of records"],
+  ["time", "Timestamp"],
+  ["duration", "Duration before now"],
+  ["current", "Current offset"],
+  ["group", "Offsets of another group"],
+  ["plan", "List of offsets (CSV)"],
 ];
 const hints: Partial<Record<ResetTo, string>> = {
-  offset: "The next offset to read, in every partition chosen",
-  shift: "Negative: back, read again; positive: on, skip",
-  duration: "How long ago, as 30s, 15m, 2h or 7d",
-  group: "Group id",
-  plan: "A line each: topic,partition,offset",
+  offset: "The next offset to consume in each selected partition",
+  shift: "Negative values rewind; positive values skip records",
+  duration: "For example 30s, 15m, 2h or 7d",
+  group: "Group ID",
+  plan: "One topic,partition,offset per line",
 };
 
 interface Props {
-  /** Without one its name is asked for. */
+  /** If omitted, the dialog prompts for a group ID. */
   group?: Group;
   topic?: string;
   onClose: () => void;
   onDone: (result: ResetResult) => void;
 }
 
-/** Moves a group's committed offsets, with before and after beside each other first. */
+/** Previews and resets a group's committed offsets. */
 export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: Props) {
   const { id } = useCluster();
   const [typed, setTyped] = useState("");
@@ -55,7 +55,7 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
   const body: Reset | undefined = group === "" ? undefined : reset && { ...reset, scope: topic ? [{ topic, partitions: list }] : [] };
   return (
     <ChangeDialog<ResetResult>
-      title={g ? `Reset offsets of ${g.name}` : "Set the offsets of a group"}
+      title={g ? `Reset offsets of ${g.name}` : "Set group offsets"}
       action={g ? "Reset" : "Set"}
       danger
       wide
@@ -68,19 +68,24 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
         <>
           <div className="fields">
             {!g && (
-              <Field label="Group" hint="One that does not exist is created">
+              <Field label="Group" hint="The group will be created if it does not exist">
                 <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value.trim())} />
               </Field>
             )}
-            <Field label="Topic" hint="Also one that the group has not read yet">
-              <TopicInput value={topic} onChange={setTopic} first={topics} placeholder={topics.length > 0 ? "all it has read" : "orders"} />
+            <Field label="Topic" hint="Can be a topic that the group has not consumed yet">
+              <TopicInput
+                value={topic}
+                onChange={setTopic}
+                first={topics}
+                placeholder={topics.length > 0 ? "All consumed topics" : "orders"}
+              />
             </Field>
             {topic && (
-              <Field label="Partitions" hint="Empty: all">
+              <Field label="Partitions" hint="Leave empty for all partitions">
                 <input className="input" placeholder="0, 1, 2" value={partitions} onChange={(e) => setPartitions(e.target.value)} />
               </Field>
             )}
-            <Field label="Move it">
+            <Field label="Reset to">
               <select
                 className="input"
                 value={to}
@@ -105,7 +110,7 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
   );
 }
 
-/** Fields of the request that are typed into the field Value. */
+/** The request fields whose errors are shown on the Value input. */
 const valueFields = ["offset", "shift", "durationMs", "fromGroup", "offsets"];
 
 function Value({ to, value, error, onChange }: { to: ResetTo; value: string; error?: string; onChange: (value: string) => void }) {
@@ -131,7 +136,7 @@ function Value({ to, value, error, onChange }: { to: ResetTo; value: string; err
 
 const unitMs: Record<string, number> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** The request for a way and what was typed; undefined while it makes no sense. */
+/** Builds the request for a reset strategy and its input. Returns undefined if the input is invalid. */
 function resetOf(to: ResetTo, value: string): Reset | undefined {
   const text = value.trim();
   switch (to) {
@@ -168,18 +173,18 @@ function Preview({ trial }: { trial: Trial<ResetResult> }) {
     <>
       {r.blocked && <Note level="warning">{r.blocked}</Note>}
       <p>
-        {plural(r.reread, "record")} will be read again, {count(r.skip)} skipped.
+        {plural(r.reread, "record")} will be consumed again and {count(r.skip)} will be skipped.
       </p>
       <PlainTable
-        label="Before and after"
+        label="Offset changes"
         head={
           <tr>
             <th>Topic</th>
             <th className="num">Partition</th>
-            <th className="num">Before</th>
-            <th className="num">After</th>
+            <th className="num">Current offset</th>
+            <th className="num">New offset</th>
             <th className="num">Change</th>
-            <th className="num">Lag afterwards</th>
+            <th className="num">New lag</th>
             <th>Note</th>
           </tr>
         }

@@ -9,7 +9,7 @@ import { Section } from "../../parts/Page.tsx";
 
 const everyMs = 3000;
 
-/** What a share group has of each partition: what waits, what members hold, what came back, what was given up. */
+/** Shows the delivery state of each partition of a share group: acquired, released and archived records. */
 export function ShareQueue({ group: g }: { group: Group }) {
   const { id } = useCluster();
   const loaded = useLoad(`queue/${id}/${g.name}`, (signal) => get<Queue>(api(id, `/groups/${seg(g.name)}/queue`), {}, signal), everyMs);
@@ -28,12 +28,12 @@ export function ShareQueue({ group: g }: { group: Group }) {
       ),
     },
     { id: "partition", title: "Partition", width: "68px", num: true, cell: (o) => o.partition },
-    { id: "start", title: "Start", width: "96px", num: true, cell: (o) => count(o.committed) },
-    { id: "end", title: "End", width: "96px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
-    { id: "held", title: "Locked", width: "88px", num: true, cell: (o) => count(of(o)?.held) },
-    { id: "again", title: "Came back", width: "88px", num: true, cell: (o) => count(of(o)?.again) },
-    { id: "givenUp", title: "Given up", width: "88px", num: true, cell: (o) => count(of(o)?.givenUp) },
-    { id: "behind", title: "Behind", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
+    { id: "start", title: "Start offset", width: "96px", num: true, cell: (o) => count(o.committed) },
+    { id: "end", title: "End offset", width: "96px", num: true, cell: (o) => (o.end === "-1" ? "–" : count(o.end)) },
+    { id: "held", title: "Acquired", width: "88px", num: true, cell: (o) => count(of(o)?.held) },
+    { id: "again", title: "Released", width: "88px", num: true, cell: (o) => count(of(o)?.again) },
+    { id: "givenUp", title: "Archived", width: "88px", num: true, cell: (o) => count(of(o)?.givenUp) },
+    { id: "behind", title: "Time lag", width: "96px", num: true, cell: (o) => duration(o.timeBehind) },
     {
       id: "peek",
       title: "",
@@ -42,9 +42,9 @@ export function ShareQueue({ group: g }: { group: Group }) {
         o.committed !== null && (
           <Link
             href={`${to.topic(id, o.topic)}?from=offset&offset=${o.committed}&partitions=${o.partition}`}
-            title="The first record that is not done"
+            title="View the first record that has not been acknowledged"
           >
-            peek
+            view
           </Link>
         ),
     },
@@ -62,16 +62,16 @@ export function ShareQueue({ group: g }: { group: Group }) {
         rowKey={(o) => `${o.topic}/${o.partition}`}
         minWidth={880}
         height="480px"
-        empty="Nobody has read anything yet."
+        empty="The group has not consumed any records."
       />
       <p className="muted">
-        Records before the start are done. After it, members hold what is locked; what came back was released, or its lock ended.
+        Records before the start offset are complete. Acquired records are locked by a member. Released records are awaiting redelivery.{" "}
         {q?.partitions.some((p) => p.held === null) &&
-          " What is locked is not in Kafka's protocol: only brolga's brokers tell, by their metrics."}
+          " Acquired counts are not part of the Kafka protocol and require brolga's broker metrics."}{" "}
         {q && !q.deadLetters && (
           <>
             {" "}
-            What is given up is gone: set <code>errors.deadletterqueue.topic.name</code> for the group to keep it.
+            Archived records are not redelivered. To keep them, set <code>errors.deadletterqueue.topic.name</code> on the group.{" "}
           </>
         )}{" "}
         {q?.problem}

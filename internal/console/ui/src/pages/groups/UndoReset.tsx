@@ -6,7 +6,7 @@ import { plural } from "../../lib/format.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Note } from "../../parts/Status.tsx";
 
-/** Offers to bring back the committed offsets that a reset has moved. */
+/** Offers to restore the committed offsets from before a reset. */
 export function UndoReset({ group, result, onGone }: { group: string; result: ResetResult; onGone: () => void }) {
   const { id } = useCluster();
   const [asking, setAsking] = useState(false);
@@ -18,22 +18,22 @@ export function UndoReset({ group, result, onGone }: { group: string; result: Re
         <span className="row">
           {result.message}
           <button type="button" className="btn small" onClick={() => setAsking(true)}>
-            Undo the reset…
+            Undo reset…
           </button>
           <button type="button" className="btn small quiet" onClick={onGone}>
-            Keep it
+            Dismiss
           </button>
         </span>
       </Note>
       {asking && (
         <ChangeDialog
-          title={`Undo the reset of ${group}`}
+          title={`Undo offset reset of ${group}`}
           action="Undo"
           onClose={() => setAsking(false)}
           onDone={onGone}
           change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
         >
-          <p>The committed offsets of {plural(result.undo.length, "partition")} go back to where they were before.</p>
+          <p>The committed offsets of {plural(result.undo.length, "partition")} will be restored to their previous values.</p>
         </ChangeDialog>
       )}
     </>

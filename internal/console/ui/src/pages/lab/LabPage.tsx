@@ -16,7 +16,7 @@ import { LabTopic } from "./LabTopic.tsx";
 
 const levels: Record<LabState, Level> = { running: "good", paused: "warning", stopped: "bad", starting: "info", stopping: "info" };
 
-/** What can be done to a broker in each state. */
+/** The actions available for each broker state. */
 const verbs: Record<LabState, [LabVerb, string][]> = {
   running: [
     ["stop", "Stop"],
@@ -24,7 +24,7 @@ const verbs: Record<LabState, [LabVerb, string][]> = {
     ["pause", "Freeze"],
   ],
   paused: [
-    ["resume", "Thaw"],
+    ["resume", "Resume"],
     ["kill", "Kill"],
   ],
   stopped: [["start", "Start"]],
@@ -32,7 +32,7 @@ const verbs: Record<LabState, [LabVerb, string][]> = {
   stopping: [["kill", "Kill"]],
 };
 
-/** The brokers of a lab: stop one and watch the cluster go on. */
+/** The Lab page, which stops and starts local brokers to demonstrate failover. */
 export default function LabPage() {
   const { id } = useCluster();
   const lab = useLive<Lab>({ kind: "lab" });
@@ -42,21 +42,21 @@ export default function LabPage() {
   return (
     <Page title="Lab">
       <Note level="info">
-        These brokers are here to be broken. Stop, kill or freeze one and look at the <Term name="isr">in-sync set</Term> and the{" "}
-        <Term name="leader">leaders</Term>.
+        Use these brokers to test failures. Stop, kill or freeze one, then watch the <Term name="isr">ISR</Term> and the{" "}
+        <Term name="leader">leaders</Term> change.
       </Note>
       <Show of={{ ...lab, loading: false, reload: () => undefined }}>
         {({ brokers }) => (
           <>
             <PlainTable
-              label="Brokers of the lab"
+              label="Lab brokers"
               head={
                 <tr>
                   <th>Broker</th>
                   <th>State</th>
-                  <th>Do</th>
+                  <th>Actions</th>
                   <th>Address</th>
-                  <th className="num">Process</th>
+                  <th className="num">PID</th>
                   <th>Since</th>
                   <th className="num">Leaders</th>
                   <th className="num">Out of sync</th>
@@ -72,14 +72,14 @@ export default function LabPage() {
         )}
       </Show>
       <LabTopic />
-      <Section title="What happens">
+      <Section title="Events">
         <EventList events={overview?.events ?? []} />
       </Section>
     </Page>
   );
 }
 
-/** The command line of what was done last, or of what can be done. */
+/** Shows the command for the last action, or an example if there was none. */
 function Equivalent({ broker, done }: { broker: number; done: string }) {
   const trial = useLoad(`lab/${broker}`, (signal) =>
     post<Done>(`/lab/brokers/${broker}`, { action: "stop" }, { dryRun: true }, signal),

@@ -8,10 +8,10 @@ import { Empty } from "../../parts/Plain.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { Placement } from "../topic/Placement.tsx";
 
-/** How many topics can be chosen from. */
+/** The maximum number of topics in the selector. */
 const most = 100;
 
-/** Where one topic's leaders and replicas are, live beside the buttons that move them. */
+/** Shows the live replica placement of one topic. */
 export function LabTopic() {
   const { id } = useCluster();
   const [query, set] = useQuery();
@@ -26,17 +26,17 @@ export function LabTopic() {
   if (!all) return null;
   if (!shown) {
     return (
-      <Empty title="No topic has more than one replica">
-        <p>With one copy of everything there is nobody to take over.</p>
+      <Empty title="No replicated topics">
+        <p>Failover requires a topic with more than one replica.</p>
         <Link className="btn primary" href={`${to.cluster(id, "topics")}?create=1`}>
-          Create one with replication factor 3
+          Create a topic with replication factor 3
         </Link>
       </Empty>
     );
   }
   return (
     <Section
-      title="Who leads, who follows"
+      title="Replica placement"
       beside={
         <select className="input" aria-label="Topic to watch" value={shown.name} onChange={(e) => set({ topic: e.target.value }, true)}>
           {fit.map((t) => (
@@ -47,9 +47,9 @@ export function LabTopic() {
     >
       <Live key={shown.name} name={shown.name} />
       <p className="muted">
-        A column is a partition: its <Term name="leader">leader</Term>, the <Term name="replica">replicas</Term> in the{" "}
-        <Term name="isr">in-sync set</Term>, and who is behind or away.{" "}
-        <Link href={to.topic(id, shown.name, "partitions")}>All about its partitions</Link>
+        Each column is a partition. It shows the <Term name="leader">leader</Term>, the <Term name="replica">replicas</Term> in the{" "}
+        <Term name="isr">ISR</Term>, and replicas that are out of sync or offline.{" "}
+        <Link href={to.topic(id, shown.name, "partitions")}>View partition details</Link>
       </p>
     </Section>
   );

@@ -1,7 +1,7 @@
 import type { Partitioner } from "../../api/types.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 
-/** The partitioner's arithmetic with the reader's own key. */
+/** Shows how the default partitioner maps the user's key to a partition. */
 export function KeyMath({ math: m }: { math: Partitioner }) {
   return (
     <div className="stack tight">
@@ -9,12 +9,12 @@ export function KeyMath({ math: m }: { math: Partitioner }) {
         <code>{m.formula}</code>
       </p>
       <details>
-        <summary>Number by number</summary>
+        <summary>Show the calculation</summary>
         <p className="muted">
-          The key <code>{m.key}</code> is {m.length} bytes: <code>{m.bytes}</code>. murmur2 begins with {m.seed}.
+          The key <code>{m.key}</code> has {m.length} bytes: <code>{m.bytes}</code>. The initial murmur2 state is {m.seed}.
         </p>
         <PlainTable
-          label="Steps of murmur2"
+          label="murmur2 steps"
           head={
             <tr>
               <th>Step</th>
@@ -32,7 +32,8 @@ export function KeyMath({ math: m }: { math: Partitioner }) {
           ))}
         </PlainTable>
         <p className="muted">
-          As a signed number {m.hash}, without its sign bit {m.positive}; divided by {m.partitions} the remainder is {m.partition}.
+          The hash is {m.hash} as a signed integer, or {m.positive} with the sign bit cleared. Modulo {m.partitions}, that is partition{" "}
+          {m.partition}.
         </p>
       </details>
     </div>

@@ -13,7 +13,7 @@ import css from "./Learn.module.css";
 import { remember } from "./remember.ts";
 import { type Names, type Step, steps } from "./steps.tsx";
 
-/** The tour: each step says what to do, notices when it is done, and explains what happened. */
+/** The tutorial. Each step gives instructions, detects its completion and explains the result. */
 export default function LearnPage() {
   const { id, lab } = useCluster();
   const [query, set] = useQuery();
@@ -24,7 +24,7 @@ export default function LearnPage() {
   const seen = remember(names, facts, steps);
   const done = (s: Step) => seen.has(s.id);
   const firstOpen = steps.find((s) => !done(s)) ?? steps[0]!;
-  // A step that is done stays until its reader goes on: what happened is to be read.
+  // A completed step stays open until the user continues, so that its explanation can be read.
   const begun = useRef<Step>(null);
   if (facts) begun.current ??= firstOpen;
   const current = steps.find((s) => s.id === query.get("step")) ?? begun.current ?? firstOpen;
@@ -41,8 +41,8 @@ export default function LearnPage() {
       }
     >
       <p className={css.text}>
-        A hands-on lab with this very cluster. Do each step here or on the command line; the page notices and explains what happened with
-        your own data.
+        A hands-on tutorial that uses this cluster. Complete each step in the console or on the command line. The page detects your progress
+        and explains the results.
       </p>
       <div className={css.layout}>
         <ol className={css.steps} aria-label="Steps">
@@ -68,7 +68,7 @@ export default function LearnPage() {
                 <p className={css.text}>{current.todo(names)}</p>
                 <CommandLine text={current.command(names)} />
               </Section>
-              <Section title="What happened">
+              <Section title="Result">
                 <div className={`stack tight ${css.text}`}>{current.told(f, names)}</div>
               </Section>
               {next && (
@@ -87,12 +87,12 @@ export default function LearnPage() {
   );
 }
 
-/** The tour works with other names as well. */
+/** Lets the user change the topic, group and key that the tutorial uses. */
 function OwnNames({ names, set }: { names: Names; set: (patch: Record<string, string>) => void }) {
   const [draft, setDraft] = useState({ topic: names.topic, group: names.group, key: names.key });
   return (
     <details>
-      <summary>Use other names</summary>
+      <summary>Use different names</summary>
       <form
         className="row"
         onSubmit={(e) => {
@@ -106,7 +106,7 @@ function OwnNames({ names, set }: { names: Names; set: (patch: Record<string, st
           </Field>
         ))}
         <button type="submit" className="btn">
-          Use
+          Apply
         </button>
       </form>
     </details>

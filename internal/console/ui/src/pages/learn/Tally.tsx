@@ -2,7 +2,7 @@ import type { LearnFacts } from "../../api/types.ts";
 import { count } from "../../lib/format.ts";
 import css from "./Learn.module.css";
 
-/** How many of the reader's records lie in each partition. */
+/** Shows the number of tutorial records in each partition. */
 export function Tally({ facts, of }: { facts: LearnFacts; of: "keyless" | "withKey" | "records" }) {
   if (facts.perPartition.length === 0) return null;
   const most = Math.max(1, ...facts.perPartition.map((p) => Number(p[of])));

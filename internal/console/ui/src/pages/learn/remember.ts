@@ -3,8 +3,8 @@ import { readKey, wasRead } from "../../lib/read.ts";
 import type { Names } from "./steps.tsx";
 
 /**
- * The steps that were done once, for this browser: lag that has drained grows again,
- * a broker that was away comes back. A topic that is gone begins the tour anew.
+ * Persists completed steps in the browser, because conditions such as zero lag or an offline broker are
+ * temporary. Deleting the topic resets the tutorial.
  */
 export function remember(
   n: Names,
@@ -21,7 +21,7 @@ export function remember(
     if (!facts.topicExists) localStorage.removeItem(readKey(n.cluster, n.topic));
     localStorage.setItem(key, JSON.stringify([...now]));
   } catch {
-    // A browser that keeps nothing shows what is done now.
+    // Storage is unavailable; only the currently completed steps are shown.
   }
   return now;
 }

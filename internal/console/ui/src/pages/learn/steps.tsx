@@ -7,10 +7,10 @@ import { Term } from "../../parts/Term.tsx";
 import { KeyMath } from "./KeyMath.tsx";
 import { Tally } from "./Tally.tsx";
 
-/** The names that the tour uses. */
+/** The names and settings that the tutorial uses. */
 export interface Names {
   cluster: string;
-  /** Brokers can be stopped in the page. */
+  /** Whether the console can stop brokers. */
   lab: boolean;
   bootstrap: string;
   topic: string;
@@ -21,18 +21,18 @@ export interface Names {
 export interface Step {
   id: string;
   title: string;
-  /** Noticed from the cluster; read tells that somebody read the topic here. */
+  /** Returns whether the step is complete. read is true if the topic was read in this browser. */
   done: (f: LearnFacts, read: boolean) => boolean;
-  /** What to do, by click and by command line. */
+  /** Returns the instructions. */
   todo: (n: Names) => ReactNode;
   command: (n: Names) => string;
-  /** What happened, told with the reader's own data. */
+  /** Returns an explanation of the result, based on the user's data. */
   told: (f: LearnFacts, n: Names) => ReactNode;
 }
 
 const produceLink = (n: Names, text: string) => <Link href={`${to.topic(n.cluster, n.topic)}?produce=1`}>{text}</Link>;
 
-/** The lab as a guided tour. */
+/** The steps of the tutorial. */
 export const steps: Step[] = [
   {
     id: "create",
@@ -40,8 +40,8 @@ export const steps: Step[] = [
     done: (f) => f.topicExists && f.partitions > 1,
     todo: (n) => (
       <>
-        Create a <Term name="topic">topic</Term> called <code>{n.topic}</code> with 5 <Term name="partition">partitions</Term>:{" "}
-        <Link href={`${to.cluster(n.cluster, "topics")}?create=1`}>open the form</Link>, or type:
+        Create a <Term name="topic">topic</Term> named <code>{n.topic}</code> with 5 <Term name="partition">partitions</Term>. Either{" "}
+        <Link href={`${to.cluster(n.cluster, "topics")}?create=1`}>open the form</Link> or run:
       </>
     ),
     command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --create --topic ${n.topic} --partitions 5`,
@@ -49,13 +49,13 @@ export const steps: Step[] = [
       f.topicExists ? (
         <>
           <p>
-            <code>{n.topic}</code> exists with {plural(f.partitions, "partition")} and {plural(f.replicationFactor, "replica")} of each.
-            {f.partitions < 2 && " With one partition there is nothing to spread: delete it and create it with 5."}
+            <code>{n.topic}</code> has {plural(f.partitions, "partition")} with {plural(f.replicationFactor, "replica")} each.{" "}
+            {f.partitions < 2 && " The next steps need several partitions. Delete the topic and create it again with 5."}
           </p>
-          <p>Each partition is a log of its own on a broker's disk. A topic is only the name for them together.</p>
+          <p>Each partition is a separate log on a broker's disk. A topic is a named set of partitions.</p>
         </>
       ) : (
-        <p>The page notices by itself when it is there.</p>
+        <p>This step completes automatically when the topic exists.</p>
       ),
   },
   {
@@ -64,7 +64,8 @@ export const steps: Step[] = [
     done: (f) => BigInt(f.keyless) >= 10n,
     todo: (n) => (
       <>
-        Send 10 messages without a <Term name="key">key</Term>: {produceLink(n, "produce here")} (set Copies to 10), or type a few lines at:
+        Send 10 records without a <Term name="key">key</Term>. Either {produceLink(n, "produce here")} with Copies set to 10, or run this
+        command and type some lines:
       </>
     ),
     command: (n) => `kafka-console-producer --bootstrap-server ${n.bootstrap} --topic ${n.topic}`,
@@ -72,9 +73,9 @@ export const steps: Step[] = [
       <>
         <Tally facts={f} of="keyless" />
         <p>
-          Records without a key belong nowhere in particular, so they are shared out. This page sends each to the next partition. The Java
-          client fills a batch for one partition and then moves on to another: seen over a second it is even, seen over ten records they may
-          all be in one place. That saves requests, because a batch goes to one partition.
+          Records without a key are distributed across partitions. The console uses round-robin. The Java client fills a batch for one
+          partition before it switches to another, which reduces the number of requests. Its distribution is even over time, but ten records
+          may all end up in the same partition.
         </p>
       </>
     ),
@@ -85,8 +86,8 @@ export const steps: Step[] = [
     done: (f) => BigInt(f.withKey) >= 10n,
     todo: (n) => (
       <>
-        Send 10 messages with the key <code>{n.key}</code>: {produceLink(n, "produce here")} (type the key, set Copies to 10), or type lines
-        such as <code>{n.key}:hello</code> at:
+        Send 10 records with the key <code>{n.key}</code>. Either {produceLink(n, "produce here")} with that key and Copies set to 10, or
+        run this command and type lines such as <code>{n.key}:hello</code>:
       </>
     ),
     command: (n) =>
@@ -94,13 +95,13 @@ export const steps: Step[] = [
     told: (f, n) => (
       <>
         <Tally facts={f} of="withKey" />
-        {f.keyPartitions.length === 1 && <p>All of them are in partition {f.keyPartitions[0]}. That is no chance:</p>}
+        {f.keyPartitions.length === 1 && <p>All of them are in partition {f.keyPartitions[0]}. This is no coincidence:</p>}
         <KeyMath math={f.partitioner} />
         <p>
-          The same key always gives the same number, so everything about <code>{n.key}</code> stays in order, in one partition. A key helps
-          where order matters per customer, order or device. It costs evenness: if half of all records had this key, half of all work would
-          be in that one partition, however many brokers there are. And with another number of partitions the remainder changes: new records
-          of the key would land elsewhere.
+          A key always has the same hash, so all records for <code>{n.key}</code> go to one partition and stay in order. Use a key when
+          order matters per customer, order or device. The trade-off is skew: if half of all records had this key, one partition would
+          receive half of the load, regardless of the number of brokers. Changing the partition count also changes the mapping, so new
+          records for a key may go to a different partition.
         </p>
       </>
     ),
@@ -111,8 +112,8 @@ export const steps: Step[] = [
     done: (f, read) => read || f.readers > 0,
     todo: (n) => (
       <>
-        Look at the <Link href={`${to.topic(n.cluster, n.topic)}?from=oldest`}>messages, oldest first</Link>, here, or type this and leave
-        it running for a moment:
+        View the <Link href={`${to.topic(n.cluster, n.topic)}?from=oldest`}>records, oldest first</Link>, in the console, or run this
+        command for a few seconds:
       </>
     ),
     command: (n) =>
@@ -120,10 +121,10 @@ export const steps: Step[] = [
     told: (f) => (
       <>
         <p>
-          There are {plural(f.records, "record")}. Reading does not remove them: the next reader sees the same ones, until{" "}
-          <Term name="retention">retention</Term> lets them go. Each has an <Term name="offset">offset</Term>, counted per partition.
+          The topic has {plural(f.records, "record")}. Consuming does not remove them: they remain available to other consumers until{" "}
+          <Term name="retention">retention</Term> deletes them. Each record has an <Term name="offset">offset</Term> within its partition.
         </p>
-        <p>Stop the consumer with Ctrl-C: it says how many messages it has processed.</p>
+        <p>Stop the consumer with Ctrl-C. It prints the number of records that it processed.</p>
       </>
     ),
   },
@@ -133,7 +134,7 @@ export const steps: Step[] = [
     done: (f) => f.groupExists && BigInt(f.groupCommitted) > 0n,
     todo: (n) => (
       <>
-        Read as the <Term name="group">group</Term> <code>{n.group}</code>, leave it running, and open its{" "}
+        Start a consumer in the <Term name="group">group</Term> <code>{n.group}</code>, leave it running, and open the group's{" "}
         <Link href={to.group(n.cluster, n.group)}>page</Link>:
       </>
     ),
@@ -143,74 +144,76 @@ export const steps: Step[] = [
         <>
           <p>
             The group is {f.groupState}, with {plural(f.groupMembers, "member")}. Its committed offsets in <code>{n.topic}</code> add up to{" "}
-            {count(f.groupCommitted)}: so many records it has said to be done with.
+            {count(f.groupCommitted)}, which is the number of records that it has processed.
           </p>
           <p>
-            The committed offsets are the group's and not the consumer's. Start the same command in a second terminal: the{" "}
-            {plural(f.partitions, "partition")} are shared out between the two. Start more than there are partitions, and one is idle.
+            Committed offsets belong to the group, not to a consumer. Run the same command in a second terminal, and the{" "}
+            {plural(f.partitions, "partition")} will be divided between the two consumers. If there are more consumers than partitions, the
+            extra consumers are idle.
           </p>
         </>
       ) : (
-        <p>The group appears with its first member.</p>
+        <p>The group is created when its first member joins.</p>
       ),
   },
   {
     id: "lag",
-    title: "Let lag grow and drain",
+    title: "Build up and drain lag",
     done: (f) => BigInt(f.lagWas) > 0n && f.groupExists && BigInt(f.groupLag) === 0n,
     todo: (n) => (
       <>
-        Stop the consumer (Ctrl-C), {produceLink(n, "produce some more")}, look at the <Link href={to.group(n.cluster, n.group)}>lag</Link>,
-        and start the consumer again with the same group:
+        Stop the consumer with Ctrl-C, {produceLink(n, "produce more records")}, and check the{" "}
+        <Link href={to.group(n.cluster, n.group)}>lag</Link>. Then restart the consumer with the same group:
       </>
     ),
     command: (n) => `kafka-consumer-groups --bootstrap-server ${n.bootstrap} --describe --group ${n.group}`,
     told: (f) => (
       <>
         <p>
-          <Term name="lag">Lag</Term> is now {count(f.groupLag)}; the largest seen lately was {count(f.lagWas)}.
+          <Term name="lag">Lag</Term> is now {count(f.groupLag)}. The recent maximum was {count(f.lagWas)}.
         </p>
         <p>
-          While nobody reads, the ends of the partitions move on and the committed offsets stay: the difference is the lag. Whoever comes
-          back under the same group id reads just that difference. A new group has no committed offset and begins at the end, unless it asks
-          for the beginning.
+          While no consumer is running, the log end offsets advance but the committed offsets do not. The difference is the lag. A consumer
+          that rejoins the group reads exactly those records. A new group has no committed offsets and starts at the end of the log, unless
+          it is configured to start at the beginning.
         </p>
       </>
     ),
   },
   {
     id: "failover",
-    title: "Lose a broker",
+    title: "Stop a broker",
     done: (f) => f.brokers > 1 && f.replicationFactor > 1 && f.brokersOffline > 0 && f.underReplicated > 0,
     todo: (n) =>
       n.lab ? (
         <>
-          Create a topic with replication factor 3, then stop a broker on the <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link> and
-          watch:
+          Create a topic with replication factor 3, stop a broker on the <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link>, and
+          describe the topic:
         </>
       ) : (
         <>
-          With three brokers (<code>brolga lab</code>, which has a page to stop them, or the compose file with three), create a topic with
-          replication factor 3, then stop one broker and watch:
+          Start three brokers with <code>brolga lab</code> or the three-broker Compose file. Create a topic with replication factor 3, stop
+          one broker, and describe the topic:
         </>
       ),
     command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --describe --topic ${n.topic}`,
     told: (f) =>
       f.brokers < 2 ? (
         <p>
-          This cluster has {plural(f.brokers, "broker")}: with a single copy of everything there is nobody to take over. Start{" "}
-          <code>brolga lab</code> to see it.
+          This cluster has {plural(f.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to try
+          this step.
         </p>
       ) : (
         <>
           <p>
-            {plural(f.brokers, "broker")}, {count(f.brokersOffline)} offline, {plural(f.underReplicated, "partition")} of the topic
-            under-replicated.
+            {plural(f.brokers, "broker")}, {count(f.brokersOffline)} offline. The topic has{" "}
+            {plural(f.underReplicated, "under-replicated partition")}.
           </p>
           <p>
-            The <Term name="isr">in-sync set</Term> has lost the broker that is away; where it was the <Term name="leader">leader</Term>,
-            another member of the set leads now. Producers with acks=all go on, because every record they were promised is on the brokers
-            that are left. When the broker comes back it copies what it missed, is in sync again, and by and by gets its leaderships back.
+            The offline broker was removed from the <Term name="isr">ISR</Term>. Where it was the <Term name="leader">leader</Term>, another
+            in-sync replica has taken over. Producers with acks=all continue, and no acknowledged record is lost, because the remaining
+            brokers have them all. When the broker returns, it catches up, rejoins the ISR and eventually becomes the preferred leader
+            again.
           </p>
         </>
       ),

@@ -4,7 +4,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
 import { ConfigTable } from "../../parts/ConfigTable.tsx";
 
-/** The configs of a topic. */
+/** Shows the configs of a topic. */
 export function ConfigTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const path = api(id, `/topics/${seg(topic)}/configs`);

@@ -10,7 +10,7 @@ import { Check, Field } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { apiQuery, type View } from "./messageQuery.ts";
 
-/** Copies what the view shows, and all that follows in its range, to another topic. */
+/** Copies all records that match the current view to another topic. */
 export function CopyDialog({ topic, view, onClose }: { topic: string; view: View; onClose: () => void }) {
   const { id } = useCluster();
   const [to, setTo] = useState("");
@@ -46,18 +46,18 @@ export function CopyDialog({ topic, view, onClose }: { topic: string; view: View
     onClose();
   };
   return (
-    <Dialog title={`Copy messages of ${topic}`} onClose={close}>
+    <Dialog title={`Copy records from ${topic}`} onClose={close}>
       <form className="stack" onSubmit={(e) => void run(e)}>
-        <p>What the partitions, the position, the search and the filter of this view leave is written to another topic.</p>
-        <Field label="To topic" hint="It must exist">
+        <p>All records that match the current partitions, start position, search and filter will be copied to another topic.</p>
+        <Field label="Destination topic" hint="The topic must already exist">
           <input className="input" data-first value={to} onChange={(e) => setTo(e.target.value.trim())} />
         </Field>
-        <Check label="Into the same partitions" checked={keepPartition} onChange={setKeepPartition} />
-        <Check label="With their timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />
-        <Check label="With headers that say where each came from" checked={addOriginHeaders} onChange={setOrigin} />
+        <Check label="Keep partition numbers" checked={keepPartition} onChange={setKeepPartition} />
+        <Check label="Keep timestamps" checked={keepTimestamp} onChange={setKeepTimestamp} />
+        <Check label="Add headers with the source topic, partition and offset" checked={addOriginHeaders} onChange={setOrigin} />
         {progress && (
           <p role="status">
-            {count(progress.written)} written, {count(progress.scanned)} of {count(progress.total)} looked at
+            {count(progress.written)} written, {count(progress.scanned)} of {count(progress.total)} scanned
           </p>
         )}
         {error && (

@@ -19,12 +19,12 @@ import { RedriveDialog } from "./RedriveDialog.tsx";
 const writers: Record<Origin["by"], string> = {
   connect: "Kafka Connect",
   spring: "Spring Kafka",
-  share: "a share group",
+  share: "Share group",
   streams: "Kafka Streams",
 };
 const id = (l: DeadLetter) => `${l.partition}-${l.offset}`;
 
-/** Records that could not be processed: why, and back to where they come from. */
+/** Lists the records in a dead letter topic with their errors, and redrives them to their source topics. */
 export default function DeadLettersTab({ topic }: { topic: string }) {
   const { id: cluster, readOnly } = useCluster();
   const { zone } = useSettings();
@@ -59,7 +59,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
     },
     {
       id: "why",
-      title: "Why",
+      title: "Error",
       width: "minmax(200px, 3fr)",
       cell: (l) =>
         l.origin ? (
@@ -67,16 +67,16 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
             {why(l.origin)}
           </button>
         ) : (
-          <span className="muted">no header says it</span>
+          <span className="muted">no error headers</span>
         ),
     },
     {
       id: "from",
-      title: "From",
+      title: "Source",
       width: "minmax(140px, 1fr)",
       cell: (l) => (l.origin ? <From origin={l.origin} /> : <span className="muted">unknown</span>),
     },
-    { id: "time", title: "Failed", width: "200px", cell: (l) => time(l.timestamp, zone) },
+    { id: "time", title: "Failed at", width: "200px", cell: (l) => time(l.timestamp, zone) },
     {
       id: "key",
       title: "Key",
@@ -87,7 +87,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "state",
       title: "State",
       width: "112px",
-      cell: (l) => (l.sentBack ? <Status level="good">sent back</Status> : <Status level="none">waiting</Status>),
+      cell: (l) => (l.sentBack ? <Status level="good">redriven</Status> : <Status level="none">pending</Status>),
     },
   ];
   return (
@@ -96,7 +96,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         <input
           type="search"
           className="input"
-          placeholder="Search in them"
+          placeholder="Search dead letters"
           aria-label="Search dead letters"
           defaultValue={q}
           onChange={(e) => set({ q: e.target.value, cursor: null }, true)}
@@ -108,25 +108,25 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
             disabled={readOnly}
             onClick={() => setSending({ records: [...chosen.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}
           >
-            Send {count(chosen.size)} back…
+            Redrive {count(chosen.size)}…
           </button>
         )}
         <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q, ...deserializers } : {})}>
-          Send {q ? "all that match" : "all"} back…
+          Redrive {q ? "all matching" : "all"}…
         </button>
         {page.data && (
           <span className="muted">
-            {plural(page.data.total, "record")}, {count(page.data.sentBack)} sent back
+            {plural(page.data.total, "record")}, {count(page.data.sentBack)} redriven
           </span>
         )}
       </div>
-      {page.data?.problem && <Note level="warning">It is not known what was sent back: {page.data.problem}</Note>}
+      {page.data?.problem && <Note level="warning">Failed to load the redrive history: {page.data.problem}</Note>}
       {page.data?.progress.warning && <Note level="warning">{page.data.progress.warning}</Note>}
       <Show of={page}>
         {(p) =>
           p.letters.length === 0 ? (
-            <Empty title={q ? "Nothing matches" : "There is nothing here"}>
-              Records that could not be processed appear here, if a consumer writes them to this topic.
+            <Empty title={q ? "No matching records" : "No dead letters"}>
+              Records appear here when a consumer fails to process them and writes them to this topic.
             </Empty>
           ) : (
             <>
@@ -180,9 +180,9 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   );
 }
 
-/** The exception without its package, and what it says. */
+/** Returns the simple name of the exception and its message. */
 function why(o: Origin): string {
-  return [o.error?.split(".").at(-1), o.message].filter(Boolean).join(": ") || `given up by ${o.reader ?? writers[o.by]}`;
+  return [o.error?.split(".").at(-1), o.message].filter(Boolean).join(": ") || `Not processed by ${o.reader ?? writers[o.by]}`;
 }
 
 function From({ origin: o }: { origin: Origin }) {
@@ -206,12 +206,12 @@ function Letter({ topic, letter: l, onClose, onSend }: { topic: string; letter: 
           <p>{why(o)}</p>
           <Facts
             facts={[
-              ["From", <From origin={o} />],
+              ["Source", <From origin={o} />],
               ["Written by", writers[o.by]],
-              ["Given up by", o.reader || "–"],
-              ["Deliveries", o.attempts ? count(o.attempts) : "–"],
+              ["Consumer", o.reader || "–"],
+              ["Delivery attempts", o.attempts ? count(o.attempts) : "–"],
               ["Exception", o.error || "–"],
-              ["State", l.sentBack ? "sent back" : "waiting"],
+              ["State", l.sentBack ? "redriven" : "pending"],
             ]}
           />
           {o.trace && (
@@ -223,10 +223,10 @@ function Letter({ topic, letter: l, onClose, onSend }: { topic: string; letter: 
       )}
       <DialogButtons>
         <Link className="btn" href={`${to.topic(cluster, topic)}?message=${id(l)}`}>
-          Open the message
+          View record
         </Link>
         <button type="button" className="btn primary" disabled={readOnly || !o} onClick={onSend}>
-          Send back…
+          Redrive…
         </button>
       </DialogButtons>
     </Dialog>

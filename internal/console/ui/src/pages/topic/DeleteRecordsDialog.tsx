@@ -10,7 +10,7 @@ import { TimeInput } from "../../parts/TimeInput.tsx";
 
 type Way = "offset" | "time" | "all";
 
-/** Removes the beginning of partitions, with a look at what would go. */
+/** Previews and deletes the records at the start of partitions. */
 export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
   const { id } = useCluster();
   const [way, setWay] = useState<Way>("offset");
@@ -20,7 +20,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
   const body = bodyOf(way, partition, offset, when);
   return (
     <ChangeDialog<DeletedRecords>
-      title={`Delete records of ${t.name}`}
+      title={`Delete records from ${t.name}`}
       action="Delete"
       danger
       onClose={onClose}
@@ -32,21 +32,21 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
           <div className="fields">
             <Field label="Delete">
               <select className="input" value={way} onChange={(e) => setWay(e.target.value as Way)}>
-                <option value="offset">before an offset</option>
-                <option value="time">before a time</option>
-                <option value="all">everything</option>
+                <option value="offset">Before an offset</option>
+                <option value="time">Before a time</option>
+                <option value="all">All records</option>
               </select>
             </Field>
             <Field label="Partition">
               <select className="input" value={partition} onChange={(e) => setPartition(e.target.value)}>
-                {way !== "offset" && <option value="">all</option>}
+                {way !== "offset" && <option value="">All</option>}
                 {t.partitionList.map((p) => (
                   <option key={p.partition}>{p.partition}</option>
                 ))}
               </select>
             </Field>
             {way === "offset" && (
-              <Field label="First offset that stays" error={fault(trial, "offset")}>
+              <Field label="First offset to keep" error={fault(trial, "offset")}>
                 <input className="input" inputMode="numeric" data-first value={offset} onChange={(e) => setOffset(e.target.value)} />
               </Field>
             )}
@@ -58,7 +58,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
           </div>
           {trial.result && trial.result.partitions.length > 0 && (
             <PlainTable
-              label="What would be deleted"
+              label="Records to delete"
               head={
                 <tr>
                   <th className="num">Partition</th>

@@ -16,7 +16,7 @@ interface Props {
   onChange: (fields: string[]) => void;
 }
 
-/** Which fields of the messages are columns; those of the newest are offered. */
+/** Selects the record fields to show as columns. Suggestions come from the newest records. */
 export function Fields({ topic, deserializers, chosen, onChange }: Props) {
   const { id } = useCluster();
   const [known, setKnown] = useState<string[]>();
@@ -36,8 +36,8 @@ export function Fields({ topic, deserializers, chosen, onChange }: Props) {
   const names = [...new Set([...chosen, ...(known ?? [])])];
   return (
     <Popover label={chosen.length > 0 ? `${chosen.length} columns` : "Columns"} name="Columns" onOpen={learn}>
-      <strong>Fields as columns</strong>
-      {known && names.length === 0 && <p className="muted">The newest messages have no fields of JSON.</p>}
+      <strong>Field columns</strong>
+      {known && names.length === 0 && <p className="muted">The newest records have no JSON fields.</p>}
       <div className={css.fields}>
         {names.map((name) => (
           <Check
@@ -51,7 +51,7 @@ export function Fields({ topic, deserializers, chosen, onChange }: Props) {
       <form className="row" onSubmit={add}>
         <input
           className="input mono grow"
-          aria-label="Another field"
+          aria-label="Field path"
           placeholder="value.items[0].price"
           value={text}
           onChange={(e) => setText(e.target.value)}
@@ -64,7 +64,7 @@ export function Fields({ topic, deserializers, chosen, onChange }: Props) {
   );
 }
 
-/** The fields of the newest message that has some. */
+/** Returns the field paths of the newest record with a JSON key or value. */
 async function offered(path: string, deserializers: Deserializers): Promise<string[]> {
   const page = await get<MessagePage>(path, { limit: 20, ...deserializers });
   const newest = page.messages.find((m) => m.value.format === "json" || m.key.format === "json");

@@ -1,21 +1,21 @@
 import css from "./Messages.module.css";
 
 const examples: [string, string][] = [
-  ['key == "my key"', "the key is exactly that; key == null finds records without one"],
-  ["value.user.id == 9007199254740993", "a field of a JSON value; every digit counts"],
-  ["value.items[0].price > 9.99", "elements of lists count from 0"],
-  ['value contains "error"', "text anywhere in the value; matches takes a regular expression"],
-  ['headers.trace == "x"', "a header by its name"],
-  ["partition in [1,2] && offset >= 100", "where the record is"],
-  ['timestamp > "2026-11-23T10:00:00Z"', "when it was written"],
-  ["has(value.error) || size(value) > 1000", "and, or, not or &&, ||, !"],
+  ['key == "my key"', "exact key match; key == null finds records without a key"],
+  ["value.user.id == 9007199254740993", "a field of a JSON value; numbers are compared exactly"],
+  ["value.items[0].price > 9.99", "array indexes start at 0"],
+  ['value contains "error"', "substring match; use matches for a regular expression"],
+  ['headers.trace == "x"', "a header, by name"],
+  ["partition in [1,2] && offset >= 100", "partition and offset"],
+  ['timestamp > "2026-11-23T10:00:00Z"', "record timestamp"],
+  ["has(value.error) || size(value) > 1000", "logical operators: and, or, not, or &&, ||, !"],
 ];
 
-/** The filter language by example. */
+/** Shows examples of the filter syntax. */
 export function FilterHelp() {
   return (
     <details>
-      <summary>How to write a filter</summary>
+      <summary>Filter syntax</summary>
       <dl className={css.help}>
         {examples.map(([text, meaning]) => (
           <div key={text} style={{ display: "contents" }}>

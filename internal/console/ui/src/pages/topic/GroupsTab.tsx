@@ -10,7 +10,7 @@ import { GroupTable } from "../groups/GroupTable.tsx";
 
 const ResetDialog = lazy(() => import("../groups/ResetDialog.tsx").then((m) => ({ default: m.ResetDialog })));
 
-/** The groups that read a topic. */
+/** Lists the groups that consume a topic. */
 export function GroupsTab({ topic }: { topic: string }) {
   const { id, denied } = useCluster();
   const [setting, setSetting] = useState(false);
@@ -19,7 +19,7 @@ export function GroupsTab({ topic }: { topic: string }) {
     <>
       <div className="row">
         <button type="button" className="btn small" {...disabledBy(denied("topic", "READ"))} onClick={() => setSetting(true)}>
-          Set the offsets of a group…
+          Set group offsets…
         </button>
       </div>
       {setting && (
@@ -30,9 +30,9 @@ export function GroupsTab({ topic }: { topic: string }) {
       <Show of={{ ...live, loading: false, reload: () => undefined }}>
         {(page) =>
           page.groups.length === 0 ? (
-            <Empty title="No group reads this topic">
-              A consumer with a group id commits its offsets here.{" "}
-              <Link href={`${to.cluster(id, "learn")}?step=group`}>See how in the tour</Link>
+            <Empty title="No consumer groups for this topic">
+              A group appears here when it consumes this topic.{" "}
+              <Link href={`${to.cluster(id, "learn")}?step=group`}>Open the tutorial</Link>
             </Empty>
           ) : (
             <GroupTable total={page.groups.length} row={(i) => page.groups[i]} />

@@ -4,7 +4,7 @@ import css from "./Messages.module.css";
 import { bytesOfPart, emptyPart, type Part } from "./part.ts";
 import type { DraftHeader } from "./produceDraft.ts";
 
-/** The headers of a record to be written. */
+/** Edits the headers of a record to produce. */
 export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; onChange: (headers: DraftHeader[]) => void }) {
   const put = (i: number, entry: DraftHeader) => onChange(headers.map((h, j) => (j === i ? entry : h)));
   return (
@@ -15,14 +15,14 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
           <div key={i} className={css.headerRow}>
             <input
               className="input"
-              aria-label="Name of the header"
+              aria-label="Header name"
               placeholder="header"
               value={h.name}
               disabled={h.value.long !== undefined}
               onChange={(e) => put(i, { name: e.target.value, value: { ...h.value, kept: undefined } })}
             />
             {h.value.long ? (
-              <span className="grow muted">{bytes(h.value.long.size)}, sent as they are</span>
+              <span className="grow muted">{bytes(h.value.long.size)}, sent unchanged</span>
             ) : (
               <input
                 className={`input grow ${h.value.hex ? "mono" : ""}`}
@@ -48,7 +48,7 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
             <button
               type="button"
               className="btn quiet"
-              aria-label={`Remove the header ${h.name}`}
+              aria-label={`Remove header ${h.name}`}
               onClick={() => onChange(headers.filter((_, j) => j !== i))}
             >
               <Icon name="close" />
@@ -58,7 +58,7 @@ export function HeaderFields({ headers, onChange }: { headers: DraftHeader[]; on
       })}
       <div>
         <button type="button" className="btn small" onClick={() => onChange([...headers, { name: "", value: emptyPart }])}>
-          <Icon name="plus" size={14} /> Add a header
+          <Icon name="plus" size={14} /> Add header
         </button>
       </div>
     </div>

@@ -2,16 +2,16 @@ import { Link } from "wouter";
 import { useLive } from "../../api/live.ts";
 import type { Transaction, TransactionPage, TransactionPartition } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
-import { count, duration } from "../../lib/format.ts";
+import { count, duration, plural } from "../../lib/format.ts";
 import { Note } from "../../parts/Status.tsx";
 
-/** A partition whose readers with read_committed wait for the end of a transaction. */
+/** An open transaction that blocks read_committed consumers of a partition. */
 export interface Hold {
   transaction: Transaction;
   at: TransactionPartition;
 }
 
-/** What holds readers up in a topic, by partition. */
+/** Returns the blocking transaction of each partition of a topic. */
 export function useHolds(topic: string): ReadonlyMap<number, Hold> {
   const { id, transactions } = useCluster();
   const live = useLive<TransactionPage>(
@@ -25,7 +25,7 @@ export function useHolds(topic: string): ReadonlyMap<number, Hold> {
 
 const most = 3;
 
-/** A line for each of the oldest transactions that hold readers up in a topic. */
+/** Shows a warning for each of the oldest transactions that block a topic's consumers. */
 export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<number, Hold> }) {
   const { id } = useCluster();
   const places = new Map<Transaction, number[]>();
@@ -36,17 +36,17 @@ export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<num
     <Note level={all.some(([t]) => t.hanging) ? "bad" : "warning"}>
       {all.slice(0, most).map(([t, partitions]) => (
         <p key={t.producerId}>
-          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${few(partitions)} are`} held up by{" "}
+          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${few(partitions)} are`} blocked by{" "}
           <Link href={to.transaction(id, t.producerId)}>{t.id ? `transaction ${t.id}` : "a hanging transaction"}</Link> of producer{" "}
           {t.producerId}
-          {t.began !== undefined && <> for {duration(Math.max(0, t.asOf - t.began))}</>}: consumers with <code>read_committed</code> wait
-          there for its end.
+          {t.began !== undefined && <>, open for {duration(Math.max(0, t.asOf - t.began))}</>}. <code>read_committed</code> consumers cannot
+          advance until it completes.
         </p>
       ))}
       {all.length > most && (
         <p>
           <Link href={`${to.cluster(id, "transactions")}?topic=${encodeURIComponent(topic)}`}>
-            {count(all.length - most)} more hold readers up
+            {plural(all.length - most, "more blocking transaction")}
           </Link>
         </p>
       )}
@@ -54,7 +54,7 @@ export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<num
   );
 }
 
-/** Names the first of many partitions. */
+/** Lists a few partitions by number, or returns their count if there are many. */
 function few(partitions: number[]): string {
   const named = 10;
   return partitions.length <= named ? `Partitions ${partitions.join(", ")}` : `${count(partitions.length)} partitions`;

@@ -11,7 +11,7 @@ import css from "./Messages.module.css";
 import type { View } from "./messageQuery.ts";
 import { MessageTable } from "./MessageTable.tsx";
 
-/** How many messages a tab keeps. */
+/** The maximum number of records that a live tail retains. */
 const kept = 100_000;
 
 interface Props {
@@ -22,7 +22,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** Messages as they come, newest on top; what was left out is counted. */
+/** Shows new records as they arrive, newest first, and counts dropped records. */
 export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
   const { id } = useCluster();
   const ring = useRef(new Ring(kept));
@@ -36,7 +36,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
     let frame = 0;
     const handle = (event: TailEvent) => {
       ring.current.add(event.messages ?? []);
-      if (event.hello) setPaused(false); // it may have begun anew
+      if (event.hello) setPaused(false); // the tail may have restarted
       if (event.status) setStatus(event.status);
       if (event.error) setError(new ApiError(event.error.code, event.error.message, event.error.hint));
       else if (event.messages ?? event.hello) setError(undefined);
@@ -67,20 +67,20 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
     <div className="stack tight">
       <div className={css.count}>
         <button type="button" className="btn small" onClick={() => void steer(!paused)}>
-          <Icon name={paused ? "play" : "pause"} size={14} /> {paused ? "Go on" : "Pause"}
+          <Icon name={paused ? "play" : "pause"} size={14} /> {paused ? "Resume" : "Pause"}
         </button>
         {paused && (
           <button type="button" className="btn small" onClick={() => void steer(false, true)}>
-            Jump to the newest
+            Skip to latest
           </button>
         )}
         {status && (
           <span>
-            {rate(status.rate)} · {count(status.seen)} seen · {count(status.sent)} shown
+            {rate(status.rate)} · {count(status.seen)} received · {count(status.sent)} shown
           </span>
         )}
-        {dropped && <Status level="warning">{count(dropped)} dropped: more than the page takes</Status>}
-        {ring.current.forgotten > 0 && <span>{count(ring.current.forgotten)} older ones left the list</span>}
+        {dropped && <Status level="warning">{count(dropped)} dropped: display rate limit exceeded</Status>}
+        {ring.current.forgotten > 0 && <span>{count(ring.current.forgotten)} older records discarded</span>}
       </div>
       {status?.warning && <Note level="warning">{status.warning}</Note>}
       {error && (
@@ -95,7 +95,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
         chosen={chosen}
         onOpen={onOpen}
         onClose={onClose}
-        empty="Waiting for messages. What is produced now appears here."
+        empty="Waiting for new records…"
       />
     </div>
   );

@@ -19,37 +19,37 @@ interface Props {
   partitions: number;
   set: (patch: Record<string, string | null>, replace?: boolean) => void;
   onRefresh: () => void;
-  /** What else can be done with the messages, at the end of the options. */
+  /** Additional actions, shown at the end of the options menu. */
   more: ReactNode;
 }
 
-/** Where to read from and what to look for; the rest is behind one button. */
+/** The toolbar of the Records tab: start position, search, deserializers, columns and options. */
 export function MessageControls({ view, topic, partitions, set, onRefresh, more }: Props) {
   return (
-    <div className={css.controls} role="search" aria-label={`Messages of ${topic}`}>
+    <div className={css.controls} role="search" aria-label={`Records in ${topic}`}>
       <select
         className="input"
-        aria-label="Read from"
+        aria-label="Start position"
         value={view.position}
         onChange={(e) => set({ from: e.target.value === "newest" ? null : e.target.value, until: null })}
       >
         <option value="newest">Newest first</option>
         <option value="oldest">Oldest first</option>
-        <option value="offset">From an offset</option>
-        <option value="time">From a time</option>
+        <option value="offset">From offset</option>
+        <option value="time">From time</option>
         <option value="live">Live</option>
       </select>
       {view.position === "offset" && <Offset value={view.offset ?? ""} onSet={(v) => set({ offset: v })} />}
       {view.position === "time" && (
         <span className="row">
-          <TimeInput label="Time" value={view.timestamp ?? ""} onChange={(ms) => ms && set({ time: ms })} />
-          to <TimeInput label="End of the time" value={view.until ?? ""} onChange={(ms) => set({ until: ms || null })} />
+          <TimeInput label="Start time" value={view.timestamp ?? ""} onChange={(ms) => ms && set({ time: ms })} />
+          to <TimeInput label="End time" value={view.until ?? ""} onChange={(ms) => set({ until: ms || null })} />
         </span>
       )}
       <SearchBox q={view.q} filter={view.filter} onSet={set} />
       {view.q && view.filter && (
         <button type="button" className="btn small" onClick={() => set({ q: null })}>
-          and the text {view.q} <Icon name="close" size={12} />
+          Text: {view.q} <Icon name="close" size={12} />
         </button>
       )}
       <Searches topic={topic} />
@@ -101,7 +101,7 @@ function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } 
   );
 }
 
-/** What is seldom changed; what differs from the usual stands on the button. */
+/** Less common options. Non-default values are summarized on the button. */
 function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitions" | "set" | "more">) {
   const chosen = view.partitions;
   const toggle = (p: number) => {
@@ -127,7 +127,7 @@ function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitio
       </div>
       <Check label="Committed only" checked={view.isolation === "read_committed"} onChange={(on) => set({ committed: on ? "1" : null })} />
       {view.position !== "live" && (
-        <Field label="Messages on a page">
+        <Field label="Records per page">
           <select className="input" value={view.limit} onChange={(e) => set({ limit: e.target.value })}>
             {pageSizes.map((n) => (
               <option key={n}>{n}</option>
@@ -140,7 +140,7 @@ function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitio
   );
 }
 
-/** An offset, which counts on Enter or a moment after the last key. */
+/** An offset input that applies on Enter or after a short debounce. */
 function Offset({ value, onSet }: { value: string; onSet: (value: string) => void }) {
   const [text, setText] = useState(value);
   const set = useRef(onSet);

@@ -20,7 +20,7 @@ interface Props {
   onProduce: () => void;
 }
 
-/** One page of messages after another. */
+/** Shows the records of a topic one page at a time. */
 export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }: Props) {
   const { id, denied } = useCluster();
   const [cursor, setCursor] = useState("");
@@ -38,14 +38,14 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
           <>
             <div className={css.count}>
               <span>
-                {plural(page.messages.length, "message")} in {page.progress.millis} ms, {plural(page.progress.total, "message")} in range
+                {plural(page.messages.length, "record")} in {page.progress.millis} ms, {plural(page.progress.total, "record")} in range
               </span>
               <span className="row">
                 <button type="button" className="btn small" disabled={!page.previous} onClick={() => setCursor(page.previous!)}>
-                  {view.position === "newest" ? "Newer" : "Back"}
+                  {view.position === "newest" ? "Newer" : "Previous"}
                 </button>
                 <button type="button" className="btn small" disabled={!page.next} onClick={() => setCursor(page.next!)}>
-                  {view.position === "newest" ? "Older" : "Further"}
+                  {view.position === "newest" ? "Older" : "Next"}
                 </button>
               </span>
             </div>
@@ -69,13 +69,14 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
 function EmptyTopic({ page, onProduce }: { page: MessagePage; onProduce?: () => void }) {
   if (page.progress.warning) return <>No records in the available partitions.</>;
   const held = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
-  if (held > 0n) return <>No messages in that range. These partitions hold {count(held)}: try the oldest or the newest.</>;
+  if (held > 0n)
+    return <>No records in this range. The selected partitions contain up to {count(held)}; try Oldest first or Newest first.</>;
   return (
     <>
-      No messages yet.{" "}
+      No records yet.{" "}
       {onProduce && (
         <button type="button" className="btn small" onClick={onProduce}>
-          Produce one
+          Produce a record
         </button>
       )}
     </>

@@ -20,7 +20,7 @@ import { PayloadView } from "./PayloadView.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
 
-/** How much of a big message is fetched first, and when more is asked for. */
+/** The size limits for the initial request and for "Show more". */
 const firstBytes = 1 << 18;
 const moreBytes = 1 << 23;
 
@@ -33,7 +33,7 @@ interface Props {
   onWritten: (result: Produced) => void;
 }
 
-/** One message in full, beside the list. */
+/** Shows the details of a record next to the list. */
 export function MessagePanel({ topic, partitions, deserializers, chosen, onClose, onWritten }: Props) {
   const { id, denied } = useCluster();
   const bootstrap = useBootstrap();
@@ -46,12 +46,12 @@ export function MessagePanel({ topic, partitions, deserializers, chosen, onClose
   );
   const more = most < moreBytes ? () => setMost(moreBytes) : undefined;
   return (
-    <aside className={css.panel} aria-label="Message">
+    <aside className={css.panel} aria-label="Record">
       <div className={css.panelHead}>
         <h2>
           Partition {chosen.slice(0, at)}, offset {chosen.slice(at + 1)}
         </h2>
-        <button type="button" className="btn quiet small" aria-label="Close the message" onClick={onClose}>
+        <button type="button" className="btn quiet small" aria-label="Close record" onClick={onClose}>
           <Icon name="close" />
         </button>
       </div>
@@ -60,12 +60,12 @@ export function MessagePanel({ topic, partitions, deserializers, chosen, onClose
           <>
             <div className="row">
               <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("resend")}>
-                Send again…
+                Resend…
               </button>
               <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("edit")}>
                 Edit and send…
               </button>
-              <CopyButton text={location.href} label="Copy a link to this message" />
+              <CopyButton text={location.href} label="Copy link to this record" />
             </div>
             <PayloadView name="Key" payload={m.key} download={address(`${path}/key`)} onMore={more} />
             <PayloadView name="Value" payload={m.value} download={address(`${path}/value`)} onMore={more} />
@@ -109,7 +109,7 @@ function Headers({ headers, path }: { headers: Header[]; path: string }) {
                   {oneLine(h.value)}{" "}
                   {h.value.truncated && (
                     <a href={address(`${path}/header-${i}`)} download>
-                      whole
+                      download
                     </a>
                   )}
                 </td>
@@ -127,7 +127,7 @@ function MessageFacts({ message: m }: { message: Message }) {
   return (
     <Facts
       facts={[
-        [m.logAppendTime ? "Appended" : "Created", <span key={messageId(m)}>{time(m.timestamp, zone)}</span>, "time"],
+        [m.logAppendTime ? "Log append time" : "Create time", <span key={messageId(m)}>{time(m.timestamp, zone)}</span>, "time"],
         ["Compression", m.compression],
         ["Leader epoch", m.leaderEpoch],
         ["Producer", m.producerId === "-1" ? "not idempotent" : `${m.producerId}, epoch ${m.producerEpoch}`],

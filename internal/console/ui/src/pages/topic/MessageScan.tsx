@@ -3,7 +3,7 @@ import { address, ApiError, seg } from "../../api/client.ts";
 import { readNdjson } from "../../api/sse.ts";
 import type { Message, Progress, ScanEvent } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
-import { bytes, count } from "../../lib/format.ts";
+import { bytes, count, plural } from "../../lib/format.ts";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 import { apiQuery, type View } from "./messageQuery.ts";
@@ -17,7 +17,7 @@ interface Props {
   onClose: () => void;
 }
 
-/** What a search has found so far. */
+/** The results of a search so far. */
 interface Found {
   messages: Message[];
   progress?: Progress;
@@ -28,7 +28,7 @@ interface Found {
 
 const nothing: Found = { messages: [], done: false };
 
-/** A search that runs on the server: matches as they are found, progress, and an end. */
+/** Runs a server-side search and shows matches and progress as they arrive. */
 export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
   const { id } = useCluster();
   const [found, setFound] = useState(nothing);
@@ -79,12 +79,12 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
           </span>
         )}
         <span>
-          {count(found.messages.length)} found
+          {count(found.messages.length)} found{" "}
           {progress && (
             <>
               {" "}
-              · {count(progress.scanned)} of {count(progress.total)} looked at · {bytes(progress.bytes)} ·{" "}
-              {(progress.millis / 1000).toFixed(1)} s
+              · {count(progress.scanned)} of {count(progress.total)} scanned · {bytes(progress.bytes)} ·{" "}
+              {(progress.millis / 1000).toFixed(1)} s{" "}
             </>
           )}
         </span>
@@ -95,7 +95,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
         )}
         {done && found.next && (
           <button type="button" className="btn small" onClick={() => setCursor(found.next!)}>
-            Search on
+            Continue search
           </button>
         )}
       </div>
@@ -107,7 +107,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
       {progress?.warning && <Note level="warning">{progress.warning}</Note>}
       {progress && progress.errors !== "0" && (
         <Note level="info">
-          The filter could not be computed on {count(progress.errors)} messages: {progress.problem}
+          Failed to evaluate the filter on {plural(progress.errors, "record")}: {progress.problem}
         </Note>
       )}
       <MessageTable

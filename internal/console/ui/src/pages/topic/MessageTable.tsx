@@ -18,7 +18,7 @@ interface Props {
   empty: ReactNode;
 }
 
-/** Messages as rows. A click opens one beside the list, where arrows walk and Escape closes. */
+/** A table of records. Clicking a row opens its details; the arrow keys move between records and Escape closes the details. */
 export function MessageTable(p: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
@@ -27,7 +27,7 @@ export function MessageTable(p: Props) {
   return (
     <DataTable
       key={phone ? "phone" : "wide"}
-      label="Messages"
+      label="Records"
       columns={phone ? lines(zone, p) : columns(zone, p)}
       total={p.total}
       row={p.row}
@@ -53,7 +53,7 @@ const usePhone = () =>
     () => small.matches,
   );
 
-/** Keys of the open record; returns the row that was walked to. */
+/** Handles keyboard navigation while a record is open. Returns the row to scroll into view. */
 function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: number } | undefined {
   const [reveal, setReveal] = useState<{ index: number }>();
   useEffect(() => {
@@ -71,7 +71,7 @@ function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: numbe
       )
         return;
       if (!step) return onClose();
-      if (e.target instanceof Element && e.target.closest("pre")) return; // it is scrolled
+      if (e.target instanceof Element && e.target.closest("pre")) return; // let the arrow keys scroll it
       e.preventDefault();
       let at = 0;
       while (at < total && (row(at) === undefined || messageId(row(at)!) !== chosen)) at++;
@@ -92,7 +92,7 @@ function Open({ message: m, onOpen, at }: { message: Message; onOpen: (m: Messag
     <button
       type="button"
       className={css.open}
-      aria-label={`Open partition ${m.partition} offset ${m.offset}${at ? ` of ${at}` : ""}`}
+      aria-label={`Open partition ${m.partition} offset ${m.offset}${at ? ` at ${at}` : ""}`}
       onClick={() => onOpen(m)}
     >
       {at ?? m.offset}
@@ -139,12 +139,12 @@ function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[]
   ];
 }
 
-/** Two lines for each message where there is no room for columns, the value first. */
+/** Returns a two-line layout for narrow screens, with the value first. */
 function lines(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
   return [
     {
       id: "message",
-      title: "Message",
+      title: "Record",
       width: "minmax(0, 1fr)",
       cell: (m) => (
         <>
@@ -172,7 +172,7 @@ function Value({ message: m, q }: { message: Message; q: string }) {
   );
 }
 
-/** A record that readers of committed ones do not see says so. */
+/** Shows a badge on a record whose transaction is aborted or still open. */
 export function Became({ message: m }: { message: Message }) {
   if (m.outcome !== "aborted" && m.outcome !== "open") return null;
   return (
@@ -180,8 +180,8 @@ export function Became({ message: m }: { message: Message }) {
       className={`${css.became} ${css[m.outcome]}`}
       title={
         m.outcome === "aborted"
-          ? "Its transaction was aborted: consumers with read_committed do not get it"
-          : "Its transaction is not decided yet"
+          ? "The transaction was aborted. read_committed consumers will skip this record."
+          : "The transaction is still open."
       }
     >
       {m.outcome}
@@ -190,7 +190,7 @@ export function Became({ message: m }: { message: Message }) {
 }
 
 function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: string; tombstone?: boolean }) {
-  if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null, a tombstone" : "null"}</span>;
+  if (p.null) return <span className={`${css.nothing} ${tombstone ? css.tombstone : ""}`}>{tombstone ? "null (tombstone)" : "null"}</span>;
   if (p.size === 0) return <span className={css.nothing}>empty</span>;
   return (
     <span className="mono" title={p.error}>
@@ -201,7 +201,7 @@ function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: strin
   );
 }
 
-/** A text with what was searched for set off. */
+/** Highlights the occurrences of the search text. */
 function Marked({ text, q }: { text: string; q: string }) {
   if (!q) return text;
   const lower = text.toLowerCase();

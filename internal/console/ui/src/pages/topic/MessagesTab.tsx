@@ -21,12 +21,12 @@ import { viewCommand } from "./viewCommand.ts";
 interface Props {
   topic: string;
   partitions: number;
-  /** What was last produced here: the list is read again after it. */
+  /** The result of the last produce request. The list is reloaded when it changes. */
   written?: Produced;
   onWritten: (result: Produced) => void;
 }
 
-/** The messages of a topic: a page at a time, searched, or as they come. */
+/** The Records tab of a topic: paged list, search or live tail. */
 export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const { id } = useCluster();
   const [query, set] = useQuery();
@@ -35,7 +35,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
   const bootstrap = useBootstrap();
   const chosen = query.get("message") ?? "";
-  // Opening is a step that Back takes back; walking from one to the next is none.
+  // Opening a record pushes a history entry; moving between records replaces it.
   const open = (m: Message) => set({ message: messageId(m) }, chosen !== "", chosen ? history.state : { opened: true });
   const close = () => ((history.state as { opened?: boolean } | null)?.opened ? history.back() : set({ message: null }, true));
   const seen = useRef({ written, turn: 0 });
@@ -53,15 +53,15 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         set={set}
         onRefresh={() => setTurn(turn + 1)}
         more={
-          <div className="row" role="group" aria-label="Take them along">
+          <div className="row" role="group" aria-label="Export">
             <a className="btn small" href={exported("ndjson")} download>
-              NDJSON file
+              Export NDJSON
             </a>
             <a className="btn small" href={exported("csv")} download>
-              CSV file
+              Export CSV
             </a>
             <a className="btn small" href={exported("ndjson", true)} download title="NDJSON with the original bytes, without decoding">
-              Raw bytes
+              Export raw bytes
             </a>
             <button type="button" className="btn small" onClick={() => setCopying(true)}>
               Copy to another topic…
@@ -90,7 +90,9 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         )}
       </div>
       <Command text={viewCommand(topic, view, bootstrap)} />
-      {view.filter && <p className="muted">The tools have no filter language: this command shows what the filter looks at.</p>}
+      {view.filter && (
+        <p className="muted">The command-line tools do not support filter expressions, so this command prints the unfiltered records.</p>
+      )}
       {copying && <CopyDialog topic={topic} view={view} onClose={() => setCopying(false)} />}
     </div>
   );

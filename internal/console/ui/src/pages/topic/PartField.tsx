@@ -8,18 +8,18 @@ interface Props {
   label: string;
   part: Part;
   onChange: (part: Part) => void;
-  /** What null means here, as in "no key". */
+  /** Describes the meaning of null, such as "no key". */
   nothing: string;
   hint?: string;
   error?: string;
-  /** Some lines high, and can hold several. */
+  /** The height of a multi-line input. If omitted, the input has a single line. */
   rows?: number;
   first?: boolean;
-  /** Where the whole bytes are of a part that is too long for the form. */
+  /** The download URL of a part that is too large for the form. */
   source?: string;
 }
 
-/** Key or value of a record to be written: typed as text or hex, null told from empty. */
+/** Edits the key or value of a record as text or hex, and distinguishes null from empty. */
 export function PartField({ label, part: p, onChange, nothing, hint, error, rows, first, source }: Props) {
   const lines = rows !== undefined;
   if (p.long) return <Long label={label} part={p} onChange={onChange} source={source} lines={lines} />;
@@ -41,7 +41,7 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
       {p.text === "" ? (
         <select
           className="input small"
-          aria-label={`An empty ${label.toLowerCase()} is`}
+          aria-label={`Send an empty ${label.toLowerCase()} as`}
           value={p.none ? "null" : "empty"}
           onChange={(e) => onChange({ ...p, none: e.target.value === "null", kept: undefined })}
         >
@@ -56,7 +56,7 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
         className="btn small quiet"
         aria-pressed={p.hex}
         aria-label={`${label} as hex`}
-        title={p.hex && !other ? "These bytes are no text" : undefined}
+        title={p.hex && !other ? "This data cannot be shown as text" : undefined}
         disabled={!other}
         onClick={() => other && onChange(other)}
       >
@@ -68,15 +68,15 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
     <Field
       label={label}
       beside={beside}
-      hint={p.hex ? "Bytes in hex, two digits each" : hint}
-      error={error ?? (now === undefined ? "Hex has two digits for each byte, 0 to 9 and a to f" : undefined)}
+      hint={p.hex ? "Hex, two digits per byte" : hint}
+      error={error ?? (now === undefined ? "Invalid hex: use two digits (0-9, a-f) per byte" : undefined)}
     >
       {input}
     </Field>
   );
 }
 
-/** A part that is sent as it is, without passing through the form. */
+/** A part that is too large to edit inline and is sent unchanged. */
 function Long({
   label,
   part: p,
@@ -98,7 +98,7 @@ function Long({
       if (!response.ok) throw new Error(String(response.status));
       onChange(partOfBytes(new Uint8Array(await response.arrayBuffer()), lines));
     } catch {
-      setProblem("The whole of it cannot be read now.");
+      setProblem("Failed to load the full data.");
     }
   };
   return (
@@ -106,15 +106,15 @@ function Long({
       <strong>{label}</strong>
       <div className={css.kept}>
         <span>
-          {bytes(size)} of {binary ? "binary data" : "text"}, sent byte for byte as {size === 1 ? "it is" : "they are"}.
+          {bytes(size)} of {binary ? "binary data" : "text"} will be sent unchanged.
         </span>
         {source && size <= (binary ? longestBinary : longestText) && (
           <button type="button" className="btn small" onClick={() => void edit()}>
-            Edit it
+            Edit
           </button>
         )}
         <button type="button" className="btn small" onClick={() => onChange(emptyPart)}>
-          Write another
+          Replace
         </button>
         {problem && <span role="alert">{problem}</span>}
       </div>

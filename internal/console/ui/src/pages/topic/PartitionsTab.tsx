@@ -13,7 +13,7 @@ import { Term } from "../../parts/Term.tsx";
 import { type Hold, HeldUp, useHolds } from "./HeldUp.tsx";
 import { Placement } from "./Placement.tsx";
 
-/** Where the partitions are: leaders and copies, in-sync or behind, live. */
+/** Shows the leader, replicas, ISR and offsets of each partition, with live updates. */
 export function PartitionsTab({ topic: t }: { topic: Topic }) {
   const { denied } = useCluster();
   const [electing, setElecting] = useState(false);
@@ -23,13 +23,13 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
     <div className="stack">
       <div className="row">
         <span className="muted">
-          <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and the <Term name="isr">in-sync set</Term>
-          {t.minIsr > 0 && <>; acks=all needs {t.minIsr} in sync</>}
+          <Term name="leader">Leaders</Term>, <Term name="replica">replicas</Term> and <Term name="isr">ISR</Term>
+          {t.minIsr > 0 && <>; min.insync.replicas is {t.minIsr}</>}
         </span>
         <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
           Elect leaders…
         </button>
-        {away > 0 && <Status level="info">{away} not led by the preferred replica</Status>}
+        {away > 0 && <Status level="info">{away} without their preferred leader</Status>}
       </div>
       <HeldUp topic={t.name} holds={holds} />
       <Placement partitions={t.partitionList} />
@@ -53,7 +53,7 @@ const columns = (holds: ReadonlyMap<number, Hold>): Column<Partition>[] => [
   { id: "replicas", title: "Replicas", width: "80px", cell: (p) => p.replicas.map((r) => r.broker).join(", ") },
   {
     id: "isr",
-    title: "In sync",
+    title: "ISR",
     width: "80px",
     cell: (p) =>
       p.replicas
@@ -61,23 +61,23 @@ const columns = (holds: ReadonlyMap<number, Hold>): Column<Partition>[] => [
         .map((r) => r.broker)
         .join(", "),
   },
-  { id: "start", title: "First offset", width: "88px", num: true, cell: (p) => (p.start === "-1" ? "–" : count(p.start)) },
-  { id: "end", title: "Next offset", width: "88px", num: true, cell: (p) => (p.end === "-1" ? "–" : count(p.end)) },
+  { id: "start", title: "Start offset", width: "88px", num: true, cell: (p) => (p.start === "-1" ? "–" : count(p.start)) },
+  { id: "end", title: "End offset", width: "88px", num: true, cell: (p) => (p.end === "-1" ? "–" : count(p.end)) },
   { id: "records", title: "Records", width: "80px", num: true, cell: (p) => (p.records === "-1" ? "–" : count(p.records)) },
   { id: "bytes", title: "Size", width: "72px", num: true, cell: (p) => bytes(p.bytes) },
-  { id: "in", title: "Written", width: "72px", num: true, cell: (p) => rate(p.in) },
+  { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
 ];
 
 function State({ partition: p, hold }: { partition: Partition; hold?: Hold }) {
   const { id } = useCluster();
   if (p.leader < 0) return <Status level="bad">no leader</Status>;
-  if (p.replicas.some((r) => r.adding || r.removing)) return <Status level="info">moving</Status>;
+  if (p.replicas.some((r) => r.adding || r.removing)) return <Status level="info">reassigning</Status>;
   const out = p.replicas.filter((r) => !r.inSync).length;
   if (out > 0) return <Status level="warning">{out} out of sync</Status>;
   if (hold)
     return (
       <Status level="warning">
-        <Link href={to.transaction(id, hold.transaction.producerId)}>held up</Link>
+        <Link href={to.transaction(id, hold.transaction.producerId)}>blocked</Link>
       </Status>
     );
   return <Status level="good">in sync</Status>;
@@ -95,10 +95,14 @@ function Elect({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
       change={{ method: "POST", path: api(id, `/topics/${seg(t.name)}/elect-leaders`), body: { unclean } }}
     >
       <p>
-        Each partition goes back to its <Term name="preferredLeader">preferred leader</Term>, if that one is in sync.
+        Leadership of each partition will move to its <Term name="preferredLeader">preferred leader</Term> if that replica is in sync.
       </p>
-      <Check label="Unclean: let a replica lead that lacks records, where no other is there" checked={unclean} onChange={setUnclean} />
-      {unclean && <Note level="bad">Records that only the lost replicas had are lost for good.</Note>}
+      <Check
+        label="Unclean election: allow an out-of-sync replica to lead if no in-sync replica is available"
+        checked={unclean}
+        onChange={setUnclean}
+      />
+      {unclean && <Note level="bad">Records that exist only on the offline replicas will be permanently lost.</Note>}
     </ChangeDialog>
   );
 }

@@ -15,7 +15,7 @@ type Mode = "tree" | "pretty" | "raw" | "decoded" | "hex";
 interface Props {
   name: string;
   payload: Payload;
-  /** Where the bytes can be had, whole. */
+  /** The download URL of the complete raw data. */
   download: string;
   onMore?: () => void;
 }
@@ -42,7 +42,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
     );
   const showsBytes = mode === "hex" || mode === "raw";
   const text = mode === "hex" ? hexDump(bytesOf(p)) : mode === "raw" ? p.data : mode === "decoded" ? p.text! : prettyJson(json!);
-  /** All of it, in the form that is chosen, however much of it is on the page. */
+  /** Returns the complete data in the selected mode, downloading it if the payload is truncated. */
   const whole = async () => {
     let data = bytesOf(p);
     if (p.truncated) {
@@ -60,16 +60,16 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
           {bytes(p.size)}
           {decoded && p.deserializer && ` · ${deserializerLabels[p.deserializer]}`}
         </span>
-        <span className={css.views} role="group" aria-label={`Forms of the ${name.toLowerCase()}`}>
+        <span className={css.views} role="group" aria-label={`${name} display mode`}>
           {modes.map((f) => (
             <button key={f} type="button" className="btn small quiet" aria-pressed={f === mode} onClick={() => setSelected(f)}>
               {f}
             </button>
           ))}
         </span>
-        <CopyButton text={showsBytes ? whole : text} label={`Copy the ${name.toLowerCase()}`} />
+        <CopyButton text={showsBytes ? whole : text} label={`Copy ${name.toLowerCase()}`} />
         <a className="btn small quiet" href={download} download>
-          Save
+          Download
         </a>
       </div>
       {p.error && <Note level="warning">{p.error}</Note>}
@@ -82,7 +82,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
       )}
       {(showsBytes ? p.truncated : textTruncated) && (
         <p className="muted">
-          The beginning of {bytes(p.size)}.{" "}
+          Truncated. Full size: {bytes(p.size)}.{" "}
           {onMore && (
             <button type="button" className="btn small" onClick={onMore}>
               Show more

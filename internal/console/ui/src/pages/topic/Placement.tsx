@@ -1,7 +1,7 @@
 import type { Partition, Replica } from "../../api/types.ts";
 import css from "./Placement.module.css";
 
-/** How many partitions the picture shows; the table below has all. */
+/** The maximum number of partitions in the diagram. The table lists all of them. */
 const most = 256;
 
 const kinds = {
@@ -16,18 +16,18 @@ type Kind = keyof typeof kinds;
 function kindOf(p: Partition, r: Replica): Kind {
   if (r.offline) return "offline";
   if (p.leader === r.broker) return "leader";
-  if (r.adding || r.removing) return "moving";
-  return r.inSync ? "follower" : "behind";
+  if (r.adding || r.removing) return "reassigning";
+  return r.inSync ? "follower" : "out of sync";
 }
 
-/** A picture of brokers and partitions: who leads, who follows, who is behind. */
+/** A grid of brokers and partitions that shows the role and state of each replica. */
 export function Placement({ partitions }: { partitions: Partition[] }) {
   const shown = partitions.slice(0, most);
   const brokers = [...new Set(shown.flatMap((p) => p.replicas.map((r) => r.broker)))].sort((a, b) => a - b);
   const used = new Set(shown.flatMap((p) => p.replicas.map((r) => kindOf(p, r))));
   return (
     <div className="stack tight">
-      <div className={css.wrap} tabIndex={0} role="region" aria-label="Placement, scrollable">
+      <div className={css.wrap} tabIndex={0} role="region" aria-label="Replica placement, scrollable">
         <div
           className={css.grid}
           role="img"
@@ -56,7 +56,7 @@ export function Placement({ partitions }: { partitions: Partition[] }) {
           ))}
         {partitions.length > most && (
           <span>
-            the first {most} of {partitions.length} partitions
+            first {most} of {partitions.length} partitions
           </span>
         )}
       </div>
@@ -91,7 +91,7 @@ function describe(partitions: Partition[]): string {
     .slice(0, 32)
     .map((p) => {
       const isr = p.replicas.filter((r) => r.inSync).map((r) => r.broker);
-      return `partition ${p.partition}: ${p.leader < 0 ? "no leader" : `broker ${p.leader} leads`}, in sync ${isr.join(" ") || "none"}`;
+      return `partition ${p.partition}: ${p.leader < 0 ? "no leader" : `leader ${p.leader}`}, ISR ${isr.join(" ") || "none"}`;
     })
     .join("; ");
 }

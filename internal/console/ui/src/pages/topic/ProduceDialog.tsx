@@ -14,13 +14,13 @@ import { type Draft, draftOf, keepDraft, messagesOf } from "./produceDraft.ts";
 interface Props {
   topic: string;
   partitions: number;
-  /** A message whose contents the form begins with. */
+  /** An existing record that provides the initial contents of the form. */
   template?: Message;
   onClose: () => void;
   onDone?: (result: Produced) => void;
 }
 
-/** Writes one record or many; the form keeps its contents for the next time. */
+/** Produces one or more records. The form's contents are kept for the next use. */
 export function ProduceDialog({ topic, partitions, template, onClose, onDone }: Props) {
   const { id, limits } = useCluster();
   const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
@@ -28,7 +28,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
   const total = (messages?.length ?? 0) * copies;
-  const problem = total > limits.produceMessages ? `At most ${limits.produceMessages} at once.` : undefined;
+  const problem = total > limits.produceMessages ? `At most ${limits.produceMessages} records per request.` : undefined;
   const body: Produce = { messages: messages ?? [], copies, compression: draft.compression as Compression };
   const path = api(id, `/topics/${seg(topic)}/messages`);
   const source = (part: string) => draft.from && address(`${path}/${draft.from.partition}/${draft.from.offset}/${part}`);
@@ -37,12 +37,12 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
     !hex && !draft.eachLine && /^\s*[[{]/.test(text)
       ? parseJson(text)
         ? "Valid JSON"
-        : "Begins like JSON, but is not valid JSON"
+        : "Invalid JSON; it will be sent as text"
       : undefined;
   return (
     <ChangeDialog<Produced>
       title={template ? `Edit and send to ${topic}` : `Produce to ${topic}`}
-      action={`Send ${plural(total, "message")}`}
+      action={`Send ${plural(total, "record")}`}
       onClose={onClose}
       onDone={onDone}
       wide
@@ -51,9 +51,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
     >
       {(trial) => (
         <>
-          {template && (
-            <p className="muted">What you do not touch is sent byte for byte as it was. What is no text is shown, and edited, in hex.</p>
-          )}
+          {template && <p className="muted">Unedited fields will be sent byte for byte. Binary data is shown and edited in hex.</p>}
           <PartField
             label="Key"
             part={draft.key}
@@ -67,18 +65,18 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             label="Value"
             part={draft.value}
             onChange={(value) => patch({ value })}
-            nothing="a tombstone"
+            nothing="tombstone"
             rows={8}
             first
             source={source("value")}
             hint={json}
           />
-          {!template && <Check label="Each line is a message" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
+          {!template && <Check label="One record per line" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
           <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })} />
           <div className="fields">
             <Field label="Partition" error={fault(trial, "partition")}>
               <select className="input" value={draft.partition} onChange={(e) => patch({ partition: e.target.value })}>
-                <option value="">As the key says</option>
+                <option value="">Automatic</option>
                 {Array.from({ length: partitions }, (_, p) => (
                   <option key={p}>{p}</option>
                 ))}
@@ -102,7 +100,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             </Field>
           </div>
           <p className="muted">
-            Why does a record land where it lands? See <Term name="key">key</Term> and <Term name="partition">partition</Term>.
+            The <Term name="key">key</Term> determines the <Term name="partition">partition</Term> unless you select one.
           </p>
         </>
       )}

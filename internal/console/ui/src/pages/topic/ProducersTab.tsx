@@ -7,7 +7,7 @@ import { useSettings } from "../../lib/settings.ts";
 import { Show } from "../../parts/Page.tsx";
 import { Empty, PlainTable } from "../../parts/Plain.tsx";
 
-/** Who wrote lately, as the leaders remember: idempotent and transactional producers. */
+/** Lists the active idempotent and transactional producers of a topic. */
 export function ProducersTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const { zone } = useSettings();
@@ -20,18 +20,20 @@ export function ProducersTab({ topic }: { topic: string }) {
     <Show of={loaded}>
       {({ producers }) =>
         producers.length === 0 ? (
-          <Empty title="No producer is remembered">Leaders remember idempotent producers for a day. Plain ones leave no trace.</Empty>
+          <Empty title="No active producers">
+            Only idempotent and transactional producers are listed. By default they expire after one day of inactivity.
+          </Empty>
         ) : (
           <PlainTable
             label="Producers"
             head={
               <tr>
                 <th className="num">Partition</th>
-                <th className="num">Producer id</th>
+                <th className="num">Producer ID</th>
                 <th className="num">Epoch</th>
                 <th className="num">Last sequence</th>
                 <th>Last write</th>
-                <th>Open transaction from</th>
+                <th>Transaction start offset</th>
               </tr>
             }
           >

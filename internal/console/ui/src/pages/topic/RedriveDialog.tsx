@@ -10,7 +10,7 @@ import { Dialog, DialogButtons } from "../../parts/Dialog.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note } from "../../parts/Status.tsx";
 
-/** Counts what would go back, asks, and sends it. */
+/** Previews a redrive with a dry run, asks for confirmation and runs it. */
 export function RedriveDialog({
   topic,
   request,
@@ -74,19 +74,19 @@ export function RedriveDialog({
     onDone();
   };
   const close = () => {
-    running.current?.abort(); // what is on its way is still written and noted
+    running.current?.abort(); // in-flight records are still written and tracked
     onClose();
   };
   return (
-    <Dialog title="Send dead letters back" onClose={close}>
+    <Dialog title="Redrive dead letters" onClose={close}>
       {!trial && !error && !progress && (
-        <p role="status">Looking at them{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>
+        <p role="status">Scanning{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>
       )}
       {trial && !progress && (
         <>
           <p>
-            <strong>{plural(trial.sent, "record")}</strong> {trial.sent === "1" ? "goes" : "go"} back with key, value and own headers
-            {trial.targets.length > 0 && <>: {trial.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.
+            <strong>{plural(trial.sent, "record")}</strong> will be redriven with the original key, value and headers
+            {trial.targets.length > 0 && <> to {trial.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.
           </p>
           {trial.reasons.map((r) => (
             <Note key={r.name} level="warning">
@@ -98,16 +98,16 @@ export function RedriveDialog({
               {w}
             </Note>
           ))}
-          {before > 0 && <Note level="warning">{before === 1 ? "1 record was" : `${count(before)} records were`} sent back before.</Note>}
+          {before > 0 && <Note level="warning">{before === 1 ? "1 record was" : `${count(before)} records were`} already redriven.</Note>}
         </>
       )}
-      {before > 0 && !progress && <Check label="Send those again too" checked={again} onChange={setAgain} />}
-      {!progress && <Check label="Choose the partition by key, not the one that each was in" checked={byKey} onChange={setByKey} />}
+      {before > 0 && !progress && <Check label="Include records that were already redriven" checked={again} onChange={setAgain} />}
+      {!progress && <Check label="Partition by key instead of using the original partition" checked={byKey} onChange={setByKey} />}
       {progress && (
         <>
           <progress aria-label="Progress" max={Math.max(1, Number(progress.total))} value={Number(progress.seen)} />
           <p role="status">
-            {count(progress.sent)} sent back, {count(progress.seen)} of {count(progress.total)} looked at
+            {count(progress.sent)} redriven, {count(progress.seen)} of {count(progress.total)} scanned
           </p>
         </>
       )}
@@ -128,7 +128,7 @@ export function RedriveDialog({
           disabled={!trial || trial.sent === "0" || progress !== undefined}
           onClick={() => void send()}
         >
-          Send back
+          Redrive
         </button>
       </DialogButtons>
     </Dialog>

@@ -12,14 +12,14 @@ interface Props {
   onSet: (search: { q: string | null; filter: string | null }) => void;
 }
 
-/** How long after the last key a search begins by itself. */
+/** The debounce delay before a search starts automatically. */
 const pauseMs = 500;
 
-/** One box for text and for expressions; below it stands as what it was taken. */
+/** A search box that accepts text or a filter expression, and shows how the input was interpreted. */
 export function SearchBox({ q, filter, onSet }: Props) {
   const value = filter || q;
   const [text, setText] = useState(value);
-  const [plain, setPlain] = useState(filter === ""); // the person wants text, whatever it looks like
+  const [plain, setPlain] = useState(filter === ""); // search as text even if it looks like a filter
   const [verdict, setVerdict] = useState<FilterVerdict & { of: string }>();
   const id = useId();
   const set = useRef(onSet);
@@ -57,7 +57,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
       <input
         type="search"
         className={`input ${css.search}`}
-        aria-label="Search: a text or an expression"
+        aria-label="Search by text or filter expression"
         aria-describedby={id}
         spellCheck={false}
         autoComplete="off"
@@ -67,7 +67,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
         onKeyDown={(e) => e.key === "Enter" && search()}
       />
       <div id={id} className={text ? css.taken : "sr"}>
-        {text && !expression && <span className="muted">Text in key, value and headers, in any case</span>}
+        {text && !expression && <span className="muted">Case-insensitive search in key, value and headers</span>}
         {expression && known?.ok && (
           <span className="muted">
             Expression: <code>{known.meaning}</code>
@@ -80,7 +80,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
               {text.slice(0, known.position)}▸{text.slice(known.position)}
             </code>{" "}
             <button type="button" className="btn small" onClick={() => search(true)}>
-              Search for it as text
+              Search as text
             </button>
           </Note>
         )}

@@ -8,7 +8,7 @@ import { Popover } from "../../parts/Popover.tsx";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
 
-/** What a search is made of in the address; nothing else is taken from a saved one. */
+/** The URL parameters that make up a saved search. All others are ignored. */
 const parts = [
   "from",
   "offset",
@@ -26,7 +26,7 @@ const parts = [
 const only = (query: URLSearchParams) =>
   new URLSearchParams(parts.flatMap((name) => (query.get(name) ? [[name, query.get(name)!]] : []))).toString();
 
-/** Searches of this topic that somebody saved: everybody who uses this console has them. */
+/** Lists, applies and saves the searches of a topic, which are shared by all users. */
 export function Searches({ topic }: { topic: string }) {
   const { id, readOnly } = useCluster();
   const [query, set] = useQuery();
@@ -54,8 +54,8 @@ export function Searches({ topic }: { topic: string }) {
   };
   return (
     <Popover label="Saved" name="Saved searches" onOpen={() => void run()}>
-      <strong>Saved searches of this topic</strong>
-      {saved?.length === 0 && <p className="muted">None yet. Whoever uses this console sees what is saved here.</p>}
+      <strong>Saved searches</strong>
+      {saved?.length === 0 && <p className="muted">No saved searches. Saved searches are shared with other users.</p>}
       <ul className={css.saved}>
         {saved?.map((s) => (
           <li key={s.name}>
@@ -65,7 +65,7 @@ export function Searches({ topic }: { topic: string }) {
             <button
               type="button"
               className="btn small quiet"
-              aria-label={`Remove the search ${s.name}`}
+              aria-label={`Delete search ${s.name}`}
               disabled={readOnly}
               onClick={() => void run(() => request<Done>("DELETE", `${path}/${seg(s.name)}`))}
             >
@@ -77,8 +77,8 @@ export function Searches({ topic }: { topic: string }) {
       <form className="row" onSubmit={save}>
         <input
           className="input grow"
-          aria-label="Name of this search"
-          placeholder="Name of this search"
+          aria-label="Search name"
+          placeholder="Search name"
           value={name}
           disabled={readOnly}
           onChange={(e) => setName(e.target.value)}
@@ -87,7 +87,7 @@ export function Searches({ topic }: { topic: string }) {
           Save
         </button>
       </form>
-      {now === "" && <p className="muted">Search for something first.</p>}
+      {now === "" && <p className="muted">Enter a search to save it.</p>}
       {error && (
         <Note level="bad">
           {error.message} {error.hint}

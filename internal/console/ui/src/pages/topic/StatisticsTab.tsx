@@ -15,11 +15,11 @@ import { start, useJob } from "./statisticsJob.ts";
 
 const amounts: [string, string][] = [
   ["", "All records"],
-  ["1000000", "The newest 1,000,000"],
-  ["100000", "The newest 100,000"],
+  ["1000000", "Newest 1,000,000"],
+  ["100000", "Newest 100,000"],
 ];
 
-/** What a topic's records are like: it is read once, while the numbers grow. */
+/** Scans a topic and shows its statistics, updating them during the scan. */
 export default function StatisticsTab({ topic }: { topic: string }) {
   const { id } = useCluster();
   const [newest, setNewest] = useState("");
@@ -30,7 +30,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
       <div className="row">
         <select
           className="input"
-          aria-label="How many records"
+          aria-label="Records to analyze"
           value={newest}
           disabled={job?.running}
           onChange={(e) => setNewest(e.target.value)}
@@ -51,7 +51,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
             className="btn primary"
             onClick={() => void start(id, topic, { newest: newest || undefined, ...readDeserializers(id, topic) })}
           >
-            {r ? "Count again" : "Count"}
+            {r ? "Analyze again" : "Analyze"}
           </button>
         )}
         {job?.running && (
@@ -75,7 +75,9 @@ export default function StatisticsTab({ topic }: { topic: string }) {
         <Result topic={topic} result={r} />
       ) : (
         !job && (
-          <Empty title="Not counted yet">The topic is read once, at the brokers' full speed. You can look at other pages meanwhile.</Empty>
+          <Empty title="No statistics yet">
+            The analysis reads the topic once, without throttling. It continues while you view other pages.
+          </Empty>
         )
       )}
     </div>
@@ -97,7 +99,7 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
           ["Records", count(r.records)],
           ["Null keys", `${count(r.nullKeys)}${part(r.nullKeys)}`],
           ["Tombstones", `${count(r.tombstones)}${part(r.tombstones)}`],
-          ["Different keys", `${r.estimated ? "about " : ""}${count(r.distinct)}`],
+          ["Distinct keys", `${r.estimated ? "about " : ""}${count(r.distinct)}`],
           ["Oldest", time(r.oldest, zone)],
           ["Newest", time(r.newest, zone)],
         ]}
@@ -111,9 +113,9 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
         />
       </Section>
       <div className={css.columns}>
-        <Sizes title="Size of values" sizes={r.values} />
-        <Sizes title="Size of keys" sizes={r.keys} />
-        {r.headers.count !== "0" && <Sizes title="Size of headers" sizes={r.headers} />}
+        <Sizes title="Value size" sizes={r.values} />
+        <Sizes title="Key size" sizes={r.keys} />
+        {r.headers.count !== "0" && <Sizes title="Header size" sizes={r.headers} />}
       </div>
       <div className={css.columns}>
         <Section title="Most frequent keys">
@@ -183,7 +185,7 @@ function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
       title={title}
       beside={
         <span className="muted">
-          half ≤ {bytes(s.median)}, 99 % ≤ {bytes(s.p99)}, largest {bytes(s.max)}
+          p50 ≤ {bytes(s.median)}, p99 ≤ {bytes(s.p99)}, max {bytes(s.max)}
         </span>
       }
     >

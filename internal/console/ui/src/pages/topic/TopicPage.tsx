@@ -28,7 +28,7 @@ const DeadLettersTab = lazy(() => import("./DeadLettersTab.tsx"));
 
 type Open = "partitions" | "clone" | "purge" | "records" | "delete";
 
-/** One topic: its messages first, then where they are and who reads them. */
+/** The page of a topic, with its actions and tabs. */
 export default function TopicPage({ topic, tab }: { topic: string; tab: string }) {
   const { id, readOnly, denied } = useCluster();
   const [query, set] = useQuery();
@@ -76,9 +76,9 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
         </Note>
       )}
       <Tabs
-        label="Views of the topic"
+        label="Topic tabs"
         tabs={[
-          { name: "Messages", to: address("messages") },
+          { name: "Records", to: address("messages") },
           ...(tab === "dead-letters" || deadLetters.test(topic) ? [{ name: "Dead letters", to: address("dead-letters") }] : []),
           { name: "Partitions", to: address("partitions") },
           { name: "Groups", to: address("groups") },
@@ -151,12 +151,12 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
           onClose={onClose}
           change={Number(value) > t.partitions ? { method: "POST", path: `${path}/partitions`, body: { total: Number(value) } } : undefined}
         >
-          <Field label="Partitions afterwards" hint={`There are ${count(t.partitions)} now`}>
+          <Field label="New partition count" hint={`Currently ${count(t.partitions)}`}>
             <input className="input" data-first inputMode="numeric" value={value} onChange={(e) => setValue(e.target.value)} />
           </Field>
           <Note level="warning">
-            Keys are spread over the number of partitions: after this, new records of a key may land elsewhere than the old ones. It cannot
-            be undone.
+            Adding partitions changes the key-to-partition mapping, so new records for a key may go to a different partition. This cannot be
+            undone.
           </Note>
         </ChangeDialog>
       );
@@ -169,7 +169,10 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
           onDone={() => setTimeout(() => navigate(to.topic(id, value)))}
           change={value ? { method: "POST", path: `${path}/clone`, body: { name: value } } : undefined}
         >
-          <Field label="Name of the new topic" hint="It gets the same partitions, replicas and configs, and no records">
+          <Field
+            label="New topic name"
+            hint="The new topic will have the same partition count, replication factor and configs. Records are not copied"
+          >
             <input className="input" data-first value={value} onChange={(e) => setValue(e.target.value.trim())} />
           </Field>
         </ChangeDialog>
@@ -186,7 +189,7 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
           onClose={onClose}
           change={{ method: "POST", path: `${path}/purge` }}
         >
-          <p>Every record that is there now is deleted. The topic stays, and offsets go on counting.</p>
+          <p>All records in this topic will be permanently deleted. The topic will be kept, and its offsets will not be reset.</p>
         </ChangeDialog>
       );
     case "delete":
@@ -200,7 +203,7 @@ function Dialogs({ open, topic: t, onClose }: { open: Open; topic: Topic; onClos
           change={{ method: "DELETE", path }}
           onDone={() => setTimeout(() => navigate(to.cluster(id, "topics")))}
         >
-          <p>The topic and all its records are gone for good.</p>
+          <p>This topic and all its records will be permanently deleted.</p>
         </ChangeDialog>
       );
   }

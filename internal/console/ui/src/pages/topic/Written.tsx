@@ -6,10 +6,10 @@ import { Icon } from "../../parts/Icon.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 
-/** How many partitions are listed one by one. */
+/** The maximum number of partitions listed individually. */
 const most = 32;
 
-/** Where the messages went that were just produced. */
+/** Shows the partitions and offsets of the records that were just produced. */
 export function Written({ topic, result: r, onClose }: { topic: string; result: Produced; onClose: () => void }) {
   const { id } = useCluster();
   const at = (p: WrittenRange) => `${to.topic(id, topic)}?from=offset&partitions=${p.partition}&offset=${p.first}`;
@@ -17,14 +17,14 @@ export function Written({ topic, result: r, onClose }: { topic: string; result: 
     <Note level={r.failed > 0 ? "warning" : "good"}>
       <div className="row">
         <span>
-          {plural(r.written, "message")} went to {r.partitions.length === 1 ? "one partition" : plural(r.partitions.length, "partition")}
+          {plural(r.written, "record")} written to {plural(r.partitions.length, "partition")}
           {r.failed > 0 && `, ${count(r.failed)} failed: ${r.problem ?? ""}`}:
         </span>
-        <button type="button" className="btn quiet small" aria-label="Close what was written" onClick={onClose}>
+        <button type="button" className="btn quiet small" aria-label="Dismiss produce result" onClick={onClose}>
           <Icon name="close" size={14} />
         </button>
       </div>
-      <ul className="places" aria-label="Where the messages went">
+      <ul className="places" aria-label="Produced records by partition">
         {r.partitions.slice(0, most).map((p) => (
           <li key={p.partition}>
             <Link href={at(p)}>partition {p.partition}</Link>:{" "}
@@ -35,7 +35,7 @@ export function Written({ topic, result: r, onClose }: { topic: string; result: 
       </ul>
       {r.partitions.length > most && <p className="muted">and {r.partitions.length - most} more</p>}
       <span className="muted">
-        Why there? Look up <Term name="key">key</Term> and <Term name="partition">partition</Term>.
+        Learn how the <Term name="key">key</Term> determines the <Term name="partition">partition</Term>.
       </span>
     </Note>
   );

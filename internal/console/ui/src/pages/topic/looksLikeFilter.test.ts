@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { looksLikeFilter } from "./looksLikeFilter.ts";
 
-test("expressions are told from text", () => {
+test("expressions are distinguished from text", () => {
   for (const text of [
     'key == "a"',
     "value.a.b > 5",

@@ -3,5 +3,5 @@ const begins = new RegExp(
   String.raw`^(?:[\s(!]|not\s)*(?:(?:has|size|lower)\s*\(|"(?:[^"\\]|\\.)*"\s*(?:&&|\|\||and\b|or\b)|${field}\s*(?:[=!<>]|(?:contains|startsWith|endsWith|matches|in)\b))`,
 );
 
-/** Whether a search is meant as an expression: it begins with a field and what is asked of it. */
+/** Returns whether the input starts like a filter expression: a field followed by an operator. */
 export const looksLikeFilter = (text: string): boolean => begins.test(text);

@@ -2,7 +2,7 @@ import type { Isolation, Position } from "../../api/types.ts";
 import type { Deserializers } from "./deserializers.ts";
 import { splitFields } from "./fieldNames.ts";
 
-/** What the messages view looks at, as its address says it. */
+/** The state of the Records tab, as stored in the URL. */
 export interface View {
   position: Position | "live";
   offset?: string;
@@ -13,15 +13,15 @@ export interface View {
   filter: string;
   isolation: Isolation;
   limit: number;
-  /** Fields of the messages that are columns. */
+  /** The record fields shown as columns. */
   fields: string[];
   deserializers: Deserializers;
 }
 
-/** Sizes of a page that can be chosen. */
+/** The selectable page sizes. */
 export const pageSizes = [25, 50, 100, 250, 500];
 
-/** Reads the view out of the address. */
+/** Parses the view from the URL query. */
 export function readView(query: URLSearchParams, remembered: string[] = [], deserializers: Deserializers = {}): View {
   const position = query.get("from") ?? "newest";
   return {
@@ -43,14 +43,14 @@ function whole(text: string | null): string | undefined {
   return text && /^-?\d{1,19}$/.test(text) ? text : undefined;
 }
 
-/** A time in milliseconds; one that only nanoseconds or microseconds can mean is taken as such. */
+/** Parses a timestamp into milliseconds. Values large enough to be microseconds or nanoseconds are converted. */
 export function moment(text: string | null): string | undefined {
   const n = whole(text);
   if (n === undefined || n.startsWith("-")) return undefined;
   return n.length > 17 ? n.slice(0, -6) : n.length > 14 ? n.slice(0, -3) : n;
 }
 
-/** What the server is asked, as far as the view says it; a query and a body alike. */
+/** Converts a view to API parameters, for use as a query or a request body. */
 export function apiQuery(v: View) {
   return {
     position: v.position === "live" ? ("newest" as const) : v.position,

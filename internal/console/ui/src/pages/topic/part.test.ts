@@ -4,7 +4,7 @@ import { bytesOfPart, partOfBytes, turned } from "./part.ts";
 
 const of = (text: string) => new TextEncoder().encode(text);
 
-test("a part gives back the bytes it was made of", () => {
+test("a part round-trips its bytes", () => {
   for (const bytes of [
     of(""),
     of("plain"),

@@ -2,28 +2,28 @@ import type { Payload } from "../../api/types.ts";
 import { asText, fromHex, toHex } from "../../lib/bytes.ts";
 import { bytesOf } from "../../lib/message.ts";
 
-/** Bytes of a record as the form holds them. */
+/** The form state of a key, a value or a header value. */
 export interface Part {
   text: string;
   hex: boolean;
-  /** Empty is Kafka's null, not no bytes; only where text is empty. */
+  /** Whether empty text means null rather than zero bytes. */
   none: boolean;
-  /** Lines end with CR LF, which a field does not keep. */
+  /** Whether lines end with CRLF, which input fields do not preserve. */
   crlf?: boolean;
-  /** These are the bytes of the record that is edited, and nobody has touched them. */
+  /** Whether the part is unchanged from the original record. */
   kept?: boolean;
-  /** They are too long to be in the form; then kept is true. */
+  /** Set if the data is too large for the form. Implies kept. */
   long?: { size: number; binary: boolean };
 }
 
 export const noPart: Part = { text: "", hex: false, none: true };
 export const emptyPart: Part = { ...noPart, none: false };
 
-/** How much of text and of binary data a field takes. */
+/** The maximum sizes of editable text and binary data. */
 export const longestText = 1 << 20;
 export const longestBinary = 1 << 16;
 
-/** The bytes of a record in the form: as text where that is exact, else as hex. */
+/** Converts bytes to a part: text if that is lossless, otherwise hex. */
 export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   const plain = asText(bytes, lines);
   if (plain !== undefined) return { text: plain, hex: false, none: false, kept: true };
@@ -39,7 +39,7 @@ export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
   return { text: toHex(bytes), hex: true, none: false, kept: true };
 }
 
-/** A payload of a record in the form. */
+/** Converts a record's payload to a part. */
 export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
   const binary = p.encoding === "base64";
@@ -48,14 +48,14 @@ export function partOf(p: Payload, lines: boolean): Part {
   return partOfBytes(bytesOf(p), lines);
 }
 
-/** What would be written: null, bytes, or undefined where the hex is wrong. */
+/** Returns the bytes to produce, null for a null part, or undefined for invalid hex. */
 export function bytesOfPart(p: Part): Uint8Array | null | undefined {
   if (p.text === "") return p.none ? null : new Uint8Array();
   if (p.hex) return fromHex(p.text);
   return new TextEncoder().encode(p.crlf ? p.text.replaceAll("\n", "\r\n") : p.text);
 }
 
-/** The same bytes in the other form, where it can show them. */
+/** Switches a part between text and hex. Returns undefined if the conversion would lose data. */
 export function turned(p: Part, lines: boolean): Part | undefined {
   const bytes = bytesOfPart(p);
   if (!bytes) return bytes === null ? { ...p, hex: !p.hex } : undefined;

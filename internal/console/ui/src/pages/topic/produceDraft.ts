@@ -2,15 +2,15 @@ import type { Message, NewHeader, NewMessage } from "../../api/types.ts";
 import { toBase64 } from "../../lib/bytes.ts";
 import { bytesOfPart, emptyPart, noPart, type Part, partOf } from "./part.ts";
 
-/** A header in the form. */
+/** The form state of a header. */
 export interface DraftHeader {
   name: string;
   value: Part;
-  /** The header of the record that is edited, by number, while nobody has touched it. */
+  /** The index of the header in the original record, if it is unchanged. */
   kept?: number;
 }
 
-/** What the form for producing holds. */
+/** The state of the produce form. */
 export interface Draft {
   key: Part;
   value: Part;
@@ -19,7 +19,7 @@ export interface Draft {
   partition: string;
   compression: string;
   copies: string;
-  /** The record that is edited. */
+  /** The original record, when editing one. */
   from?: { partition: number; offset: string };
 }
 
@@ -27,7 +27,7 @@ const empty: Draft = { key: noPart, value: emptyPart, eachLine: false, headers: 
 
 const key = (topic: string) => `brolga.draft.${topic}`;
 
-/** The form's contents of the last time in this tab, or those of a message. */
+/** Returns a draft based on a record, or else the last draft for the topic in this tab. */
 export function draftOf(topic: string, template?: Message): Draft {
   if (template) {
     return {
@@ -36,7 +36,7 @@ export function draftOf(topic: string, template?: Message): Draft {
       key: partOf(template.key, false),
       value: partOf(template.value, true),
       headers: template.headers.map((h, kept) => ({ name: h.name, value: partOf(h.value, false), kept })),
-      compression: template.compression, // a topic may take it only so
+      compression: template.compression, // the record may exceed the size limit uncompressed
     };
   }
   try {
@@ -46,18 +46,18 @@ export function draftOf(topic: string, template?: Message): Draft {
   }
 }
 
-/** Keeps the form's contents for the next time; an edited record is another matter. */
+/** Saves a draft for the next use, unless it is an edit of an existing record. */
 export function keepDraft(topic: string, draft: Draft): Draft {
   if (draft.from) return draft;
   try {
     sessionStorage.setItem(key(topic), JSON.stringify(draft));
   } catch {
-    // Too big to keep: the form works all the same.
+    // The draft exceeds the storage quota and is not saved.
   }
   return draft;
 }
 
-/** The messages that the form stands for; undefined while a part of it is no hex. */
+/** Converts a draft to records. Returns undefined if a part contains invalid hex. */
 export function messagesOf(d: Draft): NewMessage[] | undefined {
   const parts = [d.key, d.value, ...d.headers.map((h) => h.value)];
   if (parts.some((p) => bytesOfPart(p) === undefined)) return undefined;

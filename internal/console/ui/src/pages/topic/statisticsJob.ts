@@ -4,7 +4,7 @@ import { readNdjson } from "../../api/sse.ts";
 import type { Statistics, StatisticsEvent, StatisticsQuery } from "../../api/types.ts";
 import { api } from "../../lib/cluster.ts";
 
-/** A count of a topic's records. It goes on while other pages of the console are open. */
+/** A statistics scan of a topic. It continues when the user navigates to another page. */
 export interface Job {
   running: boolean;
   result?: Statistics;
@@ -13,7 +13,7 @@ export interface Job {
   stop: () => void;
 }
 
-/** How many results are kept. */
+/** The maximum number of retained results. */
 const most = 20;
 const jobs = new Map<string, Job>();
 const listeners = new Set<() => void>();
@@ -43,7 +43,7 @@ export async function start(cluster: string, topic: string, query: StatisticsQue
   const control = new AbortController();
   let job: Job = { running: true, at: Date.now(), stop: () => control.abort() };
   const change = (patch: Partial<Job>) => {
-    if (jobs.get(name) !== job) return; // another has begun
+    if (jobs.get(name) !== job) return; // superseded by a newer job
     job = { ...job, ...patch, at: Date.now() };
     set(name, job);
   };

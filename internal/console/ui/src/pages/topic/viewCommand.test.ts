@@ -7,7 +7,7 @@ const command = (query: string) => viewCommand("orders", readView(new URLSearchP
 const begin = "kafka-console-consumer --bootstrap-server b:1 --topic orders";
 const print = "--property print.partition=true --property print.offset=true --property print.key=true";
 
-test("each view has its command line", () => {
+test("viewCommand returns the equivalent command for each view", () => {
   assert.equal(command("from=live"), `${begin} ${print}`);
   assert.equal(command("from=oldest"), `${begin} --from-beginning --max-messages 50 ${print}`);
   assert.equal(command("from=offset&partitions=3&offset=7&limit=25"), `${begin} --partition 3 --offset 7 --max-messages 25 ${print}`);

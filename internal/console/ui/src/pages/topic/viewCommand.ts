@@ -1,9 +1,9 @@
 import type { View } from "./messageQuery.ts";
 
-/** A word as a shell takes it. */
+/** Quotes an argument for a POSIX shell. */
 const quoted = (word: string) => (/^[\w.:,@%+=/-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
 
-/** The command line that shows the same messages, as near as the tools come to it. */
+/** Returns the command that most closely reproduces a view. */
 export function viewCommand(topic: string, v: View, bootstrap: string): string {
   const where = `--bootstrap-server ${bootstrap} --topic ${quoted(topic)}`;
   const partition = v.partitions.length === 1 ? String(v.partitions[0]) : undefined;

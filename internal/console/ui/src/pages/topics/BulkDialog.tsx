@@ -17,12 +17,12 @@ interface Props {
 }
 
 const says = {
-  purge: "All records that are there now are deleted; the topics stay, and their offsets go on counting.",
-  config: "The same value is set on each of them; other values stay.",
+  purge: "All records in these topics will be permanently deleted. The topics will be kept, and their offsets will not be reset.",
+  config: "The value will be set on each topic. Other configs are not affected.",
 };
-const names = { purge: "Purge", config: "Change a config of" };
+const names = { purge: "Purge", config: "Change config of" };
 
-/** One thing done to several topics. */
+/** Applies one action to several topics. */
 export function BulkDialog({ action, topics, onClose, onDone }: Props) {
   const { id } = useCluster();
   const [[name, value], setConfig] = useState<[string, string]>(["", ""]);

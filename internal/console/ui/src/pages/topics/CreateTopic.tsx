@@ -11,15 +11,15 @@ import { Icon } from "../../parts/Icon.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 
-/** The rule for names (org.apache.kafka.common.internals.Topic). */
+/** Validates a topic name like org.apache.kafka.common.internals.Topic. */
 function nameProblem(name: string): string | undefined {
-  if (name === "." || name === "..") return "A topic cannot be called . or ..";
-  if (name.length > 249) return "A name has at most 249 characters.";
-  if (name && !/^[a-zA-Z0-9._-]+$/.test(name)) return "Letters, digits, . _ and - are allowed.";
+  if (name === "." || name === "..") return 'A topic name cannot be "." or "..".';
+  if (name.length > 249) return "A topic name can have at most 249 characters.";
+  if (name && !/^[a-zA-Z0-9._-]+$/.test(name)) return 'A topic name can contain only letters, digits, ".", "_" and "-".';
   return undefined;
 }
 
-/** Creates a topic; every field says what is allowed and what it would be by default. */
+/** Creates a topic. Each field shows its constraints and its default value. */
 export function CreateTopic({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
   const [, navigate] = useLocation();
@@ -29,7 +29,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   const [configs, setConfigs] = useState<[string, string][]>([]);
   const defaults = useLoad(`defaults/${id}`, (signal) => get<TopicDefaults>(api(id, "/topic-defaults"), {}, signal)).data;
   const problem = nameProblem(name);
-  const many = partitions && !(Number.isInteger(Number(partitions)) && Number(partitions) > 0) ? "A whole number from 1." : undefined;
+  const many = partitions && !(Number.isInteger(Number(partitions)) && Number(partitions) > 0) ? "Must be a positive integer." : undefined;
   const body: NewTopic = {
     name,
     partitions: partitions ? Number(partitions) : -1,
@@ -38,7 +38,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   };
   return (
     <ChangeDialog
-      title="Create a topic"
+      title="Create topic"
       action="Create"
       onClose={onClose}
       change={name && !problem && !many ? { method: "POST", path: api(id, "/topics"), body } : undefined}
@@ -61,7 +61,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             <Field
               label="Partitions"
               error={many ?? fault(trial, "partitions")}
-              hint={defaults ? `Default ${defaults.partitions}; can be raised later, not lowered` : undefined}
+              hint={defaults ? `Default: ${defaults.partitions}. Can be increased later, but not decreased` : undefined}
             >
               <input
                 className="input"
@@ -74,7 +74,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             <Field
               label="Replication factor"
               error={fault(trial, "replicationFactor")}
-              hint={defaults ? `Default ${defaults.replicationFactor}; up to ${defaults.brokers} now` : undefined}
+              hint={defaults ? `Default: ${defaults.replicationFactor}. Maximum: ${defaults.brokers}` : undefined}
             >
               <input
                 className="input"
@@ -86,8 +86,8 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             </Field>
           </div>
           <p className="muted">
-            What is a <Term name="partition">partition</Term>, what a <Term name="replica">replica</Term>, how long are records kept (
-            <Term name="retention">retention</Term>, <Term name="compaction">compaction</Term>)?
+            Learn about <Term name="partition">partitions</Term>, <Term name="replica">replicas</Term>,{" "}
+            <Term name="retention">retention</Term> and <Term name="compaction">compaction</Term>.
           </p>
           {configs.map(([key, value], i) => (
             <ConfigLine
@@ -102,7 +102,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           ))}
           <div>
             <button type="button" className="btn small" onClick={() => setConfigs([...configs, ["", ""]])}>
-              <Icon name="plus" size={14} /> Add a config
+              <Icon name="plus" size={14} /> Add config
             </button>
           </div>
         </>
@@ -111,7 +111,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** In what a config counts, as amount() wants to know. */
+/** Returns the unit of a config, for amount(). */
 export const unitOf = (docs: ConfigDoc[] | undefined, name: string) => docs?.find((d) => d.name === name)?.unit;
 
 interface LineProps {
@@ -123,14 +123,14 @@ interface LineProps {
   onRemove: () => void;
 }
 
-/** One config of a topic: its name, a value of the right kind, what it means. */
+/** Edits one topic config, with a suitable input and its documentation. */
 export function ConfigLine({ docs, name, value, error, onChange, onRemove }: LineProps) {
   const doc = docs.find((d) => d.name === name);
   return (
     <div className="stack tight">
       <div className="row">
         <select className="input" aria-label="Config" value={name} onChange={(e) => onChange(e.target.value, "")}>
-          <option value="">Choose a config</option>
+          <option value="">Select a config</option>
           {docs.map((d) => (
             <option key={d.name}>{d.name}</option>
           ))}

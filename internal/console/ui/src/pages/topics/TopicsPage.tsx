@@ -18,7 +18,7 @@ import { CreateTopic } from "./CreateTopic.tsx";
 
 type Bulk = "delete" | "purge" | "config";
 
-/** All topics; searched, sorted and paged by the server, however many there are. */
+/** The Topics page. Search, sorting and paging run on the server. */
 export function TopicsPage() {
   const cluster = useCluster();
   const { showInternal } = useSettings();
@@ -65,7 +65,7 @@ export function TopicsPage() {
             CSV
           </a>
           <button type="button" className="btn primary" disabled={cluster.readOnly} onClick={() => set({ create: "1" })}>
-            Create a topic
+            Create topic
           </button>
         </>
       }
@@ -80,12 +80,12 @@ export function TopicsPage() {
           onChange={(e) => set({ q: e.target.value }, true)}
         />
         <Check label="Internal topics" checked={showInternal} onChange={(on) => change({ showInternal: on })} />
-        <Check label="Only with problems" checked={filter.health === "problem"} onChange={(on) => set({ health: on ? "problem" : null })} />
+        <Check label="Unhealthy only" checked={filter.health === "problem"} onChange={(on) => set({ health: on ? "problem" : null })} />
         {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected topics">
             <span>{plural(selected.size, "topic")} selected</span>
             <button type="button" className="btn small" onClick={() => setBulk("config")}>
-              Change a config
+              Change config
             </button>
             <button type="button" className="btn small" onClick={() => setBulk("purge")}>
               Purge
@@ -94,7 +94,7 @@ export function TopicsPage() {
               Delete
             </button>
             <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>
-              Clear
+              Clear selection
             </button>
           </span>
         )}
@@ -119,8 +119,8 @@ export function TopicsPage() {
           !live.data
             ? "Loading…"
             : filter.q || filter.health
-              ? "No topic matches. Clear the search to see all."
-              : "No topics yet. Create one, or produce to a name: it is made when auto.create.topics.enable is on."
+              ? "No matching topics. Clear the search to see all topics."
+              : "No topics yet. Create one, or produce to a new topic if auto.create.topics.enable is true."
         }
       />
       {query.get("create") && <CreateTopic onClose={() => set({ create: null })} />}
@@ -129,7 +129,7 @@ export function TopicsPage() {
           thing="topic"
           names={[...selected].sort()}
           change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: [...selected].sort() } }}
-          lost="They and all their records are gone for good."
+          lost="These topics will be permanently deleted."
           onClose={() => setBulk(undefined)}
           onDone={() => setSelected(new Set())}
         />
@@ -174,15 +174,17 @@ function columns(cluster: string, selected: ReadonlySet<string>, toggle: (name: 
       num: true,
       sortable: true,
       cell: (t) => (
-        <span title={t.exact ? "" : "Ends minus starts: compaction and transactions leave fewer"}>
+        <span
+          title={t.exact ? "" : "Upper bound: end offsets minus start offsets, which includes compacted records and transaction markers"}
+        >
           {t.records === "-1" ? "–" : `${t.exact ? "" : "≤ "}${count(t.records)}`}
         </span>
       ),
     },
-    { id: "bytes", title: "On disk", width: "88px", num: true, sortable: true, cell: (t) => bytes(t.bytes) },
+    { id: "bytes", title: "Disk usage", width: "88px", num: true, sortable: true, cell: (t) => bytes(t.bytes) },
     {
       id: "in",
-      title: "Written",
+      title: "Records in",
       width: "88px",
       num: true,
       sortable: true,

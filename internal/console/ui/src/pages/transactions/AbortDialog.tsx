@@ -6,13 +6,13 @@ import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { nameOf } from "./words.ts";
 
-/** Asks before a transaction is aborted, and says what that does. */
+/** Confirms aborting a transaction and explains the effects. */
 export function AbortDialog({ transaction: t, onClose }: { transaction: Transaction; onClose: () => void }) {
   const { id } = useCluster();
   const hangs = t.partitionList.filter((p) => p.hanging).length;
   return (
     <ChangeDialog<AbortedTransaction>
-      title={`Abort the transaction ${t.id || `of producer ${t.producerId}`}`}
+      title={`Abort transaction ${t.id || `of producer ${t.producerId}`}`}
       action="Abort"
       danger
       onClose={onClose}
@@ -22,14 +22,14 @@ export function AbortDialog({ transaction: t, onClose }: { transaction: Transact
         <>
           {t.hanging ? (
             <p>
-              No coordinator is going to end it in {plural(hangs, "partition")}. Its records there are aborted: who reads with{" "}
-              <code>read_committed</code> never gets them, and goes on behind them.
+              The transaction is hanging in {plural(hangs, "partition")}. Its records there will be aborted, and <code>read_committed</code>{" "}
+              consumers will skip them.
             </p>
           ) : (
             <p>
-              The records that it wrote to {plural(t.partitions, "partition")} are aborted: who reads with <code>read_committed</code> never
-              gets them. The producer that owns <strong>{nameOf(t)}</strong> is fenced: it fails at its next request, and its application
-              has to begin anew.
+              The transaction's records in {plural(t.partitions, "partition")} will be aborted, and <code>read_committed</code> consumers
+              will skip them. The producer that owns <strong>{nameOf(t)}</strong> will be fenced: its next request will fail, and the
+              application must create a new producer.
             </p>
           )}
           {trial.result?.blocked && <Note level="warning">{trial.result.blocked}</Note>}

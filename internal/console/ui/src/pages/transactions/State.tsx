@@ -2,7 +2,7 @@ import type { Transaction } from "../../api/types.ts";
 import { Status } from "../../parts/Status.tsx";
 import { stateOf } from "./words.ts";
 
-/** A transaction's state in plain words; Kafka's own is in its tip. */
+/** Shows a transaction's state, with Kafka's state name in the tooltip. */
 export function State({ transaction }: { transaction: Transaction }) {
   const { level, word, kafka } = stateOf(transaction);
   return (

@@ -14,7 +14,7 @@ import { AbortDialog } from "./AbortDialog.tsx";
 import { State } from "./State.tsx";
 import { isOpen, nameOf, openFor } from "./words.ts";
 
-/** One producer's transaction: where it writes, and who waits for its end. */
+/** The page of a producer's transaction: its partitions and the groups that it blocks. */
 export default function TransactionPage({ producer }: { producer: string }) {
   const { id, readOnly } = useCluster();
   const [aborting, setAborting] = useState<Transaction>();
@@ -24,8 +24,8 @@ export default function TransactionPage({ producer }: { producer: string }) {
   if (live.error?.code === "TRANSACTIONAL_ID_NOT_FOUND") {
     return (
       <Page title={`Producer ${producer}`} crumbs={crumbs}>
-        <Empty title="It has no open transaction">
-          <p>It has ended, and no coordinator knows the producer.</p>
+        <Empty title="No open transaction">
+          <p>The transaction has completed, or no coordinator knows this producer.</p>
         </Empty>
       </Page>
     );
@@ -46,14 +46,14 @@ export default function TransactionPage({ producer }: { producer: string }) {
           <>
             {now.hanging && (
               <Note level="bad">
-                It hangs: no coordinator is going to end it in the partitions that are marked. Consumers with <code>read_committed</code>{" "}
-                stand still there until it is aborted.
+                This transaction is hanging: no coordinator will complete it in the marked partitions. <code>read_committed</code> consumers
+                are blocked there until it is aborted.
               </Note>
             )}
             <Summary transaction={now} />
             <Section
               title="Partitions"
-              beside={<span className="muted">{now.partitions === 0 ? "it writes to none now" : count(now.partitions)}</span>}
+              beside={<span className="muted">{now.partitions === 0 ? "no partitions" : count(now.partitions)}</span>}
             >
               {now.partitions > 0 && (
                 <DataTable
@@ -80,9 +80,9 @@ function Summary({ transaction: t }: { transaction: Transaction }) {
     <Facts
       facts={[
         ["Open for", duration(openFor(t))],
-        [t.hanging ? "Last written to" : "Began", time(t.began, zone)],
-        ["Aborted by itself after", t.timeoutMs > 0 ? duration(t.timeoutMs) : "–"],
-        ["Producer id", t.producerId],
+        [t.hanging ? "Last write" : "Start time", time(t.began, zone)],
+        ["Timeout", t.timeoutMs > 0 ? duration(t.timeoutMs) : "–"],
+        ["Producer ID", t.producerId],
         ["Epoch", t.epoch < 0 ? "–" : t.epoch],
         ["Coordinator", t.coordinator < 0 ? "none" : `broker ${t.coordinator}`],
       ]}
@@ -105,14 +105,14 @@ function columns(cluster: string): Column<TransactionPartition>[] {
     { id: "partition", title: "Partition", width: "68px", num: true, cell: (p) => p.partition },
     {
       id: "from",
-      title: "From offset",
+      title: "First offset",
       width: "96px",
       num: true,
       cell: (p) =>
         p.from === undefined ? (
           "–"
         ) : (
-          <Link href={`${to.topic(cluster, p.topic)}?from=offset&offset=${p.from}&partitions=${p.partition}`} title="Its first record">
+          <Link href={`${to.topic(cluster, p.topic)}?from=offset&offset=${p.from}&partitions=${p.partition}`} title="View the first record">
             {count(p.from)}
           </Link>
         ),
@@ -120,7 +120,7 @@ function columns(cluster: string): Column<TransactionPartition>[] {
     {
       id: "holds",
       title: "",
-      head: <Term name="readCommitted">Holds up</Term>,
+      head: <Term name="readCommitted">Blocked records</Term>,
       width: "minmax(176px, 1fr)",
       cell: (p) =>
         p.hanging ? (
@@ -128,16 +128,16 @@ function columns(cluster: string): Column<TransactionPartition>[] {
         ) : p.holdsUp ? (
           <Status level="warning">{plural(p.waiting, "record")}</Status>
         ) : (
-          <span className="muted">nothing</span>
+          <span className="muted">none</span>
         ),
     },
     {
       id: "groups",
-      title: "Waits for its end",
+      title: "Blocked groups",
       width: "minmax(160px, 2fr)",
       cell: (p) =>
         p.groups.length === 0 ? (
-          <span className="muted">nobody</span>
+          <span className="muted">none</span>
         ) : (
           p.groups.map((g, i) => (
             <span key={g}>

@@ -16,7 +16,7 @@ import { AbortDialog } from "./AbortDialog.tsx";
 import { State } from "./State.tsx";
 import { isOpen, nameOf, openFor } from "./words.ts";
 
-/** The open transactions, the oldest first: whose they are, and who waits for their end. */
+/** Lists open transactions, oldest first, with their producers and the groups that they block. */
 export default function TransactionsPage() {
   const { id, readOnly } = useCluster();
   const [query, set] = useQuery();
@@ -56,15 +56,15 @@ export default function TransactionsPage() {
         <input
           type="search"
           className="input"
-          placeholder="Search by id ( / )"
-          aria-label="Search transactions by transactional id or producer id"
+          placeholder="Search by ID ( / )"
+          aria-label="Search transactions by transactional ID or producer ID"
           defaultValue={filter.q}
           onChange={(e) => set({ q: e.target.value }, true)}
         />
-        <Check label="All transactional ids" checked={filter.all} onChange={(on) => set({ all: on ? "1" : null })} />
+        <Check label="All transactional IDs" checked={filter.all} onChange={(on) => set({ all: on ? "1" : null })} />
         {filter.topic && (
           <button type="button" className="btn small" onClick={() => set({ topic: null })}>
-            Only in {filter.topic}: show all
+            Clear topic filter: {filter.topic}
           </button>
         )}
       </div>
@@ -75,10 +75,10 @@ export default function TransactionsPage() {
       )}
       {live.data?.problem && <Note level="warning">{live.data.problem}</Note>}
       {live.data?.total === 0 ? (
-        <Empty title={filter.all ? "No producer has a transactional id yet" : "No transaction is open"}>
+        <Empty title={filter.all ? "No transactional IDs" : "No open transactions"}>
           <p>
-            A transaction writes to several partitions at once: consumers with <code>isolation.level=read_committed</code> get all of its
-            records or none, and wait while it is open.
+            A transaction writes to several partitions atomically. Consumers with <code>isolation.level=read_committed</code> receive all of
+            its records or none, and cannot read past it while it is open.
           </p>
         </Empty>
       ) : (
@@ -94,7 +94,7 @@ export default function TransactionsPage() {
           onSort={(s) =>
             set(s.by === "age" && s.descending ? { sort: null, desc: null } : { sort: s.by, desc: s.descending ? "1" : null }, true)
           }
-          empty={!live.data ? "Loading…" : "No transaction matches."}
+          empty={!live.data ? "Loading…" : "No matching transactions."}
         />
       )}
       {aborting && <AbortDialog transaction={aborting} onClose={() => setAborting(undefined)} />}
@@ -106,7 +106,7 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
   return [
     {
       id: "id",
-      title: "Transactional id",
+      title: "Transactional ID",
       width: "minmax(144px, 2fr)",
       sortable: true,
       cell: (t) => (
@@ -121,7 +121,7 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
     {
       id: "waits",
       title: "",
-      head: <Term name="readCommitted">Waits for its end</Term>,
+      head: <Term name="readCommitted">Blocked groups</Term>,
       width: "minmax(128px, 1fr)",
       cell: (t) => <Waiting cluster={cluster} transaction={t} />,
     },
@@ -165,7 +165,7 @@ function Places({ transaction: t }: { transaction: Transaction }) {
 }
 
 function Waiting({ cluster, transaction: t }: { cluster: string; transaction: Transaction }) {
-  if (t.groups.length === 0) return <span className="muted">{isOpen(t) ? "nobody" : "–"}</span>;
+  if (t.groups.length === 0) return <span className="muted">{isOpen(t) ? "none" : "–"}</span>;
   return (
     <span title={t.groups.join(", ")}>
       {t.groups.map((g, i) => (

@@ -1,15 +1,15 @@
 import type { Transaction } from "../../api/types.ts";
 import type { Level } from "../../parts/Status.tsx";
 
-/** How a transaction is called: by its transactional id, or where none is known by its producer's. */
+/** Returns the transactional ID, or a name based on the producer ID if it is unknown. */
 export const nameOf = (t: Transaction): string => t.id || `Producer ${t.producerId}`;
 
-/** States of which a coordinator has still to say the end. */
+/** The states of a transaction that has not completed. */
 const open = ["Ongoing", "PrepareCommit", "PrepareAbort"];
 
 export const isOpen = (t: Transaction): boolean => t.hanging || open.includes(t.state);
 
-/** How long it has been open, in milliseconds. */
+/** Returns how long a transaction has been open, in milliseconds. */
 export const openFor = (t: Transaction): number | undefined =>
   isOpen(t) && t.began !== undefined ? Math.max(0, t.asOf - t.began) : undefined;
 
@@ -19,10 +19,10 @@ const words: Record<string, string> = {
   PrepareAbort: "aborting",
   CompleteCommit: "committed",
   CompleteAbort: "aborted",
-  Empty: "none yet",
+  Empty: "empty",
 };
 
-/** A state in plain words, beside Kafka's own where it has one. */
+/** Returns the label and severity of a transaction's state, and Kafka's name for it. */
 export function stateOf(t: Transaction): { level: Level; word: string; kafka?: string } {
   if (t.hanging) return { level: "bad", word: "hanging" };
   return { level: isOpen(t) ? "info" : "none", word: words[t.state] ?? t.state, kafka: words[t.state] && t.state };
