@@ -1,4 +1,4 @@
-// Changes with their preview, their mistakes and their way back.
+// Tests previewing, validating and undoing changes.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertCommand, close, visit, withPage } from "./page.mjs";
@@ -19,7 +19,7 @@ const committed = (page) =>
       .sort(),
   );
 
-test("a reset is shown, done and undone", { timeout: 180_000 }, async (t) => {
+test("an offset reset is previewed, applied and undone", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "groups/Pizza", "Pizza");
     await offsets(page).first().waitFor();
@@ -27,19 +27,19 @@ test("a reset is shown, done and undone", { timeout: 180_000 }, async (t) => {
     assert.ok(before.length > 0);
     await page.getByRole("button", { name: "Reset offsets…" }).click();
     const dialog = page.getByRole("dialog");
-    await dialog.getByText("50 records will be read again, 0 skipped.").waitFor();
+    await dialog.getByText("50 records will be consumed again and 0 will be skipped.").waitFor();
     await assertCommand(dialog, /kafka-consumer-groups .*--reset-offsets .*--to-earliest/);
     await dialog.getByRole("button", { name: "Reset", exact: true }).click();
-    await page.getByRole("button", { name: "Undo the reset…" }).click();
+    await page.getByRole("button", { name: "Undo reset…" }).click();
     await dialog.getByRole("button", { name: "Undo", exact: true }).click();
-    await page.getByRole("button", { name: "Undo the reset…" }).waitFor({ state: "detached" });
+    await page.getByRole("button", { name: "Undo reset…" }).waitFor({ state: "detached" });
     for (const end = Date.now() + 20_000; Date.now() < end && String(await committed(page)) !== String(before); )
       await page.waitForTimeout(200);
     assert.deepEqual(await committed(page), before);
   });
 });
 
-test("a mistake stands at its field", { timeout: 180_000 }, async (t) => {
+test("a validation error is shown on its field", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/config", "orders");
     await page.getByRole("button", { name: "Change retention.ms" }).click();
@@ -52,7 +52,7 @@ test("a mistake stands at its field", { timeout: 180_000 }, async (t) => {
     await value.fill("8 days");
     await assertCommand(page.getByRole("dialog"), /kafka-configs .*retention\.ms=691200000/);
     await page.getByRole("button", { name: "Set", exact: true }).click();
-    const first = page.getByRole("table", { name: "Configs" }).getByRole("row").nth(2); // below "Set here"
+    const first = page.getByRole("table", { name: "Configs" }).getByRole("row").nth(2); // the first row under "Overrides"
     await first.getByText("8 days").waitFor();
     await first.getByText("retention.ms", { exact: true }).waitFor();
   });

@@ -1,11 +1,11 @@
-// Kafka Connect: why a task failed, and its restart.
+// Tests the Kafka Connect page: stack traces and restarts.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertCommand, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
 
 after(close);
 
-test("a failed task is found, explained and restarted", { timeout: 180_000 }, async (t) => {
+test("a failed task shows its stack trace and can be restarted", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "overview", "Overview");
     await page.getByRole("link", { name: "Connect", exact: true }).click();
@@ -28,7 +28,7 @@ test("a failed task is found, explained and restarted", { timeout: 180_000 }, as
     }
     await page.keyboard.press("Escape");
     await table.getByRole("button", { name: "Actions" }).click();
-    await page.getByRole("menuitem", { name: "Restart what failed in…" }).click();
+    await page.getByRole("menuitem", { name: "Restart failed tasks…" }).click();
     await assertCommand(
       dialog,
       `curl -X POST -u etl '${process.env.CONNECT_URL}/connectors/orders%2Fsink/restart?includeTasks=true&onlyFailed=true'`,

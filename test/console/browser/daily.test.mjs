@@ -1,4 +1,4 @@
-// What people do every day with groups and topics.
+// Tests common operations on groups and topics.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertCommand, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
@@ -8,7 +8,7 @@ after(close);
 
 const groups = async () => (await run("consumer-groups", ["--list"])).split("\n").filter(Boolean).sort();
 
-test("a group gets offsets for a topic that it has not read", { timeout: 180_000 }, async (t) => {
+test("offsets can be set for a topic that the group has not consumed", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "groups/Pizza", "Pizza");
     await page.getByRole("button", { name: "Reset offsets…" }).click();
@@ -26,11 +26,11 @@ test("a group gets offsets for a topic that it has not read", { timeout: 180_000
   });
 });
 
-test("a group that does not exist yet begins where it is told, and several groups are deleted at once", { timeout: 180_000 }, async (t) => {
+test("offsets can be set for a new group, and groups can be deleted in bulk", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     for (const name of ["bulk-1", "bulk-2"]) {
       await visit(page, "topics/orders/groups", "orders");
-      await page.getByRole("button", { name: "Set the offsets of a group…" }).click();
+      await page.getByRole("button", { name: "Set group offsets…" }).click();
       const dialog = page.getByRole("dialog");
       await dialog.getByLabel("Group").fill(name);
       await dialog.getByRole("button", { name: "Set", exact: true }).click();
@@ -47,10 +47,10 @@ test("a group that does not exist yet begins where it is told, and several group
       await inTheme(page, theme);
       await assertAccessible(page, `delete groups, ${theme}`);
     }
-    await run("consumer-groups", ["--delete", "--group", "bulk-2"]); // somebody else was quicker
+    await run("consumer-groups", ["--delete", "--group", "bulk-2"]); // concurrent deletion
     await dialog.getByLabel("Type 2 to confirm").fill("2");
     await dialog.getByRole("button", { name: "Delete", exact: true }).click();
-    const results = page.getByRole("table", { name: "What became of each group" });
+    const results = page.getByRole("table", { name: "Result for each group" });
     await results.getByRole("row", { name: /bulk-1.*deleted/ }).waitFor();
     await results.getByRole("row", { name: /bulk-2.*(no such group|does not exist|not found)/i }).waitFor();
     await shot(page, "groups-deleted");
@@ -58,7 +58,7 @@ test("a group that does not exist yet begins where it is told, and several group
   });
 });
 
-test("several topics are deleted at once, with one command", { timeout: 180_000 }, async (t) => {
+test("topics can be deleted in bulk", { timeout: 180_000 }, async (t) => {
   await run("topics", ["--create", "--topic", "old.1"]);
   await run("topics", ["--create", "--topic", "old.2"]);
   await withPage(t, {}, async (page) => {
@@ -71,22 +71,22 @@ test("several topics are deleted at once, with one command", { timeout: 180_000 
     await dialog.getByLabel("Type 2 to confirm").fill("2");
     await dialog.getByRole("button", { name: "Delete", exact: true }).click();
     await dialog.waitFor({ state: "detached" });
-    await page.getByText("No topic matches.").waitFor();
+    await page.getByText("No matching topics.").waitFor();
     assert.doesNotMatch(await run("topics", ["--list"]), /old/);
   });
 });
 
-test("a topic's records are counted while other pages are open", { timeout: 180_000 }, async (t) => {
+test("a statistics scan continues while other pages are open", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "topics/orders/statistics", "orders");
-    await page.getByRole("button", { name: "Count", exact: true }).click();
+    await page.getByRole("button", { name: "Analyze", exact: true }).click();
     await page.getByRole("link", { name: "Config", exact: true }).click();
     await page.getByRole("link", { name: "Statistics", exact: true }).click();
     await page.getByText(/^200 records in/).waitFor();
     for (const [name, value] of [
-      ["Null keys", "4 (2.0 %)"],
-      ["Tombstones", "4 (2.0 %)"],
-      ["Different keys", "196"],
+      ["Null keys", "4 (2.0%)"],
+      ["Tombstones", "4 (2.0%)"],
+      ["Distinct keys", "196"],
     ]) {
       assert.equal(await page.locator("dt", { hasText: name }).locator("xpath=following-sibling::dd[1]").innerText(), value);
     }
@@ -100,7 +100,7 @@ test("a topic's records are counted while other pages are open", { timeout: 180_
   });
 });
 
-test("a broker's metrics are those of its requests", { timeout: 180_000 }, async (t) => {
+test("the broker metrics page lists requests and metrics", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "brokers/1/metrics", "Broker 1");
     await page

@@ -1,18 +1,18 @@
-// How smoothly lists scroll. The machine is shared and may be slow, so a long list is
-// judged beside a short one on the same page: scrolling must not cost more with its length.
+// Measures scrolling performance. To be independent of machine speed, a long list is compared with a short one
+// on the same page: the cost of scrolling must not grow with the length.
 import assert from "node:assert/strict";
 
 const attempts = 5;
 const frames = 60;
 
-/** The least of several measurements; stops when one is good enough. */
+/** Returns the minimum of several measurements, stopping early once one is below the limit. */
 export async function best(limit, measure) {
   let least = Infinity;
   for (let i = 0; i < attempts && least >= limit; i++) least = Math.min(least, await measure());
   return least;
 }
 
-/** Fails if a frame of a table's full list needs clearly more work than one of about a hundred rows. */
+/** Fails if scrolling the full list costs significantly more per frame than scrolling about 100 rows. */
 export async function assertSmooth(page, table, search) {
   let long = Infinity;
   let short = Infinity;
@@ -25,21 +25,21 @@ export async function assertSmooth(page, table, search) {
   assert.ok(short > 0 && long < 2 * short, `${long.toFixed(1)} ms of work a frame, ${short.toFixed(1)} ms with a hundred rows`);
 }
 
-/** Searches a list and waits until its height says that the answer is there. */
+/** Searches a list and waits until its height shows that the results have arrived. */
 async function searched(page, table, search, arrived) {
   await page.getByRole("searchbox").fill(search);
   const area = page.getByRole("region", { name: `${table}, scrollable` });
   while (!arrived(await area.evaluate((a) => a.scrollHeight))) await page.waitForTimeout(20);
 }
 
-/** Returns a clock of the processor time, in ms, that the main thread has used since the page began to load. */
+/** Returns a function that reports the main thread's CPU time in milliseconds since the page started loading. */
 export async function mainThread(page) {
   const cdp = await page.context().newCDPSession(page);
   await cdp.send("Performance.enable", { timeDomain: "threadTicks" });
   return async () => (await cdp.send("Performance.getMetrics")).metrics.find((m) => m.name === "TaskDuration").value * 1000;
 }
 
-/** The processor time, in ms a frame, that the page's thread needs to scroll. */
+/** Returns the main thread's CPU time per frame while scrolling, in milliseconds. */
 async function work(page, table) {
   const used = await mainThread(page);
   const before = await used();
@@ -47,7 +47,7 @@ async function work(page, table) {
   return ((await used()) - before) / frames;
 }
 
-/** Scrolls through the list and returns the time that nine frames of ten stayed below. */
+/** Scrolls through the list and returns the p90 frame time. */
 export const scrolled = (page, table) =>
   page.evaluate(
     async ([frames, table]) => {

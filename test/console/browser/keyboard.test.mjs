@@ -1,4 +1,4 @@
-// The page without a mouse.
+// Tests keyboard navigation.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { close, visit, withPage } from "./page.mjs";
@@ -11,7 +11,7 @@ const focused = (page) =>
       document.activeElement?.getAttribute("aria-label") || document.activeElement?.textContent?.trim() || document.activeElement?.tagName,
   );
 
-/** Waits until what has the focus is called so. */
+/** Waits until the name of the focused element matches. */
 async function focusOn(page, name) {
   const until = Date.now() + 10_000;
   while (!name.test(await focused(page))) {
@@ -20,15 +20,15 @@ async function focusOn(page, name) {
   }
 }
 
-test("a walk by keyboard alone", { timeout: 180_000 }, async (t) => {
+test("the console can be navigated by keyboard", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "overview", "Overview");
     await page.keyboard.press("Tab");
-    await focusOn(page, /^Skip to the content$/);
+    await focusOn(page, /^Skip to content$/);
     await page.keyboard.press("Enter");
     await page.waitForFunction(() => document.activeElement.id === "main");
 
-    await Promise.all([page.keyboard.press("g"), page.keyboard.press("t")]); // a second apart they are two shortcuts
+    await Promise.all([page.keyboard.press("g"), page.keyboard.press("t")]); // a sequence times out after one second
     await page.getByRole("heading", { level: 1, name: "Topics" }).waitFor();
     await page.getByRole("searchbox").waitFor();
     await page.keyboard.press("/");
@@ -58,7 +58,7 @@ test("a walk by keyboard alone", { timeout: 180_000 }, async (t) => {
   });
 });
 
-test("everything that can be pressed can be reached and is seen", { timeout: 180_000 }, async (t) => {
+test("every control is reachable and shows a focus indicator", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages", "orders");
     await page
@@ -79,11 +79,11 @@ test("everything that can be pressed can be reached and is seen", { timeout: 180
         };
       });
       if (!at) break;
-      assert.ok(at.seen, `${at.name} has the focus and no place`);
-      assert.notEqual(at.outline, "none", `${at.name} has the focus and does not show it`);
+      assert.ok(at.seen, `${at.name} has focus but is not visible`);
+      assert.notEqual(at.outline, "none", `${at.name} has no focus indicator`);
       seen.add(at.name);
     }
-    for (const name of ["Overview", "Topics", "Produce", "Read from", "Refresh"])
+    for (const name of ["Overview", "Topics", "Produce", "Start position", "Refresh"])
       assert.ok(
         [...seen].some((s) => s.includes(name)),
         `${name} is never reached`,

@@ -1,5 +1,4 @@
-// The Lab page under "brolga lab" with three brokers: one is stopped and started by
-// click, and the topic's leaders and in-sync replicas follow.
+// Tests the Lab page of a three-broker "brolga lab": stopping and starting a broker updates leaders and the ISR.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertCommand, assertFits, close, inTheme, settled, shot, themes, visit, withPage } from "./page.mjs";
@@ -9,9 +8,9 @@ after(close);
 after(killTools);
 
 const topic = "testreplicated";
-const patient = { timeout: 180_000 };
+const slow = { timeout: 180_000 };
 
-/** The rows of the topic's partitions as {leader, isr}. */
+/** Returns the rows of the partition table as {state, leader, isr}. */
 const partitions = (page) =>
   page
     .locator('[role=table][aria-label=Partitions] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
@@ -21,45 +20,44 @@ const partitions = (page) =>
         .map((c) => ({ state: c[1], leader: Number.parseInt(c[2], 10), isr: c[4].split(", ").map(Number) })),
     );
 
-/** Waits until the partitions are as they should be, without touching the page. */
+/** Waits until the partitions satisfy a condition, without interacting with the page. */
 async function until(page, what, holds) {
   let rows = [];
-  for (const end = Date.now() + patient.timeout; Date.now() < end; await page.waitForTimeout(200)) {
+  for (const end = Date.now() + slow.timeout; Date.now() < end; await page.waitForTimeout(200)) {
     rows = await partitions(page);
     if (rows.length === 3 && holds(rows)) return;
   }
   assert.fail(`${what}: ${JSON.stringify(rows)}`);
 }
 
-const toTopic = (page) => page.getByRole("link", { name: "All about its partitions" }).click();
+const toTopic = (page) => page.getByRole("link", { name: "View partition details" }).click();
 const toLab = (page) => page.getByRole("link", { name: "Lab", exact: true }).click();
-const row = (page, broker) =>
-  page.getByRole("table", { name: "Brokers of the lab" }).getByRole("row", { name: new RegExp(`^Broker ${broker} `) });
+const row = (page, broker) => page.getByRole("table", { name: "Lab brokers" }).getByRole("row", { name: new RegExp(`^Broker ${broker} `) });
 
-test("a broker is stopped and started by click", { timeout: 240_000 }, async (t) => {
+test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
   await run("topics", ["--create", "--topic", topic, "--partitions", "3", "--replication-factor", "3"]);
   await withPage(t, {}, async (page) => {
     await visit(page, "lab", "Lab");
-    for (const broker of [1, 2, 3]) await row(page, broker).getByText("running").waitFor(patient);
+    for (const broker of [1, 2, 3]) await row(page, broker).getByText("running").waitFor(slow);
     await toTopic(page);
     await until(page, "all in sync at first", (rows) => rows.every((p) => p.isr.length === 3) && rows.some((p) => p.leader === 2));
 
     await toLab(page);
     await page.getByRole("button", { name: "Stop broker 2" }).click();
-    await row(page, 2).getByText("stopped").waitFor(patient);
+    await row(page, 2).getByText("stopped").waitFor(slow);
     await assertCommand(page.locator("main"), "brolga lab stop 2");
     await toTopic(page);
-    await until(page, "2 has left", (rows) =>
+    await until(page, "broker 2 left the ISR", (rows) =>
       rows.every((p) => p.leader !== 2 && p.leader > 0 && !p.isr.includes(2) && p.isr.length === 2),
     );
 
     // One sentence says all of it, once; one event has the rest behind it.
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     const verdict = page.getByText(/Broker 2 is down; \d+ partitions have a replica less/);
-    await verdict.waitFor(patient);
+    await verdict.waitFor(slow);
     assert.equal(await verdict.count(), 1);
     const event = page.getByText(/^Broker 2 went offline: .*replicas left the ISR/);
-    await event.waitFor(patient);
+    await event.waitFor(slow);
     assert.equal(
       await page
         .getByText(/in-sync replicas; left are/)
@@ -72,40 +70,40 @@ test("a broker is stopped and started by click", { timeout: 240_000 }, async (t)
 
     await toLab(page);
     await page.getByRole("button", { name: "Start broker 2" }).click();
-    await row(page, 2).getByText("running").waitFor(patient);
+    await row(page, 2).getByText("running").waitFor(slow);
     await toTopic(page);
     await until(page, "in sync again", (rows) => rows.every((p) => p.isr.length === 3 && p.state === "in sync"));
   });
 });
 
-test("replicas are moved with a limit, which is removed afterwards", { timeout: 240_000 }, async (t) => {
+test("a throttled reassignment runs and its throttle can be removed", { timeout: 240_000 }, async (t) => {
   await run("topics", ["--create", "--topic", "moving", "--partitions", "1", "--replication-factor", "1"]);
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "brokers", "Brokers");
-    await page.getByRole("button", { name: "Move replicas…" }).click();
+    await page.getByRole("button", { name: "Reassign partitions…" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Topics").fill("moving");
     await dialog.getByLabel("Replication factor").fill("3");
-    await dialog.getByLabel("At most, in MiB/s").fill("0.1");
+    await dialog.getByLabel("Throttle (MiB/s)").fill("0.1");
     await assertCommand(dialog, /kafka-reassign-partitions .*--execute --throttle 104858/);
     await assertAccessible(page, "move replicas");
-    await dialog.getByRole("button", { name: "Move", exact: true }).click();
-    await page.getByText("The moves are done, but their limit of 102 KiB a second is still set").waitFor(patient);
+    await dialog.getByRole("button", { name: "Reassign", exact: true }).click();
+    await page.getByText("No reassignment is in progress, but a throttle of 102 KiB/s is still set").waitFor(slow);
     assert.match(await run("configs", ["--describe", "--entity-type", "topics", "--entity-name", "moving"]), /throttled/);
     for (const theme of themes) {
       await inTheme(page, theme);
       await assertAccessible(page, `moves, ${theme}`);
       await shot(page, `moves-${theme}`);
     }
-    await page.getByRole("button", { name: "Remove the limit…" }).click();
+    await page.getByRole("button", { name: "Remove throttle…" }).click();
     await dialog.getByRole("button", { name: "Remove", exact: true }).click();
-    await page.getByText("is still set").waitFor({ state: "detached", ...patient });
+    await page.getByText("is still set").waitFor({ state: "detached", ...slow });
     assert.match(await run("topics", ["--describe", "--topic", "moving"]), /ReplicationFactor: 3/);
     assert.doesNotMatch(await run("configs", ["--describe", "--entity-type", "topics", "--entity-name", "moving"]), /throttled/);
   });
 });
 
-test("the tour leads to the Lab page", { timeout: 180_000 }, async (t) => {
+test("the tutorial links to the Lab page", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "learn?step=failover", "Learn");
     await page.getByRole("link", { name: "Lab page" }).click();
@@ -113,12 +111,12 @@ test("the tour leads to the Lab page", { timeout: 180_000 }, async (t) => {
   });
 });
 
-test("the Lab is accessible in both themes, with a broker away", { timeout: 180_000 }, async (t) => {
+test("the Lab page is accessible in both themes with a broker offline", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true, context: { reducedMotion: "reduce" } }, async (page) => {
     await visit(page, "lab", "Lab");
     await page.getByRole("button", { name: "Stop broker 3" }).click();
-    await row(page, 3).getByText("stopped").waitFor(patient);
-    await page.getByRole("img", { name: /broker \d leads, in sync \d \d(;|$)/ }).waitFor(patient);
+    await row(page, 3).getByText("stopped").waitFor(slow);
+    await page.getByRole("img", { name: /leader \d, ISR \d \d(;|$)/ }).waitFor(slow);
     await page
       .getByRole("button", { name: "Dismiss" })
       .first()
@@ -138,6 +136,6 @@ test("the Lab is accessible in both themes, with a broker away", { timeout: 180_
     await assertFits(page, "lab");
     await page.setViewportSize({ width: 1280, height: 800 });
     await page.getByRole("button", { name: "Start broker 3" }).click();
-    await row(page, 3).getByText("running").waitFor(patient);
+    await row(page, 3).getByText("running").waitFor(slow);
   });
 });

@@ -1,11 +1,11 @@
-// The lab's part B from clicks only.
+// Runs part B of the lab using only the console.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertCommand, close, visit, withPage } from "./page.mjs";
 
 after(close);
 
-/** Sends the form of the open dialog with copies of a message. */
+/** Produces copies of a record through the produce dialog. */
 async function produce(page, { key, value, copies }) {
   await page.getByRole("button", { name: "Produce", exact: true }).click();
   const dialog = page.getByRole("dialog");
@@ -13,14 +13,14 @@ async function produce(page, { key, value, copies }) {
   await dialog.getByRole("textbox", { name: "Value", exact: true }).fill(value);
   await dialog.getByLabel("Copies").fill(String(copies));
   await assertCommand(dialog, "kafka-console-producer");
-  await dialog.getByRole("button", { name: `Send ${copies} messages` }).click();
+  await dialog.getByRole("button", { name: `Send ${copies} records` }).click();
   await dialog.waitFor({ state: "detached" });
 }
 
-/** The rows of the messages table as {partition, key, value}. */
+/** Returns the rows of the record table as {partition, offset, key, value}. */
 async function messages(page) {
   return page
-    .locator('[role=table][aria-label=Messages] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
+    .locator('[role=table][aria-label=Records] [role=row][aria-rowindex]:not([aria-rowindex="1"])')
     .evaluateAll((rows) =>
       rows
         .map((r) => [...r.querySelectorAll("[role=cell]")].map((c) => c.textContent))
@@ -30,15 +30,15 @@ async function messages(page) {
 
 async function refreshed(page, n) {
   await page.getByRole("button", { name: "Refresh" }).click();
-  await page.getByText(`${n} messages in`, { exact: false }).first().waitFor();
+  await page.getByText(`${n} records in`, { exact: false }).first().waitFor();
   return messages(page);
 }
 
-test("part B: topic, messages without and with a key", { timeout: 180_000 }, async (t) => {
+test("part B: create a topic and produce records with and without a key", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics", "Topics");
     // 0. Create mytopic with 5 partitions.
-    await page.getByRole("button", { name: "Create a topic" }).first().click();
+    await page.getByRole("button", { name: "Create topic" }).first().click();
     const dialog = page.getByRole("dialog");
     await dialog.getByLabel("Name", { exact: true }).fill("mytopic");
     await dialog.getByLabel("Partitions", { exact: true }).fill("5");
@@ -46,7 +46,7 @@ test("part B: topic, messages without and with a key", { timeout: 180_000 }, asy
     await dialog.getByRole("button", { name: "Create", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "mytopic" }).waitFor();
 
-    // 1. Find it; in-sync replicas, replication factor, configs.
+    // 1. Find it, and check its ISR, replication factor and configs.
     await page.getByRole("link", { name: "Topics", exact: true }).first().click();
     await page.getByRole("searchbox", { name: "Search topics by name" }).fill("myto");
     await page.getByRole("link", { name: "mytopic", exact: true }).click();
@@ -55,16 +55,16 @@ test("part B: topic, messages without and with a key", { timeout: 180_000 }, asy
     await page.getByRole("table", { name: "Partitions" }).getByText("in sync").first().waitFor();
     await page.getByRole("link", { name: "Config", exact: true }).click();
     await page.getByText("retention.ms", { exact: true }).waitFor();
-    await page.getByRole("link", { name: "Messages", exact: true }).click();
+    await page.getByRole("link", { name: "Records", exact: true }).click();
 
-    // 2, 3. Ten without a key: spread over the five.
+    // 2, 3. Ten records without a key are spread across the five partitions.
     await produce(page, { value: "hello", copies: 10 });
     const keyless = await refreshed(page, 10);
     assert.equal(keyless.length, 10);
     assert.deepEqual([...new Set(keyless.map((m) => m.partition))].sort(), ["0", "1", "2", "3", "4"]);
     assert.ok(keyless.every((m) => m.key === "null" && m.value === "hello"));
 
-    // 4, 5. Ten with a key: all where the Java client puts "my key" (murmur2 % 5).
+    // 4, 5. Ten records with a key go to the partition that the Java client selects (murmur2 % 5).
     await produce(page, { key: "my key", value: "keyed", copies: 10 });
     const all = await refreshed(page, 20);
     const keyed = all.filter((m) => m.key === "my key");
@@ -73,7 +73,7 @@ test("part B: topic, messages without and with a key", { timeout: 180_000 }, asy
   });
 });
 
-test("the form keeps its contents, one message in full, a tombstone", { timeout: 180_000 }, async (t) => {
+test("the produce form keeps its contents, and a record can be opened", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/mytopic/messages", "mytopic");
     await produce(page, { key: "k", value: '{"id":9007199254740993,"name":"<b>x</b>"}', copies: 1 + 1 });
@@ -87,14 +87,14 @@ test("the form keeps its contents, one message in full, a tombstone", { timeout:
     );
     await page.keyboard.press("Escape");
     await page.getByRole("button", { name: "Refresh" }).click();
-    await page.getByRole("table", { name: "Messages" }).getByText("9007199254740993").first().waitFor();
+    await page.getByRole("table", { name: "Records" }).getByText("9007199254740993").first().waitFor();
     await page
       .getByRole("button", { name: /^Open partition/ })
       .first()
       .click();
-    const panel = page.getByRole("complementary", { name: "Message" });
+    const panel = page.getByRole("complementary", { name: "Record" });
     await panel.getByText("9007199254740993", { exact: true }).waitFor();
-    await panel.getByText('"<b>x</b>"').waitFor(); // text, never markup
+    await panel.getByText('"<b>x</b>"').waitFor(); // rendered as text, not markup
     assert.equal(await panel.locator("b").count(), 0);
   });
 });
@@ -105,24 +105,24 @@ test("search and filter run on the server", { timeout: 180_000 }, async (t) => {
     await page.getByText(/^10 found/).waitFor();
     await visit(page, `topics/mytopic/messages?filter=${encodeURIComponent('key == "my key" && offset >= 0')}`, "mytopic");
     await page.getByText(/^10 found/).waitFor();
-    const box = page.getByRole("searchbox", { name: "Search: a text or an expression" });
+    const box = page.getByRole("searchbox", { name: "Search by text or filter expression" });
     assert.match(await box.inputValue(), /^key == /);
     await box.fill("key ==");
     await page.getByRole("alert").waitFor();
-    await page.getByRole("button", { name: "Search for it as text" }).click();
+    await page.getByRole("button", { name: "Search as text" }).click();
     await page.getByText(/^0 found/).waitFor();
     await box.fill('key == "my key" && partition >= 0');
     await page.getByText(/^10 found/).waitFor();
     await box.fill("keyed");
-    await page.getByText("Text in key, value and headers, in any case").waitFor();
+    await page.getByText("Case-insensitive search in key, value and headers").waitFor();
     await page.getByText(/^10 found/).waitFor();
   });
 });
 
-test("delete asks for the name", { timeout: 180_000 }, async (t) => {
+test("deleting a topic requires its name", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics", "Topics");
-    await page.getByRole("button", { name: "Create a topic" }).first().click();
+    await page.getByRole("button", { name: "Create topic" }).first().click();
     await page.getByRole("dialog").getByLabel("Name", { exact: true }).fill("gone");
     await page.getByRole("dialog").getByRole("button", { name: "Create", exact: true }).click();
     await page.getByRole("heading", { level: 1, name: "gone" }).waitFor();

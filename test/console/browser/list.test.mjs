@@ -1,16 +1,16 @@
-// The list of messages: opened by a click, walked with arrows, columns of one's own.
+// Tests the record list: details, keyboard navigation, columns and search.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
 
 after(close);
 
-const table = (page) => page.getByRole("table", { name: "Messages" });
+const table = (page) => page.getByRole("table", { name: "Records" });
 const heads = (page) => table(page).getByRole("columnheader").allInnerTexts();
-const panel = (page) => page.getByRole("complementary", { name: "Message" });
+const panel = (page) => page.getByRole("complementary", { name: "Record" });
 const rows = (page) => table(page).locator("[role=row][aria-rowindex]");
 
-test("a click opens, arrows walk, Escape closes, Back returns", { timeout: 180_000 }, async (t) => {
+test("a record opens on click, follows the arrow keys, and closes on Escape or Back", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages?from=oldest&partitions=0", "orders");
     await rows(page)
@@ -41,13 +41,13 @@ test("a click opens, arrows walk, Escape closes, Back returns", { timeout: 180_0
   });
 });
 
-test("fields are columns, here and the next time", { timeout: 180_000 }, async (t) => {
+test("selected field columns are remembered", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "topics/orders/messages?from=oldest&partitions=1", "orders");
     await page.getByRole("button", { name: "Columns" }).click();
     const choose = page.getByRole("dialog", { name: "Columns" });
     await choose.getByLabel("value.customer").check();
-    await choose.getByLabel("Another field").fill("value.lines[0].sku");
+    await choose.getByLabel("Field path").fill("value.lines[0].sku");
     await choose.getByRole("button", { name: "Add" }).click();
     await page.keyboard.press("Escape");
     const first = rows(page).nth(1).getByRole("cell");
@@ -64,10 +64,10 @@ test("fields are columns, here and the next time", { timeout: 180_000 }, async (
   });
 });
 
-test("null keys, tombstones and hits are plain to see", { timeout: 180_000 }, async (t) => {
+test("null keys, tombstones and search matches are highlighted", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages?filter=value%20==%20null", "orders");
-    await table(page).getByText("null, a tombstone").first().waitFor();
+    await table(page).getByText("null (tombstone)").first().waitFor();
     await visit(page, "topics/orders/messages?filter=key%20==%20null", "orders");
     await table(page).getByText("null", { exact: true }).first().waitFor();
     await visit(page, "topics/orders/messages?q=ORDER-17", "orders");
@@ -93,46 +93,46 @@ test("one deserializer selection applies to the list, search and details", { tim
   });
 });
 
-test("a search is saved for everybody", { timeout: 180_000 }, async (t) => {
+test("a saved search is visible to other users", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages", "orders");
-    await page.getByRole("searchbox", { name: "Search: a text or an expression" }).fill("value.amount > 190");
+    await page.getByRole("searchbox", { name: "Search by text or filter expression" }).fill("value.amount > 190");
     await page.getByText(/^\d+ found/).waitFor();
     await page.getByRole("button", { name: "Saved", exact: true }).click();
     const saved = page.getByRole("dialog", { name: "Saved searches" });
-    await saved.getByLabel("Name of this search").fill("large orders");
+    await saved.getByLabel("Search name").fill("large orders");
     await saved.getByRole("button", { name: "Save", exact: true }).click();
     await saved.getByRole("button", { name: "large orders", exact: true }).waitFor();
     await shot(page, "list-saved");
   });
   await withPage(t, {}, async (page) => {
-    // another person
+    // a second user
     await visit(page, "topics/orders/messages", "orders");
     await page.getByRole("button", { name: "Saved", exact: true }).click();
     await page.getByRole("button", { name: "large orders", exact: true }).click();
     await page.getByText(/^\d+ found/).waitFor();
-    assert.equal(await page.getByRole("searchbox", { name: "Search: a text or an expression" }).inputValue(), "value.amount > 190");
+    assert.equal(await page.getByRole("searchbox", { name: "Search by text or filter expression" }).inputValue(), "value.amount > 190");
   });
 });
 
-test("a time range has an end", { timeout: 180_000 }, async (t) => {
+test("a time range applies its end time", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/orders/messages?from=time&time=1000&until=2000", "orders");
-    await page.getByText("0 messages in").first().waitFor();
-    await page.getByRole("textbox", { name: "End of the time" }).fill("2100-01-01 00:00:00");
-    await page.getByText("50 messages in").first().waitFor();
+    await page.getByText("0 records in").first().waitFor();
+    await page.getByRole("textbox", { name: "End time" }).fill("2100-01-01 00:00:00");
+    await page.getByText("50 records in").first().waitFor();
     assert.ok(page.url().includes("until=41"));
   });
 });
 
-test("a telephone shows values first", { timeout: 180_000 }, async (t) => {
+test("the phone layout shows values first", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true, context: { viewport: { width: 390, height: 780 } } }, async (page) => {
     await visit(page, "topics/orders/messages?from=oldest", "orders");
     const cell = rows(page).nth(1).getByRole("cell");
     assert.match(await cell.innerText(), /^\{"id":0.*\n.*0-0 · order-0$/s);
     const box = await cell.boundingBox();
     assert.ok(box.x >= 0 && box.x + box.width <= 390);
-    await assertAccessible(page, "telephone");
+    await assertAccessible(page, "phone");
     await shot(page, "list-phone");
     await assertFits(page, "list");
   });

@@ -1,5 +1,5 @@
-// Ten thousand topics: the first rows within a second, and scrolling without a stop, which is
-// measured by the clock with CONSOLE_LONG only. Then six tabs of them.
+// Tests 10,000 topics: the first rows appear within a second, scrolling is smooth, and six tabs stay responsive.
+// Wall-clock frame times are checked only with CONSOLE_LONG.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertSmooth, best, scrolled } from "./frames.mjs";
@@ -25,7 +25,7 @@ test("10,000 topics", { timeout: 180_000 }, async (t) => {
     await assertSmooth(page, "Topics", "many-12");
     if (process.env.CONSOLE_LONG) {
       const frame = await best(50, () => scrolled(page, "Topics"));
-      assert.ok(frame < 50, `nine frames of ten within ${frame.toFixed(1)} ms`);
+      assert.ok(frame < 50, `p90 frame time of ${frame.toFixed(1)} ms`);
     }
 
     await page.evaluate(() => {
@@ -37,7 +37,7 @@ test("10,000 topics", { timeout: 180_000 }, async (t) => {
     await page.getByRole("link", { name: "many-1234", exact: true }).waitFor();
     assert.match(await page.locator("main").innerText(), /1 of 10,0/);
 
-    // Five more tabs, and each answers while all are open.
+    // Open five more tabs and check that each one stays responsive.
     const others = [];
     while (others.length < 5) {
       others.push(await browser.newPage());

@@ -1,4 +1,4 @@
-// Ten thousand transactional ids: scrolled without a stop, found at once.
+// Tests scrolling and searching a list of 10,000 transactional IDs.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertSmooth } from "./frames.mjs";
@@ -6,7 +6,7 @@ import { close, visit, withPage } from "./page.mjs";
 
 after(close);
 
-test("10,000 transactional ids", { timeout: 180_000 }, async (t) => {
+test("10,000 transactional IDs", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "transactions?all=1", "Transactions");
     await page.getByRole("link", { name: "many-0000", exact: true }).waitFor();

@@ -1,7 +1,6 @@
-// The hash of Java's default partitioner, written once more, so that what the page
-// shows is compared with something.
+// An independent implementation of the Java client's partitioner hash, for checking the console's results.
 
-/** murmur2 of a text, as a signed 32-bit number (org.apache.kafka.common.utils.Utils). */
+/** Returns the murmur2 hash of a string as a signed 32-bit integer (org.apache.kafka.common.utils.Utils). */
 export function murmur2(text) {
   const data = new TextEncoder().encode(text);
   const m = 0x5bd1e995;

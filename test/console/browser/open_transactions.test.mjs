@@ -1,4 +1,4 @@
-// Open transactions: whose they are, who waits for them, and how they are ended.
+// Tests listing and aborting open transactions, and showing the groups that they block.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertCommand, assertAccessible, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
@@ -6,10 +6,10 @@ import { assertCommand, assertAccessible, assertFits, close, inTheme, shot, them
 after(close);
 
 const transactions = (page) => page.getByRole("table", { name: "Transactions" }).getByRole("row");
-/** A transaction holds nobody up before it is open for ten seconds. */
+/** A transaction is reported as blocking only after it has been open for ten seconds. */
 const long = { timeout: 180_000 };
 
-async function look(t, name, place, heading, ready) {
+async function checkPage(t, name, place, heading, ready) {
   await withPage(t, { axe: true, context: { reducedMotion: "reduce" } }, async (page) => {
     await visit(page, place, heading);
     await ready(page);
@@ -23,35 +23,35 @@ async function look(t, name, place, heading, ready) {
   });
 }
 
-test("the list says who waits for whom", { timeout: 180_000 }, async (t) => {
-  await look(t, "transactions", "transactions", "Transactions", async (page) => {
+test("the list shows blocked groups and hanging transactions", { timeout: 180_000 }, async (t) => {
+  await checkPage(t, "transactions", "transactions", "Transactions", async (page) => {
     await transactions(page).filter({ hasText: "shop" }).getByRole("link", { name: "Pizza" }).waitFor(long);
     await transactions(page).filter({ hasText: "lost" }).getByText("hanging").waitFor(long);
   });
 });
 
-test("a topic and a group name what holds them up", { timeout: 180_000 }, async (t) => {
-  const shop = /held up by (the )?transaction shop of producer \d+ for \d+/i;
-  await look(t, "held-partitions", "topics/orders/partitions", "orders", (page) => page.getByText(shop).first().waitFor(long));
+test("topic and group pages name the blocking transaction", { timeout: 180_000 }, async (t) => {
+  const shop = /blocked by (the )?transaction shop/i;
+  await checkPage(t, "held-partitions", "topics/orders/partitions", "orders", (page) => page.getByText(shop).first().waitFor(long));
   await withPage(t, {}, async (page) => {
     await visit(page, "groups/Pizza", "Pizza");
     await page.getByText(shop).first().waitFor(long);
     await shot(page, "held-group");
-    await page.getByRole("link", { name: "Look at the transaction" }).first().click();
+    await page.getByRole("link", { name: "View transaction" }).first().click();
     await page.getByRole("heading", { level: 1, name: "shop" }).waitFor();
   });
 });
 
-test("both are aborted, after a question", { timeout: 180_000 }, async (t) => {
-  await look(t, "transaction", "transactions?q=shop", "Transactions", async (page) => {
+test("open and hanging transactions can be aborted after confirmation", { timeout: 180_000 }, async (t) => {
+  await checkPage(t, "transaction", "transactions?q=shop", "Transactions", async (page) => {
     await page.getByRole("link", { name: "shop" }).click();
     await page.getByRole("link", { name: "Pizza" }).first().waitFor(long);
   });
   await withPage(t, {}, async (page) => {
     await visit(page, "transactions", "Transactions");
     for (const [name, command, effect] of [
-      ["shop", "forceTerminateTransaction --transactionalId shop", "is fenced"],
-      ["lost", "abort --topic ledger --partition 0 --start-offset 1", "No coordinator"],
+      ["shop", "forceTerminateTransaction --transactionalId shop", "will be fenced"],
+      ["lost", "abort --topic ledger --partition 0 --start-offset 1", "is hanging"],
     ]) {
       await page.getByRole("button", { name: `Abort ${name}` }).click(long);
       const dialog = page.getByRole("dialog");
@@ -61,9 +61,9 @@ test("both are aborted, after a question", { timeout: 180_000 }, async (t) => {
       await dialog.getByRole("button", { name: "Abort", exact: true }).click();
       await dialog.waitFor({ state: "detached" });
     }
-    await page.getByRole("heading", { name: "No transaction is open" }).waitFor();
+    await page.getByRole("heading", { name: "No open transactions" }).waitFor();
     await shot(page, "no-transactions");
-    await page.getByLabel("All transactional ids").check();
+    await page.getByLabel("All transactional IDs").check();
     await transactions(page).filter({ hasText: "shop" }).waitFor();
     assert.equal(await page.getByRole("button", { name: /^Abort/ }).count(), 0);
   });

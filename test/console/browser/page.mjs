@@ -1,11 +1,11 @@
-// A browser and a page for one test, and what the tests ask of a page.
+// Browser setup and page helpers shared by the tests.
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
 import { chromium } from "playwright-core";
 
-/** Where the console under test is, without a slash at the end. */
+/** The URL of the console under test, without a trailing slash. */
 export const base = process.env.CONSOLE_URL;
 const screenshots = process.env.SCREENSHOTS;
 
@@ -24,19 +24,18 @@ async function open() {
   return browser;
 }
 
-/** Closes the browser; each file's last test calls it. */
+/** Closes the browser. Each test file calls it after its last test. */
 export async function close() {
   await browser?.close();
   browser = undefined;
 }
 
-/** A refused form, and a browser that starts anew because an interface of the machine came or went (containers do that). */
+/** Errors to ignore: rejected forms, and network changes caused by containers adding or removing interfaces. */
 const harmless = /status of 4\d\d|net::ERR_NETWORK_CHANGED/;
 
 /**
- * A page of its own for a test. What the page logs as an error, and what the
- * policy of its content refuses, fails the test; that the server refused a form which
- * is not filled in yet does not.
+ * Runs a test in a new browser context. Console errors and CSP violations fail the test, except for the 4xx
+ * responses to incomplete forms.
  */
 export async function withPage(t, options, run) {
   const context = await (await open()).newContext({
@@ -46,7 +45,7 @@ export async function withPage(t, options, run) {
   });
   const page = await context.newPage();
   if (process.env.CONSOLE_SLOWER) {
-    // as on a processor so many times slower: finds what only waits by luck
+    // CPU throttling exposes tests that pass only because of timing.
     await (await context.newCDPSession(page)).send("Emulation.setCPUThrottlingRate", { rate: Number(process.env.CONSOLE_SLOWER) });
   }
   page.setDefaultTimeout(60_000);
@@ -60,14 +59,14 @@ export async function withPage(t, options, run) {
 
 let cluster;
 
-/** Goes to a place of the built-in cluster, or of the console where it begins with a slash, and waits until it is drawn. */
+/** Opens a page and waits for its heading. The path is relative to the built-in cluster unless it starts with a slash. */
 export async function visit(page, place, heading) {
   cluster ??= (await (await fetch(`${base}/api/v1/meta`)).json()).defaultCluster;
   await page.goto(place.startsWith("/") ? base + place : `${base}/clusters/${cluster}/${place}`);
   await page.getByRole("heading", { level: 1, name: heading }).waitFor();
 }
 
-/** Shows the page in a theme and waits until it is painted: styles of a page that is being drawn anew lag a frame behind. */
+/** Switches the theme and waits until it is painted, because styles can lag a frame behind. */
 export async function inTheme(page, theme) {
   await page.emulateMedia({ colorScheme: theme });
   await page.evaluate(async () => {
@@ -81,7 +80,7 @@ export async function inTheme(page, theme) {
   });
 }
 
-/** Fails with every rule of WCAG AA that the page breaks. */
+/** Fails with a list of the page's WCAG AA violations. */
 export async function assertAccessible(page, what) {
   await page.evaluate(axe);
   const result = await page.evaluate(() =>
@@ -97,32 +96,32 @@ export async function assertAccessible(page, what) {
   assert.deepEqual(broken, [], what);
 }
 
-/** Waits until "Copy as command" of a page or dialog copies what is expected. */
+/** Waits until the "Copy as command" button of a page or dialog shows the expected command. */
 export async function assertCommand(place, text) {
   await place.getByRole("button", { name: "Copy as command" }).first().click();
-  await place.getByRole("group", { name: "The command" }).getByText(text).waitFor();
+  await place.getByRole("group", { name: "Command", exact: true }).getByText(text).waitFor();
   await place.page().keyboard.press("Escape");
 }
 
-/** Waits until nothing on the page is on its way. */
+/** Waits until nothing on the page is loading. */
 export const settled = (page) =>
   page.waitForFunction(() => ![...document.querySelectorAll("main [role=status]")].some((e) => e.textContent === "Loading…"));
 
-/** Keeps a picture of the page, where pictures are wanted. */
+/** Saves a screenshot if SCREENSHOTS is set. */
 export async function shot(page, name) {
   if (!screenshots) return;
   mkdirSync(screenshots, { recursive: true });
   await page.screenshot({ path: join(screenshots, `${name}.png`) });
 }
 
-/** Whether the page is wider than its window. */
+/** Returns whether the page overflows horizontally. */
 const overflows = (page) => page.evaluate(() => document.documentElement.scrollWidth > document.documentElement.clientWidth + 1);
 
-/** Fails where the page is wider than a telephone, or than a window at 400 % zoom. */
+/** Fails if the page overflows on a phone or at 400% zoom. */
 export async function assertFits(page, name) {
   await page.setViewportSize({ width: 360, height: 740 });
   assert.equal(await overflows(page), false, "360 px");
   await shot(page, `${name}-phone`);
-  await page.setViewportSize({ width: 320, height: 256 }); // 1280 × 1024 at 400 %
+  await page.setViewportSize({ width: 320, height: 256 }); // 1280 × 1024 at 400%
   assert.equal(await overflows(page), false, "400 %");
 }

@@ -1,5 +1,5 @@
-// Every page: accessible in both themes, as wide as its window, ready soon. The
-// Lab has a file of its own: it exists under "brolga lab" only.
+// Checks every page for accessibility in both themes, responsive layout and load time. The Lab page is tested
+// separately, because it exists only under "brolga lab".
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { best, mainThread } from "./frames.mjs";
@@ -7,7 +7,7 @@ import { assertAccessible, assertFits, close, inTheme, settled, shot, themes, vi
 
 after(close);
 
-/** Every page, with the heading that says that it is there, and what is done on it first. */
+/** Each page's name, path, heading and optional setup action. */
 const pages = [
   ["overview", "overview", "Overview"],
   ["connect", "overview", "Overview", (page) => page.getByRole("button", { name: "How to connect" }).click()],
@@ -31,7 +31,7 @@ const pages = [
     "Pizza",
     async (page) => {
       await page.getByRole("button", { name: "Reset offsets…" }).click();
-      await page.getByText("will be read again").waitFor();
+      await page.getByText("will be consumed again").waitFor();
     },
   ],
   ["brokers", "brokers", "Brokers"],
@@ -47,7 +47,7 @@ const pages = [
 ];
 
 for (const [name, place, heading, act] of pages) {
-  test(`${name} is accessible in both themes, on a telephone, at 400 % zoom`, { timeout: 180_000 }, async (t) => {
+  test(`${name} is accessible in both themes, on a phone and at 400% zoom`, { timeout: 180_000 }, async (t) => {
     await withPage(t, { axe: true, context: { reducedMotion: "reduce" } }, async (page) => {
       await visit(page, place, heading);
       await act?.(page);
@@ -63,24 +63,24 @@ for (const [name, place, heading, act] of pages) {
   });
 }
 
-/** In ms. Only a calm machine is judged by what is promised. */
-const mostWork = process.env.CONSOLE_LONG ? 300 : 900;
+/** The limit in milliseconds. The strict limit applies only on an idle machine. */
+const maxWorkMs = process.env.CONSOLE_LONG ? 300 : 900;
 
-test("pages need little of the browser's main thread until they can be used", { timeout: 180_000 }, async (t) => {
+test("pages use little main thread time to become interactive", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     const used = await mainThread(page);
     const slow = [];
-    let most = 0;
+    let max = 0;
     for (const [name, place, heading] of pages.filter(([, , , act]) => !act)) {
-      const needed = await best(mostWork, async () => {
+      const needed = await best(maxWorkMs, async () => {
         await visit(page, place, heading);
         await settled(page);
         return used();
       });
-      most = Math.max(most, needed);
-      if (needed >= mostWork) slow.push(`${name}: ${Math.round(needed)} ms`);
+      max = Math.max(max, needed);
+      if (needed >= maxWorkMs) slow.push(`${name}: ${Math.round(needed)} ms`);
     }
-    t.diagnostic(`the slowest page needs ${Math.round(most)} ms of the main thread`);
+    t.diagnostic(`the slowest page needs ${Math.round(max)} ms of the main thread`);
     assert.deepEqual(slow, []);
   });
 });

@@ -1,4 +1,4 @@
-// Writing records by hand: what is typed is sent, what is not touched stays as it was.
+// Tests producing records: input is sent as typed, and unedited parts are preserved.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertCommand, base, close, shot, visit, withPage } from "./page.mjs";
@@ -7,8 +7,8 @@ after(close);
 
 let cluster;
 
-/** Asks the console's API about the built-in cluster. */
-async function ask(path, body) {
+/** Calls the console API for the built-in cluster. */
+async function callApi(path, body) {
   cluster ??= (await (await fetch(`${base}/api/v1/meta`)).json()).defaultCluster;
   const response = await fetch(
     `${base}/api/v1/clusters/${cluster}/${path}`,
@@ -18,18 +18,19 @@ async function ask(path, body) {
   return response;
 }
 
-const create = (name, configs = {}) => ask("topics", { name, partitions: 1, replicationFactor: 1, configs });
-const bytes = async (topic, offset, part) => Buffer.from(await (await ask(`topics/${topic}/messages/0/${offset}/${part}`)).arrayBuffer());
-const message = async (topic, offset) => (await ask(`topics/${topic}/messages/0/${offset}`)).json();
+const create = (name, configs = {}) => callApi("topics", { name, partitions: 1, replicationFactor: 1, configs });
+const bytes = async (topic, offset, part) =>
+  Buffer.from(await (await callApi(`topics/${topic}/messages/0/${offset}/${part}`)).arrayBuffer());
+const message = async (topic, offset) => (await callApi(`topics/${topic}/messages/0/${offset}`)).json();
 
-test("a key is typed and sent; null and empty keys are told apart", { timeout: 180_000 }, async (t) => {
+test("typed, empty and null keys are produced correctly", { timeout: 180_000 }, async (t) => {
   await create("keys");
   await withPage(t, {}, async (page) => {
     await visit(page, "topics/keys/messages?produce=1", "keys");
     const dialog = page.getByRole("dialog");
     const key = dialog.getByRole("textbox", { name: "Key", exact: true });
     const send = async () => {
-      await dialog.getByRole("button", { name: "Send 1 message" }).click();
+      await dialog.getByRole("button", { name: "Send 1 record" }).click();
       await dialog.waitFor({ state: "detached" });
     };
     await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("v");
@@ -40,12 +41,12 @@ test("a key is typed and sent; null and empty keys are told apart", { timeout: 1
 
     await page.getByRole("button", { name: "Produce", exact: true }).click();
     await key.fill("");
-    await dialog.getByRole("combobox", { name: "An empty key is" }).selectOption("empty");
+    await dialog.getByRole("combobox", { name: "Send an empty key as" }).selectOption("empty");
     await send();
     await page.getByRole("button", { name: "Produce", exact: true }).click();
-    await dialog.getByRole("combobox", { name: "An empty key is" }).selectOption("null");
+    await dialog.getByRole("combobox", { name: "Send an empty key as" }).selectOption("null");
     await dialog.getByRole("textbox", { name: "Value", exact: true }).fill("");
-    await dialog.getByRole("combobox", { name: "An empty value is" }).selectOption("null");
+    await dialog.getByRole("combobox", { name: "Send an empty value as" }).selectOption("null");
     await shot(page, "produce-null");
     await send();
     const sent = await Promise.all([0, 1, 2].map((offset) => message("keys", offset)));
@@ -68,11 +69,11 @@ const headers = [
   ["text", Buffer.from("a\r\nb")],
 ];
 
-/** Writes a record as it is, then sends it through the form, where act may edit it. */
+/** Produces a record, then resends it through the form. act can edit the form first. */
 async function editAndSend(t, topic, { key, value }, act) {
   await create(topic, { "max.message.bytes": "20000000" });
   const text = (b) => b?.toString("base64") ?? null;
-  await ask(`topics/${topic}/messages`, {
+  await callApi(`topics/${topic}/messages`, {
     messages: [
       {
         encoding: "base64",
@@ -88,7 +89,7 @@ async function editAndSend(t, topic, { key, value }, act) {
     const dialog = page.getByRole("dialog");
     await act?.(dialog, page);
     await shot(page, `edit-${topic}`);
-    await dialog.getByRole("button", { name: "Send 1 message" }).click();
+    await dialog.getByRole("button", { name: "Send 1 record" }).click();
     await dialog.waitFor({ state: "detached" });
   });
   const m = await message(topic, 1);
@@ -101,7 +102,7 @@ async function editAndSend(t, topic, { key, value }, act) {
 }
 
 const long = Buffer.alloc(5 << 20, Buffer.from([0xff, 0, 0x41, 0xc3, 0x0a]));
-const longText = Buffer.from("one line of é\r\n".repeat(40_000)); // more than the page fetches at first
+const longText = Buffer.from("one line of é\r\n".repeat(40_000)); // exceeds the initial fetch size
 
 for (const [name, key, value] of [
   ["binary", binary, binary],
@@ -110,17 +111,17 @@ for (const [name, key, value] of [
   ["megabytes", binary, long],
   ["longtext", Buffer.from("a\nb"), longText],
 ]) {
-  test(`edit and send without an edit: ${name}`, { timeout: 180_000 }, async (t) => {
+  test(`edit and send preserves an unedited record: ${name}`, { timeout: 180_000 }, async (t) => {
     assert.deepEqual(await editAndSend(t, name, { key, value }), { key, value });
   });
 }
 
-test("binary is edited in hex, and only what is edited changes", { timeout: 180_000 }, async (t) => {
+test("binary data is edited in hex, and only edited parts change", { timeout: 180_000 }, async (t) => {
   const sent = await editAndSend(t, "hex", { key: binary, value: Buffer.from("a\r\nb\r\n") }, async (dialog) => {
     const key = dialog.getByRole("textbox", { name: "Key", exact: true });
     assert.equal(await key.inputValue(), "00 01 ff fe 0d 0a c3");
     await key.fill("00 zz");
-    await dialog.getByText("Hex has two digits for each byte").waitFor();
+    await dialog.getByText("Invalid hex").waitFor();
     await key.fill("00 01 ff");
     const value = dialog.getByRole("textbox", { name: "Value", exact: true });
     await value.press("Control+End");
@@ -129,9 +130,9 @@ test("binary is edited in hex, and only what is edited changes", { timeout: 180_
   assert.deepEqual(sent, { key: Buffer.from([0, 1, 0xff]), value: Buffer.from("a\r\nb\r\nc") });
 });
 
-test("a long text is fetched whole to be edited", { timeout: 180_000 }, async (t) => {
+test("a long text is loaded in full for editing", { timeout: 180_000 }, async (t) => {
   const sent = await editAndSend(t, "longedit", { key: null, value: longText }, async (dialog) => {
-    await dialog.getByRole("group", { name: "Value" }).getByRole("button", { name: "Edit it" }).click();
+    await dialog.getByRole("group", { name: "Value" }).getByRole("button", { name: "Edit", exact: true }).click();
     const value = dialog.getByRole("textbox", { name: "Value", exact: true });
     await value.press("Control+End");
     await value.pressSequentially("!");

@@ -1,4 +1,4 @@
-// A reporter of Node's test runner: one line of JSON for each test, and for what it notes.
+// A reporter for Node's test runner that prints one JSON line per test result or diagnostic.
 export default async function* report(source) {
   for await (const { type, data } of source) {
     if (type === "test:diagnostic" && data.file) yield `${JSON.stringify({ note: data.message })}\n`;

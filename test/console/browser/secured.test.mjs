@@ -1,4 +1,4 @@
-// A cluster with logins: who sees what, and the pages that explain it.
+// Tests a cluster with authentication and ACLs.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertCommand, assertFits, base, close, inTheme, settled, shot, themes, visit, withPage } from "./page.mjs";
@@ -8,13 +8,13 @@ after(close);
 const place = (at) => `/clusters/brolga/${at}`;
 
 async function logIn(page, user, password) {
-  page.setDefaultTimeout(20_000); // says what is missing before the whole test is over
+  page.setDefaultTimeout(20_000); // fail on the locator before the test times out
   await page.getByLabel("User", { exact: true }).fill(user);
   await page.getByLabel("Password", { exact: true }).fill(password);
   await page.getByRole("button", { name: "Log in" }).click();
 }
 
-/** Logs in and waits until that is done: going on at once would take the request back. */
+/** Logs in and waits for completion, because navigating earlier would abort the request. */
 async function enter(page, user, password) {
   await logIn(page, user, password);
   await page.getByRole("button", { name: "Log out" }).waitFor();
@@ -22,7 +22,7 @@ async function enter(page, user, password) {
 
 const topics = (page) => page.getByRole("table", { name: "Topics" }).getByRole("link").allTextContents();
 
-test("everybody sees what he may, with his own password", { timeout: 90_000 }, async (t) => {
+test("each user sees only authorized topics", { timeout: 90_000 }, async (t) => {
   await withPage(t, { axe: true, context: { reducedMotion: "reduce" } }, async (page) => {
     await page.goto(`${base}${place("topics")}`);
     await page.getByRole("button", { name: "Log in" }).waitFor();
@@ -44,6 +44,18 @@ test("everybody sees what he may, with his own password", { timeout: 90_000 }, a
   });
 });
 
+test("denied actions are disabled and name the missing ACL", { timeout: 90_000 }, async (t) => {
+  await withPage(t, {}, async (page) => {
+    await page.goto(base);
+    await enter(page, "ada", "pw");
+    await visit(page, place("topics/orders/messages"), "orders");
+    await page.getByText("You need WRITE on topic orders.").waitFor();
+    assert.equal(await page.getByRole("button", { name: "Produce", exact: true }).isDisabled(), true);
+    await page.getByRole("button", { name: "More" }).click();
+    assert.equal(await page.getByRole("menuitem", { name: /^Purge.*You need DELETE on topic orders/ }).isDisabled(), true);
+  });
+});
+
 const pages = [
   ["access", "access?name=orders", "Access", "User:ada"],
   ["acls", "access/acls", "Access", "User:ada"],
@@ -51,7 +63,7 @@ const pages = [
   ["topic-access", "topics/orders/access", "orders", "User:ada"],
 ];
 
-test("the pages of rights are accessible in both themes, on a telephone, at 400 % zoom", { timeout: 90_000 }, async (t) => {
+test("the Access pages are accessible in both themes, on a phone and at 400% zoom", { timeout: 90_000 }, async (t) => {
   await withPage(t, { axe: true, context: { reducedMotion: "reduce" } }, async (page) => {
     await page.goto(base);
     await enter(page, "root", "pw");
@@ -71,26 +83,26 @@ test("the pages of rights are accessible in both themes, on a telephone, at 400 
   });
 });
 
-test("a right is given, explained and taken back", { timeout: 90_000 }, async (t) => {
+test("an ACL can be added, checked and removed", { timeout: 90_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await page.goto(base);
     await enter(page, "root", "pw");
     await visit(page, place("access/acls"), "Access");
-    await page.getByRole("button", { name: "Add an ACL" }).click();
+    await page.getByRole("button", { name: "Add ACL" }).click();
     const dialog = page.getByRole("dialog");
-    await dialog.getByLabel("User", { exact: true }).fill("bob");
+    await dialog.getByLabel("Principal", { exact: true }).fill("bob");
     await dialog.getByLabel("Name", { exact: true }).fill("tail");
     await assertCommand(dialog, /kafka-acls .*--add --allow-principal User:bob --operation Read --topic tail$/);
     await dialog.getByRole("button", { name: "Add", exact: true }).click();
     const remove = page.getByRole("button", { name: "Remove ALLOW READ for User:bob on tail" });
     await remove.waitFor();
 
-    const verdict = (user) => page.getByRole("table", { name: "Verdicts" }).getByRole("row").filter({ hasText: user });
+    const verdict = (user) => page.getByRole("table", { name: "Authorization results" }).getByRole("row").filter({ hasText: user });
     await visit(page, place("topics/tail/access"), "tail");
     await verdict("User:bob").getByText("allowed").waitFor();
     await verdict("User:root").getByText("is listed in super.users").waitFor();
     await verdict("User:bob").getByText("Matching ACL: User:bob may READ topic tail.").waitFor();
-    await page.getByLabel("User", { exact: true }).fill("ada");
+    await page.getByLabel("Principal", { exact: true }).fill("ada");
     await verdict("User:ada").getByText("ACLs exist for topic tail, but none allows this operation.").waitFor();
 
     await visit(page, place("access/acls"), "Access");
@@ -100,7 +112,7 @@ test("a right is given, explained and taken back", { timeout: 90_000 }, async (t
   });
 });
 
-test("who has a new password is asked for it", { timeout: 90_000 }, async (t) => {
+test("changing a password logs the user out", { timeout: 90_000 }, async (t) => {
   await withPage(t, {}, async (page, context) => {
     await page.goto(base);
     await enter(page, "root", "pw");
@@ -114,12 +126,12 @@ test("who has a new password is asked for it", { timeout: 90_000 }, async (t) =>
       await dialog.locator("button[type=submit]").click();
       await dialog.waitFor({ state: "detached" });
     };
-    await setPassword("Create a user", "eve", "first");
+    await setPassword("Create user", "eve", "first");
     const other = await (await context.browser().newContext()).newPage();
     t.after(() => other.context().close());
     await other.goto(base);
     await enter(other, "eve", "first");
-    await setPassword("New password for eve", "", "second");
+    await setPassword("Change password for eve", "", "second");
     await other.getByRole("button", { name: "Log in" }).waitFor();
     await enter(other, "eve", "second");
     await page.getByRole("button", { name: "Delete eve" }).click();

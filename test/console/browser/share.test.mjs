@@ -1,4 +1,4 @@
-// A share group as a queue: what is locked, came back and was given up, and its dead letters.
+// Tests the page of a share group: acquired, released and archived records, and dead letters.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { assertAccessible, assertFits, close, inTheme, shot, themes, visit, withPage } from "./page.mjs";
@@ -6,11 +6,11 @@ import { run } from "./tool.mjs";
 
 after(close);
 
-test("a queue says what is in flight, and what it gave up goes back", { timeout: 180_000 }, async (t) => {
+test("a share group shows its record states, and its dead letters can be redriven", { timeout: 180_000 }, async (t) => {
   await withPage(t, { axe: true }, async (page) => {
     await visit(page, "groups/workers", "workers");
     const queue = page.getByRole("table", { name: "Queue by partition" });
-    // Topic, partition, start and end, locked, came back, given up.
+    // Topic, partition, start offset, end offset, acquired, released, archived.
     const row = new RegExp(["jobs", "0", "2", "7", process.env.LOCKED, "1", "1"].join("\\s*"));
     await queue.getByRole("row").filter({ hasText: row }).waitFor();
     for (const theme of themes) {
@@ -19,10 +19,10 @@ test("a queue says what is in flight, and what it gave up goes back", { timeout:
       await shot(page, `share-group-${theme}`);
     }
     await page.getByRole("link", { name: "Dead letters in dlq.jobs" }).click();
-    await page.getByText("2 records, 0 sent back").waitFor();
-    await page.getByRole("button", { name: "Send all back…" }).click();
-    await page.getByRole("dialog").getByRole("button", { name: "Send back", exact: true }).click();
-    await page.getByText("2 records, 2 sent back").waitFor();
+    await page.getByText("2 records, 0 redriven").waitFor();
+    await page.getByRole("button", { name: "Redrive all…" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Redrive", exact: true }).click();
+    await page.getByText("2 records, 2 redriven").waitFor();
     const jobs = await run("console-consumer", [
       "--topic",
       "jobs",

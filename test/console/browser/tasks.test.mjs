@@ -1,18 +1,18 @@
-// Ten things that people do every day, each from Overview on and by the way that the pages offer.
-// Other clicks than those written here fail; seconds are only reported.
+// Runs ten common tasks, each starting from Overview. The number of clicks and fields must match; the elapsed
+// time is only reported.
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { after, test } from "node:test";
 import { close, visit, withPage } from "./page.mjs";
-import { Person } from "./person.mjs";
+import { User } from "./user.mjs";
 import { run } from "./tool.mjs";
 
 after(close);
 
 const link = (page, name) => page.getByRole("link", { name, exact: true }).first();
 const button = (place, name) => place.getByRole("button", { name, exact: true });
-const messages = (page) => page.getByRole("table", { name: "Messages" });
-const search = (page) => page.getByRole("searchbox", { name: "Search: a text or an expression" });
+const messages = (page) => page.getByRole("table", { name: "Records" });
+const search = (page) => page.getByRole("searchbox", { name: "Search by text or filter expression" });
 const dialogOf = (page) => page.getByRole("dialog");
 const gone = (place) => place.waitFor({ state: "detached" });
 
@@ -20,7 +20,7 @@ async function open(p, page, ...names) {
   for (const name of names) await p.click(link(page, name));
 }
 
-/** What is done, in how many clicks and fields, and how. */
+/** Each task's name, expected clicks, expected fields and steps. */
 const tasks = [
   [
     "find order 4711",
@@ -35,7 +35,7 @@ const tasks = [
     },
   ],
   [
-    "why does Pizza lag",
+    "diagnose the lag of Pizza",
     1,
     0,
     async (p, page) => {
@@ -44,38 +44,38 @@ const tasks = [
     },
   ],
   [
-    "put a failed record back",
+    "redrive a dead letter",
     5,
     0,
     async (p, page) => {
       await open(p, page, "Topics", "payments-dlt");
       await p.click(page.getByRole("button", { name: "IllegalStateException: no such account 3" }));
-      await p.click(button(dialogOf(page), "Send back…"));
-      await p.click(button(dialogOf(page), "Send back"));
-      await page.getByText("6 records, 1 sent back").waitFor();
+      await p.click(button(dialogOf(page), "Redrive…"));
+      await p.click(button(dialogOf(page), "Redrive"));
+      await page.getByText("6 records, 1 redriven").waitFor();
     },
   ],
   [
-    "watch what arrives",
+    "tail a topic",
     4,
     0,
     async (p, page) => {
       await open(p, page, "Topics", "tail");
-      await p.choose(page.getByRole("combobox", { name: "Read from" }), "live");
-      await page.getByText(/0 seen/).waitFor();
+      await p.choose(page.getByRole("combobox", { name: "Start position" }), "live");
+      await page.getByText(/0 received/).waitFor();
       await run("console-producer", ["--topic", "tail"], ["hello"]);
       await messages(page).getByText("hello").waitFor();
     },
   ],
   [
-    "let Pizza read everything again",
+    "reset Pizza to the earliest offsets",
     3,
     0,
     async (p, page) => {
       await open(p, page, "Pizza");
       await p.click(button(page, "Reset offsets…"));
       await p.click(button(dialogOf(page), "Reset"));
-      await button(page, "Undo the reset…").waitFor();
+      await button(page, "Undo reset…").waitFor();
     },
   ],
   [
@@ -96,7 +96,7 @@ const tasks = [
     2,
     async (p, page) => {
       await open(p, page, "Topics");
-      await p.click(button(page, "Create a topic"));
+      await p.click(button(page, "Create topic"));
       await p.fill(dialogOf(page).getByLabel("Name", { exact: true }), "invoices");
       await p.fill(dialogOf(page).getByLabel("Partitions", { exact: true }), "6");
       await p.click(button(dialogOf(page), "Create"));
@@ -113,12 +113,12 @@ const tasks = [
       await p.click(messages(page).getByText(/"id":42,/));
       await p.click(button(page, "Edit and send…"));
       await p.fill(dialogOf(page).getByRole("textbox", { name: "Value", exact: true }), '{"id":42,"amount":1}');
-      await p.click(button(dialogOf(page), "Send 1 message"));
+      await p.click(button(dialogOf(page), "Send 1 record"));
       await gone(dialogOf(page));
     },
   ],
   [
-    "all orders of customer c-5 as a file",
+    "export the orders of customer c-5",
     4,
     1,
     async (p, page) => {
@@ -127,7 +127,7 @@ const tasks = [
       await page.getByText(/^\d+ found/).waitFor();
       await p.click(button(page, "Options"));
       const download = page.waitForEvent("download");
-      await p.click(page.getByRole("link", { name: "CSV file" }));
+      await p.click(page.getByRole("link", { name: "Export CSV" }));
       const lines = (await readFile(await (await download).path(), "utf8")).trim().split("\n");
       assert.ok(lines.length > 100 && lines.slice(1).every((l) => l.includes("c-5")));
     },
@@ -152,7 +152,7 @@ for (const [name, clicks, fields, work] of tasks) {
   test(name, { timeout: 180_000 }, async (t) => {
     await withPage(t, {}, async (page) => {
       await visit(page, "overview", "Overview");
-      const p = new Person();
+      const p = new User();
       await work(p, page);
       t.diagnostic(`${name}: ${p.clicks} clicks, ${p.fields} fields, ${p.seconds.toFixed(1)} s`);
       assert.deepEqual([p.clicks, p.fields], [clicks, fields], "clicks and fields");

@@ -1,10 +1,10 @@
-// The command line beside the page: the built binary's tools against the same cluster.
+// Runs the command-line tools of the built binary against the cluster under test.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 
 const running = new Set();
 
-/** Starts a tool, as in tool("topics", "--list"); lines are what it reads. */
+/** Starts a tool, as in tool("topics", ["--list"]). lines are written to its standard input. */
 export function tool(name, args, lines = []) {
   const process_ = spawn(process.env.BROLGA_BINARY, [name, "--bootstrap-server", process.env.BOOTSTRAP, ...args]);
   running.add(process_);
@@ -13,7 +13,7 @@ export function tool(name, args, lines = []) {
   return process_;
 }
 
-/** Runs a tool to its end, which has to be a good one. */
+/** Runs a tool to completion and fails if it exits with an error. */
 export async function run(name, args, lines) {
   const process_ = tool(name, args, lines);
   let text = "";
@@ -26,14 +26,14 @@ export async function run(name, args, lines) {
   return text;
 }
 
-/** Ends a tool as Ctrl-C does. */
+/** Stops a tool with SIGINT. */
 export async function interrupt(process_) {
   const closed = once(process_, "close");
   process_.kill("SIGINT");
   await closed;
 }
 
-/** Ends what a test that failed has left. */
+/** Kills the tools left running by a failed test. */
 export function killTools() {
   for (const process_ of running) process_.kill("SIGKILL");
 }

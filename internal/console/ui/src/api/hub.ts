@@ -10,28 +10,28 @@ interface Tab {
   port: MessagePort;
   subs: Map<string, Subscription>;
   tails: Map<string, Follow>;
-  heard: number;
+  lastSeen: number;
 }
 
 const tabs = new Map<number, Tab>();
-let last = 0;
+let lastTabId = 0;
 let streamId = "";
 let connection: FromHub["connection"];
 let channel = new AbortController();
 let wake = () => {};
 
-const tell = (tab: Tab, message: FromHub) => tab.port.postMessage(message);
-const tellAll = (message: FromHub) => {
-  for (const tab of tabs.values()) tell(tab, message);
+const send = (tab: Tab, message: FromHub) => tab.port.postMessage(message);
+const broadcast = (message: FromHub) => {
+  for (const tab of tabs.values()) send(tab, message);
 };
-addEventListener("brolga:login", () => tellAll({ login: true }));
+addEventListener("brolga:login", () => broadcast({ login: true }));
 
 /** Prefixes subscription names with the tab's ID to make them unique within the stream. */
-function named<T extends { name: string }>(tab: Tab, list: Iterable<T>): T[] {
+function qualify<T extends { name: string }>(tab: Tab, list: Iterable<T>): T[] {
   return [...list].map((s) => ({ ...s, name: `${tab.id}/${s.name}` }));
 }
 
-async function steer(change: Subscribe): Promise<void> {
+async function updateSubscriptions(change: Subscribe): Promise<void> {
   if (!streamId) return wake();
   try {
     await post(`/stream/${seg(streamId)}`, change);
@@ -49,16 +49,19 @@ function route(event: StreamEvent): void {
   const at = part.sub.indexOf("/");
   const tab = tabs.get(Number(part.sub.slice(0, at)));
   part.sub = part.sub.slice(at + 1);
-  if (tab) tell(tab, { event });
+  if (tab) send(tab, { event });
 }
 
 function onEvent(event: StreamEvent): void {
   if (!event.hello) return route(event);
   streamId = event.hello.id;
   connection = "open";
-  tellAll({ connection });
+  broadcast({ connection });
   const all = [...tabs.values()];
-  void steer({ add: all.flatMap((t) => named(t, t.subs.values())), follow: all.flatMap((t) => named(t, t.tails.values())) });
+  void updateSubscriptions({
+    add: all.flatMap((t) => qualify(t, t.subs.values())),
+    follow: all.flatMap((t) => qualify(t, t.tails.values())),
+  });
 }
 
 /** Keeps the stream open while any tab is connected, reconnecting with exponential backoff. */
@@ -77,44 +80,48 @@ async function run(): Promise<void> {
     }
     streamId = "";
     connection = "lost";
-    tellAll({ connection });
+    broadcast({ connection });
     if (performance.now() - since > 10_000) wait = 125;
     await new Promise((r) => setTimeout(r, wait));
   }
 }
 
-function leave(tab: Tab): void {
+function removeTab(tab: Tab): void {
   if (!tabs.delete(tab.id)) return;
   if (tabs.size === 0) return channel.abort();
-  void steer({ remove: named(tab, [...tab.subs.values(), ...tab.tails.values()]).map((s) => s.name) });
+  void updateSubscriptions({ remove: qualify(tab, [...tab.subs.values(), ...tab.tails.values()]).map((s) => s.name) });
 }
 
 function onMessage(tab: Tab, m: ToHub): void {
-  tab.heard = performance.now();
-  if (m.bye) return leave(tab);
-  if (m.fresh) {
-    leave(tab);
-    Object.assign(tab, { id: ++last, subs: new Map(), tails: new Map() });
+  tab.lastSeen = performance.now();
+  if (m.unregister) return removeTab(tab);
+  if (m.register) {
+    removeTab(tab);
+    Object.assign(tab, { id: ++lastTabId, subs: new Map(), tails: new Map() });
     tabs.set(tab.id, tab);
-    if (connection) tell(tab, { connection });
+    if (connection) send(tab, { connection });
     wake();
-  } else if (!tabs.has(tab.id)) return tell(tab, { again: true });
+  } else if (!tabs.has(tab.id)) return send(tab, { reregister: true });
   for (const name of m.remove ?? []) if (!tab.subs.delete(name)) tab.tails.delete(name);
   for (const s of m.add ?? []) tab.subs.set(s.name, s);
   for (const f of m.follow ?? []) tab.tails.set(f.name, f);
   if (!m.add?.length && !m.follow?.length && !m.remove?.length) return;
-  void steer({ add: named(tab, m.add ?? []), follow: named(tab, m.follow ?? []), remove: m.remove?.map((name) => `${tab.id}/${name}`) });
+  void updateSubscriptions({
+    add: qualify(tab, m.add ?? []),
+    follow: qualify(tab, m.follow ?? []),
+    remove: m.remove?.map((name) => `${tab.id}/${name}`),
+  });
 }
 
 /** Tabs send a heartbeat every 30 s, or every 60 s in the background. A tab that is silent for this long is removed. */
-const silenceMs = 150_000;
+const tabTimeoutMs = 150_000;
 setInterval(() => {
-  for (const tab of tabs.values()) if (performance.now() - tab.heard > silenceMs) leave(tab);
+  for (const tab of tabs.values()) if (performance.now() - tab.lastSeen > tabTimeoutMs) removeTab(tab);
 }, 30_000);
 
 (self as unknown as { onconnect: (e: MessageEvent) => void }).onconnect = (e) => {
   const port = e.ports[0]!;
-  const tab: Tab = { id: 0, port, subs: new Map(), tails: new Map(), heard: performance.now() };
-  port.onmessage = (said: MessageEvent<ToHub>) => onMessage(tab, said.data);
+  const tab: Tab = { id: 0, port, subs: new Map(), tails: new Map(), lastSeen: performance.now() };
+  port.onmessage = (message: MessageEvent<ToHub>) => onMessage(tab, message.data);
 };
 void run();

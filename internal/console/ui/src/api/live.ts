@@ -30,7 +30,7 @@ let paused = false;
 /** The pending animation frame. Updates are batched into one render per frame. */
 let frame = 0;
 
-function tell(): void {
+function notify(): void {
   if (frame) return;
   frame = requestAnimationFrame(() => {
     frame = 0;
@@ -47,16 +47,16 @@ export const useConnection = (): Connection => useSyncExternalStore(subscribeSto
 export const usePaused = (): boolean => useSyncExternalStore(subscribeStore, () => paused);
 
 /** Pauses or resumes live updates. */
-export function setPaused(hold: boolean): void {
-  paused = hold;
-  if (!hold) for (const [name, data] of held) update(name, { data });
-  held.clear();
-  tell();
+export function setPaused(pause: boolean): void {
+  paused = pause;
+  if (!pause) for (const [name, data] of buffered) update(name, { data });
+  buffered.clear();
+  notify();
 }
 
-const held = new Map<string, unknown>();
+const buffered = new Map<string, unknown>();
 /** The latest data of each view. It is updated even while paused, because deltas are applied to it. */
-const newest = new Map<string, unknown>();
+const latest = new Map<string, unknown>();
 
 function update(name: string, state: Live<unknown>): void {
   const view = views.get(name);
@@ -64,96 +64,96 @@ function update(name: string, state: Live<unknown>): void {
 }
 
 function show(name: string, data: unknown): void {
-  newest.set(name, data);
-  if (paused && views.get(name)?.state.data !== undefined) held.set(name, data);
+  latest.set(name, data);
+  if (paused && views.get(name)?.state.data !== undefined) buffered.set(name, data);
   else update(name, { data });
 }
 
 function handle(event: StreamEvent): void {
-  if (event.tail) return tails.get(event.tail.sub)?.each(event.tail.event);
+  if (event.tail) return tails.get(event.tail.sub)?.onEvent(event.tail.event);
   if (event.snapshot) {
     show(event.snapshot.sub, event.snapshot.data);
-  } else if (event.delta && newest.has(event.delta.sub)) {
-    show(event.delta.sub, applyOps(newest.get(event.delta.sub), event.delta.ops as Op[]));
+  } else if (event.delta && latest.has(event.delta.sub)) {
+    show(event.delta.sub, applyOps(latest.get(event.delta.sub), event.delta.ops as Op[]));
   } else if (event.error) {
     const p = event.error.problem;
     update(event.error.sub, { data: views.get(event.error.sub)?.state.data, error: new ApiError(p.code, p.message, p.hint, p.field) });
   }
-  tell();
+  notify();
 }
 
 let port: HubPort | undefined;
 /** Whether this tab is registered with the hub. */
-let here = false;
+let registered = false;
 
-function say(message: ToHub): void {
-  if (here) port?.postMessage(message);
+function send(message: ToHub): void {
+  if (registered) port?.postMessage(message);
 }
 
-function hear({ event, connection: now, login, again }: FromHub): void {
+function receive({ event, connection: now, login, reregister }: FromHub): void {
   if (event) handle(event);
   if (login) dispatchEvent(new Event("brolga:login"));
-  if (again) enter();
+  if (reregister) register();
   if (!now) return;
   connection = now;
-  if (now === "lost") newest.clear();
-  tell();
+  if (now === "lost") latest.clear();
+  notify();
 }
 
-function enter(): void {
+function register(): void {
   if (document.visibilityState === "hidden") return;
-  here = true;
-  newest.clear();
-  say({ fresh: true, add: [...views.values()].map((v) => v.subscription), follow: [...tails.values()].map((t) => t.follow) });
+  registered = true;
+  latest.clear();
+  send({ register: true, add: [...views.values()].map((v) => v.subscription), follow: [...tails.values()].map((t) => t.follow) });
 }
 
-function leave(): void {
-  say({ bye: true });
-  here = false;
+function unregister(): void {
+  send({ unregister: true });
+  registered = false;
 }
 
 /** A tab unsubscribes after being hidden for this long. */
-const hiddenMs = 60_000;
+const hiddenTimeoutMs = 60_000;
 /** The interval between heartbeats to the hub. */
-const aliveMs = 30_000;
+const heartbeatMs = 30_000;
 
 /** Connects to the hub for the lifetime of the tab. */
 export function connect(): void {
   const listen = (to: HubPort) => {
     port = to;
-    to.onmessage = ({ data }) => hear(data);
-    enter();
+    to.onmessage = ({ data }) => receive(data);
+    register();
   };
-  const alone = () => void import("./poll.ts").then((m) => listen(m.pollingPort()));
+  const fallBackToPolling = () => void import("./poll.ts").then((m) => listen(m.pollingPort()));
   try {
-    const rules = (
-      globalThis as { trustedTypes?: { createPolicy: (name: string, rules: object) => { createScriptURL: (url: string) => string } } }
+    const factory = (
+      globalThis as { trustedTypes?: { createPolicy: (name: string, factory: object) => { createScriptURL: (url: string) => string } } }
     ).trustedTypes;
-    const url = rules ? rules.createPolicy("brolga", { createScriptURL: (u: string) => u }).createScriptURL(hubUrl) : hubUrl;
+    const url = factory ? factory.createPolicy("brolga", { createScriptURL: (u: string) => u }).createScriptURL(hubUrl) : hubUrl;
     const worker = new SharedWorker(url, { name: basePath });
-    worker.onerror = alone;
+    worker.onerror = fallBackToPolling;
     listen(worker.port as HubPort);
   } catch {
-    alone(); // SharedWorker is not supported
+    fallBackToPolling(); // SharedWorker is not supported
   }
   let timer = 0;
   addEventListener(
     "visibilitychange",
     () => {
       clearTimeout(timer);
-      if (document.visibilityState === "hidden") timer = window.setTimeout(leave, hiddenMs);
-      else if (!here) enter();
+      if (document.visibilityState === "hidden") timer = window.setTimeout(unregister, hiddenTimeoutMs);
+      else if (!registered) register();
     },
     true,
   );
-  addEventListener("pagehide", leave);
-  addEventListener("pageshow", (e) => e.persisted && enter());
-  setInterval(() => say({}), aliveMs);
+  addEventListener("pagehide", unregister);
+  addEventListener("pageshow", (e) => e.persisted && register());
+  setInterval(() => send({}), heartbeatMs);
 }
 
 interface Tail {
   follow: Follow;
-  each: (event: TailEvent) => void;
+  onEvent: (event: TailEvent) => void;
 }
 const tails = new Map<string, Tail>();
 let lastTail = 0;
@@ -163,61 +163,65 @@ export function follow(
   cluster: string,
   topic: string,
   query: TailQuery,
-  each: (event: TailEvent) => void,
-): { end: () => void; hold: (paused: boolean, skip: boolean) => Promise<void> } {
+  onEvent: (event: TailEvent) => void,
+): { end: () => void; pause: (paused: boolean, skip: boolean) => Promise<void> } {
   const name = `tail-${++lastTail}`;
   let id = "";
   const tail: Tail = {
     follow: { name, cluster, topic, query },
-    each: (event) => {
+    onEvent: (event) => {
       id = event.hello?.id ?? id;
-      each(event);
+      onEvent(event);
     },
   };
   tails.set(name, tail);
-  say({ follow: [tail.follow] });
+  send({ follow: [tail.follow] });
   return {
     end: () => {
       tails.delete(name);
-      say({ remove: [name] });
+      send({ remove: [name] });
     },
-    hold: async (hold, skip) => {
-      if (id) await post(`/tails/${seg(id)}`, { paused: hold, skip });
-      else say({ hold: { name, paused: hold, skip } });
+    pause: async (pause, skip) => {
+      if (id) await post(`/tails/${seg(id)}`, { paused: pause, skip });
+      else send({ pause: { name, paused: pause, skip } });
     },
   };
 }
 
 /** The serialized subscriptions seen so far. The index of each is its name on the server. */
-const texts: string[] = [];
+const subscriptionKeys: string[] = [];
 
 function nameOf(text: string): string {
-  const at = texts.indexOf(text);
-  return String(at >= 0 ? at : texts.push(text) - 1);
+  const at = subscriptionKeys.indexOf(text);
+  return String(at >= 0 ? at : subscriptionKeys.push(text) - 1);
 }
 
 /** Subscribes to a view while the component is mounted. Pass undefined to skip the subscription. */
-export function useLive<T>(what: Omit<Subscription, "name"> | undefined): Live<T> {
-  const name = what ? nameOf(JSON.stringify(what)) : "";
+export function useLive<T>(subscription: Omit<Subscription, "name"> | undefined): Live<T> {
+  const name = subscription ? nameOf(JSON.stringify(subscription)) : "";
   useEffect(() => {
     if (!name) return;
     let view = views.get(name);
     if (!view) {
-      view = { subscription: { name, ...(JSON.parse(texts[Number(name)]!) as Omit<Subscription, "name">) }, users: 0, state: {} };
+      view = {
+        subscription: { name, ...(JSON.parse(subscriptionKeys[Number(name)]!) as Omit<Subscription, "name">) },
+        users: 0,
+        state: {},
+      };
       views.set(name, view);
-      say({ add: [view.subscription] });
+      send({ add: [view.subscription] });
     }
     view.users++;
-    tell();
+    notify();
     return () => {
       if (--view.users > 0) return;
       // Delay unsubscribing, in case the user navigates back immediately.
       setTimeout(() => {
         if (view.users > 0 || views.get(name) !== view) return;
         views.delete(name);
-        newest.delete(name);
-        held.delete(name);
-        say({ remove: [name] });
+        latest.delete(name);
+        buffered.delete(name);
+        send({ remove: [name] });
       }, 500);
     };
   }, [name]);

@@ -4,9 +4,9 @@ import { ApiError, get, post, seg } from "./client.ts";
 import type { FromHub, HubPort, ToHub } from "./port.ts";
 import type { Follow, Looks, Message, MessagePage, StreamEvent, Subscription, TailEvent } from "./types.ts";
 
-const everyMs = 2000;
+const intervalMs = 2000;
 /** The maximum number of records that a tail fetches per poll. */
-const most = 500;
+const maxRecords = 500;
 
 interface Tail {
   follow: Follow;
@@ -22,49 +22,49 @@ export function pollingPort(): HubPort {
   const subs = new Map<string, Subscription>();
   const tails = new Map<string, Tail>();
   let timer = 0;
-  const tell = (data: FromHub) => port.onmessage?.({ data });
-  const say = (event: Omit<StreamEvent, "seq">) => tell({ event: { seq: "0", ...event } });
+  const emit = (data: FromHub) => port.onmessage?.({ data });
+  const emitEvent = (event: Omit<StreamEvent, "seq">) => emit({ event: { seq: "0", ...event } });
 
-  const look = async (at: Subscription[]) => {
+  const pollViews = async (at: Subscription[]) => {
     if (at.length === 0) return;
     try {
       const { events } = await post<Looks>("/look", { at });
-      tell({ connection: "open" });
-      for (const event of events) tell({ event });
+      emit({ connection: "open" });
+      for (const event of events) emit({ event });
     } catch (e) {
       const problem = ApiError.of(e);
-      if (problem.code === "UNREACHABLE") tell({ connection: "lost" });
+      if (problem.code === "UNREACHABLE") emit({ connection: "lost" });
     }
   };
-  const round = async () => {
+  const poll = async () => {
     await Promise.all([
-      look([...subs.values()]),
-      ...[...tails.values()].map((t) => lookAtTail(t, (event) => say({ tail: { sub: t.follow.name, event } }))),
+      pollViews([...subs.values()]),
+      ...[...tails.values()].map((t) => pollTail(t, (event) => emitEvent({ tail: { sub: t.follow.name, event } }))),
     ]);
-    if (subs.size + tails.size > 0) timer = window.setTimeout(() => void round(), everyMs);
+    if (subs.size + tails.size > 0) timer = window.setTimeout(() => void poll(), intervalMs);
   };
   const port: HubPort = {
     onmessage: null,
     postMessage: (m: ToHub) => {
-      if (m.fresh || m.bye) {
+      if (m.register || m.unregister) {
         subs.clear();
         tails.clear();
       }
       for (const name of m.remove ?? []) if (!subs.delete(name)) tails.delete(name);
       for (const s of m.add ?? []) subs.set(s.name, s);
       for (const f of m.follow ?? []) tails.set(f.name, { follow: f, seen: 0n, sent: 0, paused: false });
-      const held = m.hold && tails.get(m.hold.name);
-      if (held) Object.assign(held, { paused: m.hold!.paused, next: m.hold!.skip ? undefined : held.next });
-      if (!m.fresh && !m.add?.length && !m.follow?.length) return;
+      const target = m.pause && tails.get(m.pause.name);
+      if (target) Object.assign(target, { paused: m.pause!.paused, next: m.pause!.skip ? undefined : target.next });
+      if (!m.register && !m.add?.length && !m.follow?.length) return;
       clearTimeout(timer);
-      timer = window.setTimeout(() => void round());
+      timer = window.setTimeout(() => void poll());
     },
   };
   return port;
 }
 
 /** Fetches the newest page of a topic and emits the records that are new since the last poll. */
-async function lookAtTail(t: Tail, tell: (event: TailEvent) => void): Promise<void> {
+async function pollTail(t: Tail, emit: (event: TailEvent) => void): Promise<void> {
   if (t.paused) return;
   const { cluster, topic, query } = t.follow;
   try {
@@ -72,35 +72,35 @@ async function lookAtTail(t: Tail, tell: (event: TailEvent) => void): Promise<vo
       ...query,
       back: undefined,
       position: "newest",
-      limit: most,
+      limit: maxRecords,
     });
-    const before = t.next;
-    const fresh = (m: Message) => !before || BigInt(m.offset) >= (before.get(m.partition) ?? 0n);
+    const previous = t.next;
+    const isNew = (m: Message) => !previous || BigInt(m.offset) >= (previous.get(m.partition) ?? 0n);
     const messages = page.messages
-      .filter(fresh)
-      .slice(0, before ? most : query.back)
+      .filter(isNew)
+      .slice(0, previous ? maxRecords : query.back)
       .reverse();
     t.next = new Map(page.ranges.map((r) => [r.partition, BigInt(r.end)]));
-    const came = before ? page.ranges.reduce((n, r) => n + BigInt(r.end) - (before.get(r.partition) ?? BigInt(r.start)), 0n) : 0n;
-    t.seen += came;
-    if (before) t.sent += messages.length;
-    const plain = !query.q && !query.filter;
-    if (messages.length > 0) tell({ messages });
-    tell({
+    const received = previous ? page.ranges.reduce((n, r) => n + BigInt(r.end) - (previous.get(r.partition) ?? BigInt(r.start)), 0n) : 0n;
+    t.seen += received;
+    if (previous) t.sent += messages.length;
+    const unfiltered = !query.q && !query.filter;
+    if (messages.length > 0) emit({ messages });
+    emit({
       status: {
         paused: false,
         seen: String(t.seen),
-        matched: String(plain ? t.seen : t.sent),
+        matched: String(unfiltered ? t.seen : t.sent),
         sent: String(t.sent),
-        dropped: plain && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0",
+        dropped: unfiltered && t.seen > t.sent ? String(t.seen - BigInt(t.sent)) : "0",
         errors: "0",
         warning: page.progress.warning,
-        rate: Number(came) / (everyMs / 1000),
+        rate: Number(received) / (intervalMs / 1000),
       },
     });
   } catch (e) {
     const { code, message, hint, field, denied } = ApiError.of(e);
     if (denied) t.paused = true;
-    tell({ error: { code, message, hint, field } });
+    emit({ error: { code, message, hint, field } });
   }
 }

@@ -3,14 +3,14 @@ import type { Follow, StreamEvent, Subscription } from "./types.ts";
 /** A message from a tab to the hub. Subscription names are scoped to the tab. */
 export interface ToHub {
   /** Registers the tab and replaces all of its subscriptions with those in this message. */
-  fresh?: boolean;
+  register?: boolean;
   add?: Subscription[];
   follow?: Follow[];
   remove?: string[];
   /** Pauses or resumes a tail in polling mode. */
-  hold?: { name: string; paused: boolean; skip: boolean };
+  pause?: { name: string; paused: boolean; skip: boolean };
   /** The tab was closed or has been hidden for too long. */
-  bye?: boolean;
+  unregister?: boolean;
 }
 
 /** A message from the hub to a tab. */
@@ -20,7 +20,7 @@ export interface FromHub {
   /** The server requires authentication. */
   login?: boolean;
   /** The hub has removed the tab, which must register again. */
-  again?: boolean;
+  reregister?: boolean;
 }
 
 /** The subset of MessagePort that tabs use. */

@@ -1,27 +1,27 @@
 import { ApiError, failure } from "./client.ts";
 
 /** The server sends a heartbeat every 15 s. The connection is considered lost after this long without data. */
-const silenceMs = 40_000;
+const idleTimeoutMs = 40_000;
 
 /**
  * Reads server-sent events with fetch, because EventSource does not expose error responses. Returns when the
  * server ends the stream, and throws if the connection is lost.
  */
-export async function readEvents(url: string, signal: AbortSignal, each: (data: string) => void): Promise<void> {
-  const silence = new AbortController();
-  const watch = () => setTimeout(() => silence.abort(), silenceMs);
-  let timer = watch();
+export async function readEvents(url: string, signal: AbortSignal, onItem: (data: string) => void): Promise<void> {
+  const timeout = new AbortController();
+  const resetTimeout = () => setTimeout(() => timeout.abort(), idleTimeoutMs);
+  let timer = resetTimeout();
   try {
     const response = await fetch(url, {
-      signal: AbortSignal.any([signal, silence.signal]),
+      signal: AbortSignal.any([signal, timeout.signal]),
       credentials: "same-origin",
       headers: { Accept: "text/event-stream" },
     });
     if (!response.ok || !response.body) throw await failure(response);
     await readLines(response.body, (line) => {
       clearTimeout(timer);
-      timer = watch();
-      if (line.startsWith("data:")) each(line.slice(line.startsWith("data: ") ? 6 : 5));
+      timer = resetTimeout();
+      if (line.startsWith("data:")) onItem(line.slice(line.startsWith("data: ") ? 6 : 5));
     });
   } finally {
     clearTimeout(timer);
@@ -29,7 +29,7 @@ export async function readEvents(url: string, signal: AbortSignal, each: (data: 
 }
 
 /** Sends a POST request and parses the response as newline-delimited JSON. */
-export async function readNdjson<T>(url: string, body: unknown, signal: AbortSignal, each: (event: T) => void): Promise<void> {
+export async function readNdjson<T>(url: string, body: unknown, signal: AbortSignal, onItem: (event: T) => void): Promise<void> {
   const response = await fetch(url, {
     method: "POST",
     signal,
@@ -39,14 +39,14 @@ export async function readNdjson<T>(url: string, body: unknown, signal: AbortSig
   });
   if (!response.ok || !response.body) throw await failure(response);
   await readLines(response.body, (line) => {
-    if (line !== "") each(JSON.parse(line) as T);
+    if (line !== "") onItem(JSON.parse(line) as T);
   });
 }
 
 /** The maximum length of a line, which bounds memory use. */
 const maxLine = 64 << 20;
 
-async function readLines(body: ReadableStream<Uint8Array>, each: (line: string) => void): Promise<void> {
+async function readLines(body: ReadableStream<Uint8Array>, onItem: (line: string) => void): Promise<void> {
   const reader = body.pipeThrough(new TextDecoderStream() as ReadableWritablePair<string, Uint8Array>).getReader();
   let rest = "";
   for (;;) {
@@ -55,7 +55,7 @@ async function readLines(body: ReadableStream<Uint8Array>, each: (line: string) 
     const lines = (rest + value).split("\n");
     rest = lines.pop()!;
     if (rest.length > maxLine) throw new ApiError("INTERNAL", "The server response contains a line that is too long.");
-    for (const line of lines) each(line.endsWith("\r") ? line.slice(0, -1) : line);
+    for (const line of lines) onItem(line.endsWith("\r") ? line.slice(0, -1) : line);
   }
-  if (rest !== "") each(rest);
+  if (rest !== "") onItem(rest);
 }

@@ -110,8 +110,8 @@ export function recent(ms: number, zone: Zone, now = Date.now()): string {
 
 /** Formats a time relative to now, such as "5 min ago". */
 export function ago(ms: number, now: number): string {
-  const passed = now - ms;
-  return passed < 1000 ? "just now" : `${duration(passed).split(" ").slice(0, 2).join(" ")} ago`;
+  const elapsed = now - ms;
+  return elapsed < 1000 ? "just now" : `${duration(elapsed).split(" ").slice(0, 2).join(" ")} ago`;
 }
 
 /** Formats a count with the singular or plural form of a noun. */

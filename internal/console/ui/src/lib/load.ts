@@ -13,9 +13,9 @@ export interface Loaded<T> {
  * Runs a request on mount, when key changes, on reload, and every everyMs while the page is visible. Superseded
  * requests are aborted. Polling stops after an authorization error.
  */
-export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promise<T>, everyMs?: number): Loaded<T> {
+export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promise<T>, intervalMs?: number): Loaded<T> {
   const [state, setState] = useState<{ key: string; data?: T; error?: ApiError }>({ key });
-  const [turn, setTurn] = useState(0);
+  const [generation, setGeneration] = useState(0);
   const [loading, setLoading] = useState(true);
   const latest = useRef(request);
   latest.current = request;
@@ -32,16 +32,16 @@ export function useLoad<T>(key: string, request: (signal: AbortSignal) => Promis
       )
       .finally(() => !stop.signal.aborted && setLoading(false));
     return () => stop.abort();
-  }, [key, turn]);
+  }, [key, generation]);
 
-  const reload = useCallback(() => setTurn((n) => n + 1), []);
+  const reload = useCallback(() => setGeneration((n) => n + 1), []);
   const current = state.key === key;
   const denied = current && state.error?.denied;
   useEffect(() => {
-    if (!everyMs || denied) return;
-    const timer = setInterval(() => document.visibilityState === "visible" && reload(), everyMs);
+    if (!intervalMs || denied) return;
+    const timer = setInterval(() => document.visibilityState === "visible" && reload(), intervalMs);
     return () => clearInterval(timer);
-  }, [everyMs, denied, reload]);
+  }, [intervalMs, denied, reload]);
 
   return { data: current ? state.data : undefined, error: current ? state.error : undefined, loading, reload };
 }

@@ -37,5 +37,5 @@ test("Ring keeps the newest records", () => {
     [0, 1, 2, 3].map((i) => ring.newest(i)?.offset),
     ["4", "3", "2", undefined],
   );
-  assert.equal(ring.forgotten, 2);
+  assert.equal(ring.evicted, 2);
 });

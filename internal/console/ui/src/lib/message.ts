@@ -17,18 +17,18 @@ export function bytesOf(p: Payload): Uint8Array {
   return Uint8Array.from(atob(p.data), (c) => c.charCodeAt(0));
 }
 
-function hexOf(p: Payload, most: number): string {
+function hexOf(p: Payload, limit: number): string {
   const all = bytesOf(p);
-  return [...all.subarray(0, most)].map((b) => b.toString(16).padStart(2, "0")).join(" ") + (all.length > most ? " …" : "");
+  return [...all.subarray(0, limit)].map((b) => b.toString(16).padStart(2, "0")).join(" ") + (all.length > limit ? " …" : "");
 }
 
 /** The maximum number of 16-byte lines in a hex dump. */
 const maxHexLines = 4096;
 
 /** Formats bytes as a hex dump with offsets and printable characters. */
-export function hexDump(data: Uint8Array, most = maxHexLines): string {
+export function hexDump(data: Uint8Array, limit = maxHexLines): string {
   const lines: string[] = [];
-  for (let at = 0; at < data.length && lines.length < most; at += 16) {
+  for (let at = 0; at < data.length && lines.length < limit; at += 16) {
     const line = [...data.subarray(at, at + 16)];
     const hex = line
       .map((b) => b.toString(16).padStart(2, "0"))
@@ -37,13 +37,13 @@ export function hexDump(data: Uint8Array, most = maxHexLines): string {
     const text = line.map((b) => (b >= 32 && b < 127 ? String.fromCharCode(b) : ".")).join("");
     lines.push(`${at.toString(16).padStart(8, "0")}  ${hex}  ${text}`);
   }
-  if (data.length > most * 16) lines.push(`… ${data.length - most * 16} more bytes`);
+  if (data.length > limit * 16) lines.push(`… ${data.length - limit * 16} more bytes`);
   return lines.join("\n");
 }
 
 /** The maximum number of existing records that a tail sends when it starts. */
 const overlap = 50;
-const place = (m: Message) => `${messageId(m)}/${m.timestamp}`;
+const dedupKey = (m: Message) => `${messageId(m)}/${m.timestamp}`;
 
 /** A ring buffer of the newest records of a live tail. */
 export class Ring {
@@ -51,14 +51,14 @@ export class Ring {
   private next = 0;
   length = 0;
   /** The number of evicted records. */
-  forgotten = 0;
+  evicted = 0;
 
   constructor(private readonly size: number) {
     this.items = new Array<Message | undefined>(size);
   }
 
   push(m: Message): void {
-    if (this.length === this.size) this.forgotten++;
+    if (this.length === this.size) this.evicted++;
     else this.length++;
     this.items[this.next] = m;
     this.next = (this.next + 1) % this.size;
@@ -67,8 +67,8 @@ export class Ring {
   /** Appends records, skipping the duplicates that a restarted tail sends. */
   add(messages: Message[]): void {
     const known = new Set<string>();
-    for (let i = 0; i < Math.min(this.length, overlap); i++) known.add(place(this.newest(i)!));
-    for (const m of messages) if (!known.has(place(m))) this.push(m);
+    for (let i = 0; i < Math.min(this.length, overlap); i++) known.add(dedupKey(this.newest(i)!));
+    for (const m of messages) if (!known.has(dedupKey(m))) this.push(m);
   }
 
   /** Returns the i-th newest record. */

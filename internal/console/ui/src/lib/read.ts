@@ -2,7 +2,7 @@
 
 export const readKey = (cluster: string, topic: string) => `brolga.read.${cluster}/${topic}`;
 
-export function noteRead(cluster: string, topic: string): void {
+export function markRead(cluster: string, topic: string): void {
   try {
     localStorage.setItem(readKey(cluster, topic), "1");
   } catch {

@@ -29,7 +29,7 @@ export function change(patch: Partial<Settings>): void {
     // Storage is unavailable; the settings last until the page is reloaded.
   }
   applyTheme();
-  for (const tell of listeners) tell();
+  for (const listener of listeners) listener();
 }
 
 /** Applies the selected theme to the document. */
@@ -38,9 +38,9 @@ export function applyTheme(): void {
   else document.documentElement.dataset.theme = current.theme;
 }
 
-function subscribe(tell: () => void): () => void {
-  listeners.add(tell);
-  return () => listeners.delete(tell);
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
 }
 
 export function useSettings(): Settings {

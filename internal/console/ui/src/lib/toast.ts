@@ -15,7 +15,7 @@ const listeners = new Set<() => void>();
 
 function set(next: Toast[]): void {
   toasts = next;
-  for (const tell of listeners) tell();
+  for (const listener of listeners) listener();
 }
 
 /** Shows a notification. Errors stay until dismissed; others disappear after 10 seconds. */
@@ -31,9 +31,9 @@ export function dismiss(id: number): void {
 
 export function useToasts(): Toast[] {
   return useSyncExternalStore(
-    (tell) => {
-      listeners.add(tell);
-      return () => listeners.delete(tell);
+    (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
     },
     () => toasts,
   );

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { amount, inWords } from "./units.ts";
+import { parseAmount, formatAmount } from "./units.ts";
 
-test("amount parses durations and sizes", () => {
+test("parseAmount parses durations and sizes", () => {
   const cases: [string, string, string][] = [
     ["7 days", "ms", "604800000"],
     ["1 week", "ms", "604800000"],
@@ -21,7 +21,7 @@ test("amount parses durations and sizes", () => {
     ["-1", "ms", "-1"],
     ["7 days!", "ms", "7 days!"],
   ];
-  for (const [text, unit, want] of cases) assert.equal(amount(text, unit), want, `${text} in ${unit}`);
+  for (const [text, unit, want] of cases) assert.equal(parseAmount(text, unit), want, `${text} in ${unit}`);
 });
 
 test("formatted amounts can be parsed back", () => {
@@ -36,7 +36,7 @@ test("formatted amounts can be parsed back", () => {
     ["-1", "ms", undefined],
     ["123456789", "ms", undefined],
   ] as const) {
-    assert.equal(inWords(value, unit), words);
-    if (words) assert.equal(amount(words, unit), value);
+    assert.equal(formatAmount(value, unit), words);
+    if (words) assert.equal(parseAmount(words, unit), value);
   }
 });

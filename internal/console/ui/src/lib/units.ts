@@ -1,7 +1,7 @@
 // Human-readable durations and sizes, such as "7 days" or "1.5 GiB", for configs measured in milliseconds,
 // seconds, minutes, hours or bytes.
 
-const spans: [number, string, string[]][] = [
+const durationUnits: [number, string, string[]][] = [
   [86_400_000, "day", ["d", "day", "days"]],
   [3_600_000, "hour", ["h", "hour", "hours"]],
   [60_000, "minute", ["min", "mins", "m", "minute", "minutes"]],
@@ -13,7 +13,7 @@ const sizes = ["B", "KiB", "MiB", "GiB", "TiB"];
 const inMs: Record<string, number> = { ms: 1, seconds: 1000, minutes: 60_000, hours: 3_600_000 };
 
 /** Converts a human-readable amount to the config's unit. Returns the input unchanged if it cannot be parsed. */
-export function amount(text: string, unit: string | undefined): string {
+export function parseAmount(text: string, unit: string | undefined): string {
   const parts = [...text.trim().matchAll(/(\d+(?:\.\d+)?)\s*([a-z]+)\s*,?\s*/gi)];
   if (parts.length === 0 || parts.map((p) => p[0]).join("") !== text.trim()) return text;
   let sum = 0;
@@ -30,16 +30,16 @@ function sizeOf(word: string, unit: string | undefined): number | undefined {
     const at = ["b", "k", "m", "g", "t"].indexOf(word[0]!);
     return at >= 0 && /^(b|bytes?|[kmgt](i?b)?)$/.test(word) ? 1024 ** at : undefined;
   }
-  const ms = weeks.includes(word) ? 7 * 86_400_000 : spans.find(([, , names]) => names.includes(word))?.[0];
+  const ms = weeks.includes(word) ? 7 * 86_400_000 : durationUnits.find(([, , names]) => names.includes(word))?.[0];
   return unit && inMs[unit] && ms ? ms / inMs[unit] : undefined;
 }
 
 /** Long.MAX_VALUE and Integer.MAX_VALUE, which Kafka uses to mean "unlimited". */
-const endless = ["9223372036854775807", "2147483647"];
+const unlimitedValues = ["9223372036854775807", "2147483647"];
 
-/** Formats a value so that amount() parses it back exactly. Returns undefined if the plain number is just as readable. */
-export function inWords(value: string | null | undefined, unit: string | undefined): string | undefined {
-  if (!value || !/^\d{1,15}$/.test(value) || value === "0" || endless.includes(value)) return undefined;
+/** Formats a value so that parseAmount() parses it back exactly. Returns undefined if the plain number is just as readable. */
+export function formatAmount(value: string | null | undefined, unit: string | undefined): string | undefined {
+  if (!value || !/^\d{1,15}$/.test(value) || value === "0" || unlimitedValues.includes(value)) return undefined;
   let n = Number(value);
   if (unit === "bytes") {
     let at = 0;
@@ -52,7 +52,7 @@ export function inWords(value: string | null | undefined, unit: string | undefin
   if (!unit || !inMs[unit]) return undefined;
   n *= inMs[unit];
   const parts: string[] = [];
-  for (const [size, name] of spans) {
+  for (const [size, name] of durationUnits) {
     const many = Math.floor(n / size);
     if (many > 0) parts.push(`${many} ${name}${many > 1 && size > 1 ? "s" : ""}`);
     n %= size;
@@ -61,4 +61,5 @@ export function inWords(value: string | null | undefined, unit: string | undefin
 }
 
 /** Returns whether a config value means "unlimited". */
-export const isEndless = (value: string | null | undefined, unit: string | undefined) => Boolean(unit && value && endless.includes(value));
+export const isUnlimited = (value: string | null | undefined, unit: string | undefined) =>
+  Boolean(unit && value && unlimitedValues.includes(value));

@@ -100,7 +100,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
       onClose={onClose}
       change={name && bootstrapServers.length > 0 ? { method: "POST", path: "/clusters", body } : undefined}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           <Field label="Name">
             <input className="input" data-first value={name} onChange={(e) => setName(e.target.value)} />
@@ -112,7 +112,7 @@ function AddCluster({ onClose }: { onClose: () => void }) {
             <textarea className="input" rows={3} value={properties} onChange={(e) => setProperties(e.target.value)} />
           </Field>
           <Check label="Read-only" checked={readOnly} onChange={setReadOnly} />
-          {trial.result && <Status level="good">{trial.result.message}</Status>}
+          {dryRun.result && <Status level="good">{dryRun.result.message}</Status>}
         </>
       )}
     </ChangeDialog>

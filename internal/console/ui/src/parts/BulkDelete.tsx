@@ -8,24 +8,24 @@ import { Note } from "./Status.tsx";
 
 interface Props {
   /** "topic" or "group". */
-  thing: string;
+  noun: string;
   names: string[];
   change: Change;
   /** Describes the data that will be lost. */
-  lost: string;
+  warning: string;
   onClose: () => void;
   onDone: () => void;
 }
 
 /** Deletes several topics or groups. It previews the result for each and stays open if any deletion fails. */
-export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone }: Props) {
-  const [names] = useState(chosen); // the selection changes after deletion
+export function BulkDelete({ noun, names: selected, change, warning, onClose, onDone }: Props) {
+  const [names] = useState(selected); // the selection changes after deletion
   const [result, setResult] = useState<BulkResult>();
   if (result) {
     return (
-      <Dialog title={`Delete ${plural(names.length, thing)}`} onClose={onClose}>
+      <Dialog title={`Delete ${plural(names.length, noun)}`} onClose={onClose}>
         <Note level="warning">{result.message}</Note>
-        <ItemResults label={`Result for each ${thing}`} results={result.results} good="deleted" />
+        <ItemResults label={`Result for each ${noun}`} results={result.results} good="deleted" />
         <DialogButtons>
           <button type="button" className="btn primary" data-first onClick={onClose}>
             Close
@@ -41,22 +41,22 @@ export function BulkDelete({ thing, names: chosen, change, lost, onClose, onDone
   };
   return (
     <ChangeDialog<BulkResult>
-      title={`Delete ${plural(names.length, thing)}`}
+      title={`Delete ${plural(names.length, noun)}`}
       action="Delete"
       danger
       confirm={names.length === 1 ? names[0] : String(names.length)}
       change={change}
       onClose={onClose}
       onDone={done}
-      stays
+      keepOpen
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
-          <p>{lost}</p>
-          {trial.result?.results.some((r) => !r.ok) && <Note level="warning">{trial.result.message}</Note>}
+          <p>{warning}</p>
+          {dryRun.result?.results.some((r) => !r.ok) && <Note level="warning">{dryRun.result.message}</Note>}
           <ItemResults
-            label={`Selected ${thing}s`}
-            results={trial.result?.results ?? names.map((name) => ({ name, ok: true }))}
+            label={`Selected ${noun}s`}
+            results={dryRun.result?.results ?? names.map((name) => ({ name, ok: true }))}
             good="will be deleted"
           />
         </>

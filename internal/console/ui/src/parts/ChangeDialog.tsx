@@ -28,60 +28,60 @@ interface Props<T extends Done> {
   onClose: () => void;
   onDone?: (result: T) => void;
   /** Keeps the dialog open after success, so that onDone can close it. */
-  stays?: boolean;
+  keepOpen?: boolean;
   /** The form, or a function that renders it from the latest dry run. */
-  children?: ReactNode | ((trial: Trial<T>) => ReactNode);
+  children?: ReactNode | ((dryRun: DryRun<T>) => ReactNode);
 }
 
 /** The outcome of a dry run. */
-export interface Trial<T> {
+export interface DryRun<T> {
   result?: T;
   error?: ApiError;
 }
 
 /** Transient error codes, which do not disable the submit button. */
-const passing = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
+const transientCodes = ["UNREACHABLE", "TIMED_OUT", "INTERNAL", "CLUSTER_OFFLINE", "TOO_MANY_REQUESTS", "NOT_AVAILABLE"];
 
 /** Returns whether the dry run shows that the server would reject the change. */
-const refused = (t: Trial<Done & { blocked?: string }>) =>
-  Boolean(t.result?.blocked) || (t.error !== undefined && !passing.includes(t.error.code));
+const rejected = (t: DryRun<Done & { blocked?: string }>) =>
+  Boolean(t.result?.blocked) || (t.error !== undefined && !transientCodes.includes(t.error.code));
 
 /** The retry interval of a rejected dry run. It may succeed later, for example after a group's members leave. */
-const againMs = 2000;
+const retryMs = 2000;
 
 /** Returns the server's validation error for a request field, if any. */
-export function fault(trial: Trial<Done>, field: string): string | undefined {
-  return trial.error?.field === field ? [trial.error.message, trial.error.hint].filter(Boolean).join(" ") : undefined;
+export function fieldError(dryRun: DryRun<Done>, field: string): string | undefined {
+  return dryRun.error?.field === field ? [dryRun.error.message, dryRun.error.hint].filter(Boolean).join(" ") : undefined;
 }
 
 /** Sends a debounced dry run whenever the change is modified. */
-export function useTrial<T extends Done>(change: Change | undefined): Trial<T> {
-  const [trial, setTrial] = useState<Trial<T>>({});
+export function useDryRun<T extends Done>(change: Change | undefined): DryRun<T> {
+  const [dryRun, setDryRun] = useState<DryRun<T>>({});
   const key = change ? JSON.stringify(change) : "";
   useEffect(() => {
     if (!key) {
-      setTrial({});
+      setDryRun({});
       return;
     }
     const stop = new AbortController();
     const { method, path, body } = JSON.parse(key) as Change;
     let timer = 0;
-    const ask = async () => {
-      const now: Trial<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
+    const send = async () => {
+      const now: DryRun<T> = await request<T>(method, path, { dryRun: true }, body, stop.signal).then(
         (result) => ({ result }),
         (e: unknown) => ({ error: ApiError.of(e) }),
       );
       if (stop.signal.aborted) return;
-      setTrial(now);
-      if (refused(now) && !now.error?.denied) timer = window.setTimeout(() => void ask(), againMs);
+      setDryRun(now);
+      if (rejected(now) && !now.error?.denied) timer = window.setTimeout(() => void send(), retryMs);
     };
-    timer = window.setTimeout(() => void ask(), 200);
+    timer = window.setTimeout(() => void send(), 200);
     return () => {
       clearTimeout(timer);
       stop.abort();
     };
   }, [key]);
-  return trial;
+  return dryRun;
 }
 
 /** A dialog for a mutating request. It validates the form with dry runs and shows the equivalent command. */
@@ -89,39 +89,39 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
   const [busy, setBusy] = useState(false);
   const [typed, setTyped] = useState("");
   const [failed, setFailed] = useState<ApiError>();
-  const alive = useRef(true);
-  const typedNow = p.change ? JSON.stringify(p.change) : "";
-  useEffect(() => setFailed(undefined), [typedNow]);
+  const mounted = useRef(true);
+  const changeKey = p.change ? JSON.stringify(p.change) : "";
+  useEffect(() => setFailed(undefined), [changeKey]);
   useEffect(() => {
-    alive.current = true;
+    mounted.current = true;
     return () => {
-      alive.current = false;
+      mounted.current = false;
     };
   }, []);
-  const tried = useTrial<T>(p.change);
-  const problem = failed ?? tried.error;
-  const trial = { ...tried, error: problem };
-  const sure = !p.confirm || typed === p.confirm;
+  const latest = useDryRun<T>(p.change);
+  const problem = failed ?? latest.error;
+  const dryRun = { ...latest, error: problem };
+  const confirmed = !p.confirm || typed === p.confirm;
   const submit = async (e: FormEvent) => {
     e.preventDefault();
-    if (!p.change || !sure || busy) return;
+    if (!p.change || !confirmed || busy) return;
     setBusy(true);
     setFailed(undefined);
     try {
       const result = await request<T>(p.change.method, p.change.path, {}, p.change.body);
       toast(result.warnings.length > 0 ? "warning" : "good", [result.message, ...result.warnings].join(" "), result.command);
       p.onDone?.(result);
-      if (!p.stays) p.onClose();
+      if (!p.keepOpen) p.onClose();
     } catch (problem) {
-      if (alive.current) setFailed(ApiError.of(problem));
+      if (mounted.current) setFailed(ApiError.of(problem));
     } finally {
-      if (alive.current) setBusy(false);
+      if (mounted.current) setBusy(false);
     }
   };
   return (
     <Dialog title={p.title} onClose={p.onClose} wide={p.wide}>
       <form className="stack" onSubmit={(e) => void submit(e)}>
-        {typeof p.children === "function" ? p.children(trial) : p.children}
+        {typeof p.children === "function" ? p.children(dryRun) : p.children}
         {p.confirm && (
           <Field label={`Type ${p.confirm} to confirm`}>
             <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value)} />
@@ -132,15 +132,15 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
             {problem.message} {problem.hint}
           </Note>
         )}
-        {trial.result?.warnings.map((w) => (
+        {dryRun.result?.warnings.map((w) => (
           <Note key={w} level="warning">
             {w}
           </Note>
         ))}
         <DialogButtons>
-          {trial.result?.command && (
+          {dryRun.result?.command && (
             <span>
-              <Command text={trial.result.command} />
+              <Command text={dryRun.result.command} />
             </span>
           )}
           <button type="button" className="btn" onClick={p.onClose}>
@@ -149,7 +149,7 @@ export function ChangeDialog<T extends Done = Done>(p: Props<T>) {
           <button
             type="submit"
             className={`btn ${p.danger ? "danger" : "primary"}`}
-            disabled={!p.change || !sure || busy || refused(tried)}
+            disabled={!p.change || !confirmed || busy || rejected(latest)}
           >
             {busy ? "Working…" : p.action}
           </button>

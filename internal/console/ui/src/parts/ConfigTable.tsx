@@ -2,10 +2,10 @@ import { Fragment, useState } from "react";
 import type { Config, ConfigChange, ConfigList } from "../api/types.ts";
 import { useCluster } from "../lib/cluster.ts";
 import type { Loaded } from "../lib/load.ts";
-import { amount, inWords, isEndless } from "../lib/units.ts";
+import { parseAmount, formatAmount, isUnlimited } from "../lib/units.ts";
 import { useQuery } from "../lib/url.ts";
 import { disabledBy } from "../lib/permissions.ts";
-import { ChangeDialog, fault } from "./ChangeDialog.tsx";
+import { ChangeDialog, fieldError } from "./ChangeDialog.tsx";
 import css from "./ConfigTable.module.css";
 import { Check, Field } from "./Field.tsx";
 import { Show } from "./Page.tsx";
@@ -31,7 +31,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
   const [editing, setEditing] = useState<Config>();
   const words = (query.get("config") ?? "").toLowerCase().split(/\s+/).filter(Boolean);
   const onlySet = query.get("set") === "1";
-  const fits = (c: Config) =>
+  const matches = (c: Config) =>
     words.every((w) => c.name.includes(w) || (c.doc ?? "").toLowerCase().includes(w)) && (!onlySet || own.includes(c.source));
   return (
     <div className="stack">
@@ -64,7 +64,7 @@ export function ConfigTable({ loaded, path, own }: { loaded: Loaded<ConfigList>;
               </tr>
             }
           >
-            {bySubject(configs.filter(fits), own).map(([subject, list]) => (
+            {bySubject(configs.filter(matches), own).map(([subject, list]) => (
               <Fragment key={subject}>
                 <tr>
                   <th colSpan={4} scope="rowgroup" className={css.subject}>
@@ -137,7 +137,7 @@ const subjectRank = (subject: string) =>
 function Value({ config: c }: { config: Config }) {
   if (c.sensitive) return <span className="muted">hidden</span>;
   if (c.value === null || c.value === "") return <span className="muted">{c.value === null ? "–" : "empty"}</span>;
-  const words = isEndless(c.value, c.unit) ? "unlimited" : inWords(c.value, c.unit);
+  const words = isUnlimited(c.value, c.unit) ? "unlimited" : formatAmount(c.value, c.unit);
   return words ? (
     <>
       {words}
@@ -159,8 +159,8 @@ interface EditProps {
 }
 
 function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
-  const [text, setText] = useState(inWords(c.value, c.unit) ?? c.value ?? "");
-  const value = amount(text, c.unit);
+  const [text, setText] = useState(formatAmount(c.value, c.unit) ?? c.value ?? "");
+  const value = parseAmount(text, c.unit);
   const [unset, setUnset] = useState(false);
   const body: ConfigChange = unset ? { unset: [c.name] } : { set: { [c.name]: value } };
   const next = c.synonyms.find((s) => s.source !== c.source);
@@ -173,17 +173,17 @@ function EditConfig({ config: c, path, isSet, onClose, onDone }: EditProps) {
       fields={[`configs.${c.name}`]}
       change={unset || value !== (c.value ?? "") ? { method: "PATCH", path, body } : undefined}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           <p>{c.doc}</p>
           <Field
             label="Value"
-            error={fault(trial, `configs.${c.name}`)}
+            error={fieldError(dryRun, `configs.${c.name}`)}
             hint={[
               value !== text && `${value} ${c.unit}`,
               c.rule,
               value === text && c.unit && `in ${c.unit}, or with a unit such as ${c.unit === "bytes" ? "1 GiB" : "7 days"}`,
-              c.default !== null && `default ${inWords(c.default, c.unit) ?? (c.default || "empty")}`,
+              c.default !== null && `default ${formatAmount(c.default, c.unit) ?? (c.default || "empty")}`,
             ]
               .filter(Boolean)
               .join(", ")}

@@ -3,7 +3,7 @@ import { PlainTable } from "./Plain.tsx";
 import { Status } from "./Status.tsx";
 
 /** The maximum number of listed items. Failures are listed first. */
-const most = 200;
+const maxListed = 200;
 
 /** Lists the per-item results of a bulk operation or its dry run. */
 export function ItemResults({ label, results, good }: { label: string; results: ItemResult[]; good: string }) {
@@ -18,16 +18,16 @@ export function ItemResults({ label, results, good }: { label: string; results: 
         </tr>
       }
     >
-      {sorted.slice(0, most).map((r) => (
+      {sorted.slice(0, maxListed).map((r) => (
         <tr key={r.name}>
           <td className="mono">{r.name}</td>
           <td>{r.ok ? <Status level="good">{good}</Status> : <Status level="warning">{r.problem ?? "failed"}</Status>}</td>
         </tr>
       ))}
-      {sorted.length > most && (
+      {sorted.length > maxListed && (
         <tr>
           <td colSpan={2} className="muted">
-            and {sorted.length - most} more
+            and {sorted.length - maxListed} more
           </td>
         </tr>
       )}

@@ -14,7 +14,7 @@ import { ClustersPage } from "../pages/ClustersPage.tsx";
 import { ClusterPages } from "../pages/ClusterPages.tsx";
 import { Login, useLogin } from "./Login.tsx";
 import { Palette } from "./Palette.tsx";
-import { places, Rail } from "./Rail.tsx";
+import { navItems, Sidebar } from "./Sidebar.tsx";
 import css from "./Shell.module.css";
 import { Toasts } from "./Toasts.tsx";
 import { TopBar } from "./TopBar.tsx";
@@ -74,7 +74,7 @@ function Shell({ meta }: { meta: Meta }) {
   useKeys({
     "mod+k": () => setPalette(true),
     "/": focusSearch,
-    ...Object.fromEntries(places.map((p) => [`g ${p.key}`, () => navigate(to.cluster(id, p.page))])),
+    ...Object.fromEntries(navItems.map((p) => [`g ${p.key}`, () => navigate(to.cluster(id, p.page))])),
   });
 
   return (
@@ -90,7 +90,7 @@ function Shell({ meta }: { meta: Meta }) {
         Skip to content
       </a>
       <div className={css.shell}>
-        <Rail open={menu} onClose={() => setMenu(false)} meta={meta} />
+        <Sidebar open={menu} onClose={() => setMenu(false)} meta={meta} />
         <div className={css.main}>
           <TopBar clusters={clusters} onMenu={() => setMenu(true)} onPalette={() => setPalette(true)} />
           <main id="main" tabIndex={-1}>

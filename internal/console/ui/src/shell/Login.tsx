@@ -10,13 +10,13 @@ export function useLogin(): boolean {
   const [needed, setNeeded] = useState(false);
   useEffect(() => {
     // The 401 may be for a request sent before the login, so confirm with the server.
-    const ask = () =>
+    const check = () =>
       void get<Meta>("/meta").then(
         (m) => setNeeded(m.loginRequired && !m.user),
         () => setNeeded(true),
       );
-    addEventListener("brolga:login", ask);
-    return () => removeEventListener("brolga:login", ask);
+    addEventListener("brolga:login", check);
+    return () => removeEventListener("brolga:login", check);
   }, []);
   return needed;
 }

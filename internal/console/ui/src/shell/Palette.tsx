@@ -7,7 +7,7 @@ import { change } from "../lib/settings.ts";
 import { Dialog } from "../parts/Dialog.tsx";
 import { Icon, type IconName } from "../parts/Icon.tsx";
 import css from "./Palette.module.css";
-import { placesOf } from "./Rail.tsx";
+import { navItemsOf } from "./Sidebar.tsx";
 
 interface Entry {
   name: string;
@@ -117,7 +117,7 @@ function useEntries(text: string, onClose: () => void): Entry[] {
     run();
   };
   const fixed: Entry[] = [
-    ...placesOf(cluster).map((p): Entry => ({ name: p.name, kind: "Page", icon: p.icon, run: go(to.cluster(cluster.id, p.page)) })),
+    ...navItemsOf(cluster).map((p): Entry => ({ name: p.name, kind: "Page", icon: p.icon, run: go(to.cluster(cluster.id, p.page)) })),
     { name: "Clusters", kind: "Page", icon: "clusters", run: go("/clusters") },
     { name: "Create topic", kind: "Action", icon: "plus", run: go(`${to.cluster(cluster.id, "topics")}?create=1`) },
     { name: "Dark theme", kind: "Action", icon: "moon", run: act(() => change({ theme: "dark" })) },

@@ -4,7 +4,7 @@ import { Icon } from "../parts/Icon.tsx";
 import { Status } from "../parts/Status.tsx";
 import css from "./Toasts.module.css";
 
-const words = { good: "Done", info: "Note", warning: "Warning", bad: "Failed", none: "" };
+const levelLabels = { good: "Done", info: "Note", warning: "Warning", bad: "Failed", none: "" };
 
 /** Shows notifications in a live region, so that screen readers announce them. */
 export function Toasts() {
@@ -15,7 +15,7 @@ export function Toasts() {
         <div key={t.id} className={css.toast}>
           <div className={css.line}>
             <div className={css.text}>
-              <Status level={t.level}>{words[t.level]}</Status> {t.text}
+              <Status level={t.level}>{levelLabels[t.level]}</Status> {t.text}
             </div>
             <button type="button" className="btn quiet small" aria-label="Dismiss" onClick={() => dismiss(t.id)}>
               <Icon name="close" size={14} />

@@ -3,7 +3,7 @@ import { Page } from "../../parts/Page.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
 import { Acls } from "./Acls.tsx";
 import { Users } from "./Users.tsx";
-import { WhoMay } from "./WhoMay.tsx";
+import { AccessCheck } from "./AccessCheck.tsx";
 
 /** The Access page: permission checks, ACLs and SCRAM users. */
 export default function AccessPage({ tab }: { tab: string }) {
@@ -19,7 +19,7 @@ export default function AccessPage({ tab }: { tab: string }) {
           { name: "Users", to: address("users") },
         ]}
       />
-      {tab === "who" && <WhoMay />}
+      {tab === "who" && <AccessCheck />}
       {tab === "acls" && <Acls />}
       {tab === "users" && <Users />}
     </Page>

@@ -6,20 +6,20 @@ import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { useQuery } from "../../lib/url.ts";
 import { disabledBy } from "../../lib/permissions.ts";
-import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Status } from "../../parts/Status.tsx";
-import { principal, resourceNames, resources, target } from "./words.ts";
+import { principal, resourceNames, resources, target } from "./resources.ts";
 
 /** Lists, searches, adds and removes ACLs. */
 export function Acls() {
   const { id, denied, limits } = useCluster();
   const [query, set] = useQuery();
   const [adding, setAdding] = useState(false);
-  const [removed, setRemoved] = useState<ACL>();
+  const [removing, setRemoving] = useState<ACL>();
   const filter = { q: query.get("q") ?? "", resource: query.get("resource") ?? "", limit: limits.pageSize };
   const page = useLoad(JSON.stringify([id, filter]), (signal) => get<ACLPage>(api(id, "/acls"), filter, signal));
   return (
@@ -50,7 +50,7 @@ export function Acls() {
           <>
             <DataTable
               label="ACLs"
-              columns={columns(denied("cluster", "ALTER"), setRemoved)}
+              columns={columns(denied("cluster", "ALTER"), setRemoving)}
               total={p.acls.length}
               row={(i) => p.acls[i]}
               rowKey={(a) => JSON.stringify(a)}
@@ -71,16 +71,16 @@ export function Acls() {
         )}
       </Show>
       {adding && <AddAcl onClose={() => setAdding(false)} onDone={page.reload} />}
-      {removed && (
+      {removing && (
         <ChangeDialog
           title="Remove ACL"
           action="Remove"
           danger
-          onClose={() => setRemoved(undefined)}
+          onClose={() => setRemoving(undefined)}
           onDone={page.reload}
-          change={{ method: "POST", path: api(id, "/acls/remove"), body: removed }}
+          change={{ method: "POST", path: api(id, "/acls/remove"), body: removing }}
         >
-          {(trial) => <p>{trial.result?.message} This ACL will be removed immediately.</p>}
+          {(dryRun) => <p>{dryRun.result?.message} This ACL will be removed immediately.</p>}
         </ChangeDialog>
       )}
     </>
@@ -139,9 +139,9 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
       fields={["principal", "name", "host"]}
       change={ready ? { method: "POST", path: api(id, "/acls"), body: { ...acl, principal: principal(acl.principal) } } : undefined}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
-          <Field label="Principal" hint="A user name, or * for all users" error={fault(trial, "principal")}>
+          <Field label="Principal" hint="A user name, or * for all users" error={fieldError(dryRun, "principal")}>
             <input
               className="input"
               data-first
@@ -190,7 +190,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
           </div>
           {acl.resource !== "CLUSTER" && (
             <div className="fields">
-              <Field label="Name" hint="Use * to match all names" error={fault(trial, "name")}>
+              <Field label="Name" hint="Use * to match all names" error={fieldError(dryRun, "name")}>
                 <input className="input" autoComplete="off" value={acl.name} onChange={(e) => change({ name: e.target.value })} />
               </Field>
               <Field label="Pattern type">
@@ -204,7 +204,7 @@ function AddAcl({ onClose, onDone }: { onClose: () => void; onDone: () => void }
           <Field
             label="Host"
             hint="An IP address or a CIDR range such as 10.0.0.0/8. Leave empty for any host"
-            error={fault(trial, "host")}
+            error={fieldError(dryRun, "host")}
           >
             <input className="input" autoComplete="off" value={acl.host} onChange={(e) => change({ host: e.target.value.trim() })} />
           </Field>

@@ -5,7 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { count } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { disabledBy } from "../../lib/permissions.ts";
-import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
 import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
@@ -14,8 +14,8 @@ import { Show } from "../../parts/Page.tsx";
 /** Lists and manages SCRAM users. */
 export function Users() {
   const { id, denied } = useCluster();
-  const [changed, setChanged] = useState<string>(); // "" creates a new user
-  const [deleted, setDeleted] = useState<string>();
+  const [editing, setEditing] = useState<string>(); // "" creates a new user
+  const [deleting, setDeleting] = useState<string>();
   const users = useLoad(`users/${id}`, (signal) => get<UserList>(api(id, "/users"), {}, signal));
   const mechanisms = users.data?.mechanisms;
   const unavailable =
@@ -23,7 +23,7 @@ export function Users() {
   return (
     <>
       <div className="row">
-        <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => setChanged("")}>
+        <button type="button" className="btn primary" {...disabledBy(unavailable)} onClick={() => setEditing("")}>
           Create user
         </button>
         <span className="muted">SASL/PLAIN users are defined in the broker configuration and are not listed here.</span>
@@ -33,7 +33,7 @@ export function Users() {
           <>
             <DataTable
               label="Users"
-              columns={columns(denied("cluster", "ALTER"), setChanged, setDeleted)}
+              columns={columns(denied("cluster", "ALTER"), setEditing, setDeleting)}
               total={l.users.length}
               row={(i) => l.users[i]}
               rowKey={(u) => u.name}
@@ -44,19 +44,19 @@ export function Users() {
           </>
         )}
       </Show>
-      {changed !== undefined && mechanisms && (
-        <PasswordDialog user={changed} mechanisms={mechanisms} onClose={() => setChanged(undefined)} onDone={users.reload} />
+      {editing !== undefined && mechanisms && (
+        <PasswordDialog user={editing} mechanisms={mechanisms} onClose={() => setEditing(undefined)} onDone={users.reload} />
       )}
-      {deleted && (
+      {deleting && (
         <ChangeDialog
-          title={`Delete ${deleted}`}
+          title={`Delete ${deleting}`}
           action="Delete"
           danger
-          onClose={() => setDeleted(undefined)}
+          onClose={() => setDeleting(undefined)}
           onDone={users.reload}
-          change={{ method: "DELETE", path: api(id, `/users/${seg(deleted)}`) }}
+          change={{ method: "DELETE", path: api(id, `/users/${seg(deleting)}`) }}
         >
-          <p>{deleted} will no longer be able to authenticate. Open connections and the user's ACLs are not affected.</p>
+          <p>{deleting} will no longer be able to authenticate. Open connections and the user's ACLs are not affected.</p>
         </ChangeDialog>
       )}
     </>
@@ -121,14 +121,14 @@ function PasswordDialog({ user, mechanisms, onClose, onDone }: PasswordProps) {
       fields={["name", "password"]}
       change={name && password ? { method: "POST", path: api(id, "/users"), body: { name, mechanism, password } } : undefined}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           {!user && (
-            <Field label="Name" error={fault(trial, "name")}>
+            <Field label="Name" error={fieldError(dryRun, "name")}>
               <input className="input" data-first autoComplete="off" value={name} onChange={(e) => setName(e.target.value.trim())} />
             </Field>
           )}
-          <Field label="Password" error={fault(trial, "password")}>
+          <Field label="Password" error={fieldError(dryRun, "password")}>
             <input
               className="input"
               type="password"

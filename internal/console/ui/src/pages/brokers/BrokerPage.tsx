@@ -127,10 +127,10 @@ const pageSize = 200;
 function Partitions({ broker }: { broker: number }) {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const asked = { q: query.get("q") ?? "", role: query.get("role") ?? "", offset: Number(query.get("skip")) || 0, limit: pageSize };
+  const params = { q: query.get("q") ?? "", role: query.get("role") ?? "", offset: Number(query.get("skip")) || 0, limit: pageSize };
   const loaded = useLoad(
-    JSON.stringify([id, broker, asked]),
-    (signal) => get<BrokerPartitions>(api(id, `/brokers/${broker}/partitions`), asked, signal),
+    JSON.stringify([id, broker, params]),
+    (signal) => get<BrokerPartitions>(api(id, `/brokers/${broker}/partitions`), params, signal),
     5000,
   );
   return (
@@ -141,10 +141,10 @@ function Partitions({ broker }: { broker: number }) {
           className="input"
           aria-label="Search topics"
           placeholder="Topic ( / )"
-          defaultValue={asked.q}
+          defaultValue={params.q}
           onChange={(e) => set({ q: e.target.value, skip: null }, true)}
         />
-        <select className="input" aria-label="Role" value={asked.role} onChange={(e) => set({ role: e.target.value || null, skip: null })}>
+        <select className="input" aria-label="Role" value={params.role} onChange={(e) => set({ role: e.target.value || null, skip: null })}>
           <option value="">All replicas</option>
           <option value="leader">Leaders</option>
           <option value="follower">Followers</option>
@@ -187,16 +187,16 @@ function Partitions({ broker }: { broker: number }) {
               <button
                 type="button"
                 className="btn small"
-                disabled={asked.offset === 0}
-                onClick={() => set({ skip: String(Math.max(0, asked.offset - pageSize)) })}
+                disabled={params.offset === 0}
+                onClick={() => set({ skip: String(Math.max(0, params.offset - pageSize)) })}
               >
                 Previous
               </button>
               <button
                 type="button"
                 className="btn small"
-                disabled={asked.offset + pageSize >= page.matched}
-                onClick={() => set({ skip: String(asked.offset + pageSize) })}
+                disabled={params.offset + pageSize >= page.matched}
+                onClick={() => set({ skip: String(params.offset + pageSize) })}
               >
                 Next
               </button>

@@ -12,19 +12,19 @@ import { Page, Section, Show } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { Moves } from "./Moves.tsx";
+import { ReassignmentList } from "./ReassignmentList.tsx";
 import { ReassignDialog } from "./ReassignDialog.tsx";
 
 /** The Brokers page: brokers, the metadata quorum and reassignments. */
 export default function BrokersPage() {
   const { id, denied } = useCluster();
-  const [moving, setMoving] = useState(false);
+  const [reassigning, setReassigning] = useState(false);
   const live = useLive<BrokerList>({ kind: "brokers", cluster: id });
   return (
     <Page
       title="Brokers"
       actions={
-        <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setMoving(true)}>
+        <button type="button" className="btn" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setReassigning(true)}>
           Reassign partitions…
         </button>
       }
@@ -55,11 +55,11 @@ export default function BrokersPage() {
               ))}
             </PlainTable>
             <QuorumSection />
-            <Moves />
+            <ReassignmentList />
           </>
         )}
       </Show>
-      {moving && <ReassignDialog onClose={() => setMoving(false)} />}
+      {reassigning && <ReassignDialog onClose={() => setReassigning(false)} />}
     </Page>
   );
 }

@@ -9,14 +9,14 @@ import { CopyButton } from "../../parts/Command.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
-import { LimitField, limitOf } from "./Throttle.tsx";
+import { ThrottleField, parseThrottle } from "./Throttle.tsx";
 
 /** Previews and executes a plan that distributes topics evenly across brokers. */
 export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const { id } = useCluster();
   const brokers = useLive<BrokerList>({ kind: "brokers", cluster: id }).data?.brokers ?? [];
   const [text, setText] = useState("");
-  const [without, setWithout] = useState<ReadonlySet<number>>(new Set());
+  const [excluded, setExcluded] = useState<ReadonlySet<number>>(new Set());
   const [factor, setFactor] = useState("");
   const [limit, setLimit] = useState("");
   const [plan, setPlan] = useState<Plan>();
@@ -24,7 +24,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   const topics = text.split(/[\s,]+/).filter(Boolean);
   const query = {
     topics,
-    brokers: brokers.filter((b) => b.online && !without.has(b.id)).map((b) => b.id),
+    brokers: brokers.filter((b) => b.online && !excluded.has(b.id)).map((b) => b.id),
     replicationFactor: Number(factor) || undefined,
   };
   const key = topics.length > 0 ? JSON.stringify(query) : "";
@@ -46,7 +46,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
   }, [id, key]);
   const body: Reassign | undefined = plan && {
     partitions: plan.partitions.map((p) => ({ topic: p.topic, partition: p.partition, replicas: p.after })),
-    throttle: limitOf(limit),
+    throttle: parseThrottle(limit),
   };
   return (
     <ChangeDialog<Reassigned>
@@ -64,13 +64,13 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
           <Check
             key={b.id}
             label={`Broker ${b.id}${b.rack ? ` (${b.rack})` : ""}`}
-            checked={b.online && !without.has(b.id)}
+            checked={b.online && !excluded.has(b.id)}
             disabled={!b.online}
             onChange={(on) => {
-              const next = new Set(without);
+              const next = new Set(excluded);
               if (on) next.delete(b.id);
               else next.add(b.id);
-              setWithout(next);
+              setExcluded(next);
             }}
           />
         ))}
@@ -79,7 +79,7 @@ export function ReassignDialog({ onClose }: { onClose: () => void }) {
         <Field label="Replication factor" hint="Leave empty to keep the current value">
           <input className="input" inputMode="numeric" value={factor} onChange={(e) => setFactor(e.target.value)} />
         </Field>
-        <LimitField value={limit} onChange={setLimit} />
+        <ThrottleField value={limit} onChange={setLimit} />
       </div>
       {error && (
         <Note level="bad">

@@ -12,12 +12,12 @@ import { Note } from "../../parts/Status.tsx";
 const mebibyte = 1 << 20;
 
 /** Converts input in MiB/s to bytes per second. Returns undefined for no throttle. */
-export function limitOf(mebibytes: string): string | undefined {
+export function parseThrottle(mebibytes: string): string | undefined {
   const n = Number(mebibytes);
   return n > 0 ? String(Math.max(1, Math.round(n * mebibyte))) : undefined;
 }
 
-export function LimitField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
+export function ThrottleField({ value, onChange }: { value: string; onChange: (value: string) => void }) {
   return (
     <Field label="Throttle (MiB/s)" hint="Per broker. Leave empty for no throttle">
       <input className="input" inputMode="decimal" value={value} onChange={(e) => onChange(e.target.value)} />
@@ -26,19 +26,19 @@ export function LimitField({ value, onChange }: { value: string; onChange: (valu
 }
 
 /** Shows the reassignment throttle, which remains set after a reassignment completes until it is removed. */
-export function ThrottleNote({ moving }: { moving: boolean }) {
+export function ThrottleNote({ reassigning }: { reassigning: boolean }) {
   const { id, denied } = useCluster();
   const loaded = useLoad(`throttle/${id}`, (signal) => get<Throttle>(api(id, "/throttle"), {}, signal), 5000);
   const [open, setOpen] = useState<"change" | "remove">();
   const [limit, setLimit] = useState("");
   const t = loaded.data;
   if (!t || t.brokers.length === 0) return null;
-  const change = open === "remove" ? "0" : limitOf(limit);
+  const change = open === "remove" ? "0" : parseThrottle(limit);
   return (
     <>
-      <Note level={moving ? "info" : "warning"}>
+      <Note level={reassigning ? "info" : "warning"}>
         <span className="row">
-          {moving
+          {reassigning
             ? `Reassignment traffic is throttled to ${bytes(t.bytesPerSecond)}/s per broker.`
             : `No reassignment is in progress, but a throttle of ${bytes(t.bytesPerSecond)}/s is still set. It slows down replicas that are catching up.`}
           <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER_CONFIGS"))} onClick={() => setOpen("change")}>
@@ -58,9 +58,9 @@ export function ThrottleNote({ moving }: { moving: boolean }) {
           onDone={loaded.reload}
         >
           {open === "change" ? (
-            <LimitField value={limit} onChange={setLimit} />
+            <ThrottleField value={limit} onChange={setLimit} />
           ) : (
-            <p>{moving ? "Reassignments in progress will continue at full speed." : "No reassignments are in progress."}</p>
+            <p>{reassigning ? "Reassignments in progress will continue at full speed." : "No reassignments are in progress."}</p>
           )}
         </ChangeDialog>
       )}

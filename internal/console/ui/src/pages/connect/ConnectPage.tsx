@@ -13,7 +13,7 @@ import { Empty, PlainTable } from "../../parts/Plain.tsx";
 import { type Level, Note, Status } from "../../parts/Status.tsx";
 import css from "./Connect.module.css";
 
-interface Asked {
+interface PendingAction {
   connect: string;
   connector: string;
   title: string;
@@ -34,7 +34,7 @@ const State = ({ state }: { state: string }) => <Status level={levels[state] ?? 
 export default function ConnectPage() {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const [asked, setAsked] = useState<Asked>();
+  const [pending, setPending] = useState<PendingAction>();
   const loaded = useLoad(`connectors/${id}`, (signal) => get<ConnectClusters>(api(id, "/connectors"), {}, signal), 3000);
   const [connect, connector] = [query.get("connect"), query.get("connector")];
   const cluster = loaded.data?.clusters.find((c) => c.name === connect);
@@ -50,28 +50,28 @@ export default function ConnectPage() {
             </Empty>
           ) : (
             all.clusters.map((c) => (
-              <Connectors key={c.name} cluster={c} onOpen={(name) => set({ connect: c.name, connector: name })} onAsk={setAsked} />
+              <Connectors key={c.name} cluster={c} onOpen={(name) => set({ connect: c.name, connector: name })} onAction={setPending} />
             ))
           )
         }
       </Show>
-      {cluster && open && !asked && <Details cluster={cluster} connector={open} onClose={close} onAsk={setAsked} />}
-      {asked && (
+      {cluster && open && !pending && <Details cluster={cluster} connector={open} onClose={close} onAction={setPending} />}
+      {pending && (
         <ChangeDialog
-          title={asked.title}
-          action={asked.title.split(" ")[0]!}
-          onClose={() => setAsked(undefined)}
+          title={pending.title}
+          action={pending.title.split(" ")[0]!}
+          onClose={() => setPending(undefined)}
           onDone={loaded.reload}
-          change={{ method: "POST", path: api(id, `/connectors/${seg(asked.connect)}/${seg(asked.connector)}`), body: asked.body }}
+          change={{ method: "POST", path: api(id, `/connectors/${seg(pending.connect)}/${seg(pending.connector)}`), body: pending.body }}
         >
-          <p>{says[asked.body.action]}</p>
+          <p>{effects[pending.body.action]}</p>
         </ChangeDialog>
       )}
     </Page>
   );
 }
 
-const says: Record<ConnectorChange["action"], string> = {
+const effects: Record<ConnectorChange["action"], string> = {
   restart: "It will restart from its committed offsets. Some records may be written twice.",
   restartFailed: "Only the failed connector and tasks will be restarted. Running tasks are not affected.",
   pause: "Its tasks will stay assigned but process no records until it is resumed.",
@@ -82,17 +82,17 @@ const says: Record<ConnectorChange["action"], string> = {
 function Connectors({
   cluster: c,
   onOpen,
-  onAsk,
+  onAction,
 }: {
   cluster: ConnectCluster;
   onOpen: (name: string) => void;
-  onAsk: (asked: Asked) => void;
+  onAction: (pending: PendingAction) => void;
 }) {
   const { readOnly } = useCluster();
-  const ask = (connector: string, title: string, body: ConnectorChange) => ({
-    name: `${title}…`,
+  const menuItem = (connector: string, title: string, body: ConnectorChange) => ({
+    name: `${title.replace(/ of$/, "")}…`,
     disabled: readOnly,
-    run: () => onAsk({ connect: c.name, connector, title: `${title} ${connector}`, body }),
+    run: () => onAction({ connect: c.name, connector, title: `${title} ${connector}`, body }),
   });
   return (
     <Section
@@ -149,12 +149,12 @@ function Connectors({
                 <Menu
                   label="Actions"
                   items={[
-                    ...(k.failed > 0 ? [ask(k.name, "Restart failed tasks of", { action: "restartFailed" })] : []),
-                    ask(k.name, "Restart", { action: "restart" }),
+                    ...(k.failed > 0 ? [menuItem(k.name, "Restart failed tasks of", { action: "restartFailed" })] : []),
+                    menuItem(k.name, "Restart", { action: "restart" }),
                     k.state === "RUNNING" || k.state === "FAILED"
-                      ? ask(k.name, "Pause", { action: "pause" })
-                      : ask(k.name, "Resume", { action: "resume" }),
-                    ...(k.state === "STOPPED" ? [] : [ask(k.name, "Stop", { action: "stop" })]),
+                      ? menuItem(k.name, "Pause", { action: "pause" })
+                      : menuItem(k.name, "Resume", { action: "resume" }),
+                    ...(k.state === "STOPPED" ? [] : [menuItem(k.name, "Stop", { action: "stop" })]),
                   ]}
                 />
               </td>
@@ -170,12 +170,12 @@ function Details({
   cluster: c,
   connector: k,
   onClose,
-  onAsk,
+  onAction,
 }: {
   cluster: ConnectCluster;
   connector: Connector;
   onClose: () => void;
-  onAsk: (asked: Asked) => void;
+  onAction: (pending: PendingAction) => void;
 }) {
   const { id, readOnly } = useCluster();
   const config = useLoad(`connector/${id}/${c.name}/${k.name}`, (signal) =>
@@ -214,7 +214,7 @@ function Details({
                 className="btn small"
                 disabled={readOnly}
                 onClick={() =>
-                  onAsk({
+                  onAction({
                     connect: c.name,
                     connector: k.name,
                     title: `Restart task ${t.id} of ${k.name}`,

@@ -15,21 +15,23 @@ interface Props {
   onSort?: (sort: Sort) => void;
   empty?: React.ReactNode;
   /** The selected groups. If set, rows have checkboxes. */
-  chosen?: ReadonlySet<string>;
-  onChoose?: (name: string) => void;
+  selected?: ReadonlySet<string>;
+  onSelect?: (name: string) => void;
 }
 
 /** A table of groups. */
-export function GroupTable({ chosen, onChoose, ...table }: Props) {
+export function GroupTable({ selected, onSelect, ...table }: Props) {
   const { id } = useCluster();
   const all = columns(id);
-  if (chosen && onChoose) {
+  if (selected && onSelect) {
     all.unshift({
       id: "select",
       title: "",
       head: <span className="sr">Select</span>,
       width: "20px",
-      cell: (g) => <input type="checkbox" aria-label={`Select ${g.name}`} checked={chosen.has(g.name)} onChange={() => onChoose(g.name)} />,
+      cell: (g) => (
+        <input type="checkbox" aria-label={`Select ${g.name}`} checked={selected.has(g.name)} onChange={() => onSelect(g.name)} />
+      ),
     });
   }
   return (
@@ -38,7 +40,7 @@ export function GroupTable({ chosen, onChoose, ...table }: Props) {
       columns={all}
       rowKey={(g) => g.name}
       minWidth={960}
-      selected={(g) => chosen?.has(g.name) === true}
+      selected={(g) => selected?.has(g.name) === true}
       {...table}
     />
   );
@@ -53,14 +55,14 @@ const levels: Record<string, Level> = {
   assigning: "info",
   reconciling: "info",
 };
-const words: Record<string, string> = { PreparingRebalance: "rebalancing", CompletingRebalance: "rebalancing", Empty: "no members" };
+const stateLabels: Record<string, string> = { PreparingRebalance: "rebalancing", CompletingRebalance: "rebalancing", Empty: "no members" };
 
 /** Shows a group's state, with a descriptive label for some of Kafka's state names. */
 export function GroupState({ state }: { state: string }) {
   return (
     <Status level={levels[state.toLowerCase()] ?? "none"}>
       {state}
-      {words[state] && <span className="muted"> {words[state]}</span>}
+      {stateLabels[state] && <span className="muted"> {stateLabels[state]}</span>}
     </Status>
   );
 }

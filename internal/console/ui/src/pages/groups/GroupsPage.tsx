@@ -12,27 +12,27 @@ import { Note } from "../../parts/Status.tsx";
 import { GroupTable } from "./GroupTable.tsx";
 
 /** The maximum number of groups in one delete request. */
-const mostAtOnce = 5000;
+const maxBulkDelete = 5000;
 
 /** The Consumer groups page, with live updates. */
 export default function GroupsPage() {
   const { id, readOnly, limits } = useCluster();
   const [query, set] = useQuery();
-  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
   const [deleting, setDeleting] = useState<string[]>();
-  const choose = (name: string) => {
-    const next = new Set(chosen);
+  const toggle = (name: string) => {
+    const next = new Set(selected);
     if (!next.delete(name)) next.add(name);
-    setChosen(next);
+    setSelected(next);
   };
-  const chooseAll = async () => {
+  const selectAll = async () => {
     const names: string[] = [];
-    while (names.length < mostAtOnce) {
+    while (names.length < maxBulkDelete) {
       const page = (await get<GroupPage>(api(id, "/groups"), { ...filter, offset: names.length, limit: limits.pageSize })).groups;
       if (page.length === 0) break;
       names.push(...page.map((g) => g.name));
     }
-    setChosen(new Set(names.slice(0, mostAtOnce)));
+    setSelected(new Set(names.slice(0, maxBulkDelete)));
   };
   const filter = {
     q: query.get("q") ?? "",
@@ -72,18 +72,18 @@ export default function GroupsPage() {
             <option key={s}>{s}</option>
           ))}
         </select>
-        {chosen.size > 0 && (
+        {selected.size > 0 && (
           <span className="row" role="group" aria-label="Selected groups">
-            <span>{plural(chosen.size, "group")} selected</span>
-            {chosen.size < total.current && (
-              <button type="button" className="btn small" onClick={() => void chooseAll()}>
+            <span>{plural(selected.size, "group")} selected</span>
+            {selected.size < total.current && (
+              <button type="button" className="btn small" onClick={() => void selectAll()}>
                 Select all {count(total.current)}
               </button>
             )}
-            <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...chosen].sort())}>
+            <button type="button" className="btn small danger" disabled={readOnly} onClick={() => setDeleting([...selected].sort())}>
               Delete…
             </button>
-            <button type="button" className="btn small quiet" onClick={() => setChosen(new Set())}>
+            <button type="button" className="btn small quiet" onClick={() => setSelected(new Set())}>
               Clear selection
             </button>
           </span>
@@ -98,8 +98,8 @@ export default function GroupsPage() {
         total={total.current}
         row={view.row}
         onRange={view.onRange}
-        chosen={chosen}
-        onChoose={choose}
+        selected={selected}
+        onSelect={toggle}
         sort={{ by: filter.sort, descending: filter.desc }}
         onSort={(s) => set({ sort: s.by === "name" ? null : s.by, desc: s.descending ? "1" : null }, true)}
         empty={
@@ -112,12 +112,12 @@ export default function GroupsPage() {
       />
       {deleting && (
         <BulkDelete
-          thing="group"
+          noun="group"
           names={deleting}
           change={{ method: "POST", path: api(id, "/groups/delete"), body: { groups: deleting } }}
-          lost="These groups and their committed offsets will be permanently deleted. Consumers that use these group IDs again will start at the position set by auto.offset.reset."
+          warning="These groups and their committed offsets will be permanently deleted. Consumers that use these group IDs again will start at the position set by auto.offset.reset."
           onClose={() => setDeleting(undefined)}
-          onDone={() => setChosen(new Set())}
+          onDone={() => setSelected(new Set())}
         />
       )}
     </Page>

@@ -3,21 +3,21 @@ import { count, plural } from "../../lib/format.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Status } from "../../parts/Status.tsx";
 
-const nobody: Record<string, string> = {
+const emptyHints: Record<string, string> = {
   share: "Records will accumulate until a consumer joins this group.",
   streams: "Use kafka-streams-groups to list members.",
 };
 
 /** Lists a group's members with their current assignments and, for KIP-848 groups, their pending partitions. */
 export function Members({ group: g }: { group: Group }) {
-  if (g.memberList.length === 0) return <p className="muted">{nobody[g.type] ?? "Lag will grow until a consumer joins this group."}</p>;
-  const waits = g.memberList.some((m) => m.waitsFor.length > 0);
+  if (g.memberList.length === 0) return <p className="muted">{emptyHints[g.type] ?? "Lag will grow until a consumer joins this group."}</p>;
+  const pending = g.memberList.some((m) => m.waitsFor.length > 0);
   const epochs = g.epoch !== undefined;
   return (
     <>
       {g.type === "consumer" && (
         <p className="muted">
-          {waits
+          {pending
             ? "The group is reconciling. Each partition moves to its new member after the current member revokes it."
             : "All members have their target assignment."}
         </p>
@@ -36,7 +36,7 @@ export function Members({ group: g }: { group: Group }) {
             <th>Member ID</th>
             {epochs && <th>Epoch</th>}
             <th>Assignment</th>
-            {waits && <th>Pending partitions</th>}
+            {pending && <th>Pending partitions</th>}
             {g.type !== "share" && <th className="num">Lag</th>}
           </tr>
         }
@@ -76,13 +76,13 @@ export function Members({ group: g }: { group: Group }) {
                 <Status level="info">idle: more members than partitions</Status>
               )}
             </td>
-            {waits && (
+            {pending && (
               <td>
                 {m.waitsFor.length === 0
                   ? "–"
-                  : held(m.waitsFor, g.memberList).map(([holder, n]) => (
-                      <div key={holder}>
-                        {plural(n, "partition")} from {holder}
+                  : countByOwner(m.waitsFor, g.memberList).map(([owner, n]) => (
+                      <div key={owner}>
+                        {plural(n, "partition")} from {owner}
                       </div>
                     ))}
               </td>
@@ -96,11 +96,11 @@ export function Members({ group: g }: { group: Group }) {
 }
 
 /** Counts a member's pending partitions by their current owner. */
-function held(waits: Waiting[], members: Member[]): [string, number][] {
+function countByOwner(pending: Waiting[], members: Member[]): [string, number][] {
   const counts = new Map<string, number>();
-  for (const w of waits) {
-    const holder = members.find((m) => m.id === w.holder);
-    const name = holder ? `${holder.clientId} (${holder.host})` : "no owner";
+  for (const w of pending) {
+    const owner = members.find((m) => m.id === w.holder);
+    const name = owner ? `${owner.clientId} (${owner.host})` : "no owner";
     counts.set(name, (counts.get(name) ?? 0) + 1);
   }
   return [...counts];

@@ -3,14 +3,14 @@ import { seg } from "../../api/client.ts";
 import type { Group, Reset, ResetResult, ResetTo } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
-import { ChangeDialog, fault, type Trial } from "../../parts/ChangeDialog.tsx";
+import { ChangeDialog, fieldError, type DryRun } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 import { TopicInput } from "../../parts/TopicInput.tsx";
 
-const ways: [ResetTo, string][] = [
+const strategies: [ResetTo, string][] = [
   ["earliest", "Earliest offset"],
   ["latest", "Latest offset (skip all records)"],
   ["offset", "Specific offset"],
@@ -40,8 +40,8 @@ interface Props {
 /** Previews and resets a group's committed offsets. */
 export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: Props) {
   const { id } = useCluster();
-  const [typed, setTyped] = useState("");
-  const group = g?.name ?? typed;
+  const [groupId, setGroupId] = useState("");
+  const group = g?.name ?? groupId;
   const topics = [...new Set(g?.offsets.map((o) => o.topic))];
   const [to, setTo] = useState<ResetTo>("earliest");
   const [topic, setTopic] = useState(preset);
@@ -64,12 +64,18 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
       fields={valueFields}
       change={body && { method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           <div className="fields">
             {!g && (
               <Field label="Group" hint="The group will be created if it does not exist">
-                <input className="input" data-first autoComplete="off" value={typed} onChange={(e) => setTyped(e.target.value.trim())} />
+                <input
+                  className="input"
+                  data-first
+                  autoComplete="off"
+                  value={groupId}
+                  onChange={(e) => setGroupId(e.target.value.trim())}
+                />
               </Field>
             )}
             <Field label="Topic" hint="Can be a topic that the group has not consumed yet">
@@ -94,16 +100,16 @@ export function ResetDialog({ group: g, topic: preset = "", onClose, onDone }: P
                   setValue("");
                 }}
               >
-                {ways.map(([w, text]) => (
+                {strategies.map(([w, text]) => (
                   <option key={w} value={w}>
                     {text}
                   </option>
                 ))}
               </select>
             </Field>
-            <Value to={to} value={value} error={valueFields.map((f) => fault(trial, f)).find(Boolean)} onChange={setValue} />
+            <Value to={to} value={value} error={valueFields.map((f) => fieldError(dryRun, f)).find(Boolean)} onChange={setValue} />
           </div>
-          <Preview trial={trial} />
+          <Preview dryRun={dryRun} />
         </>
       )}
     </ChangeDialog>
@@ -166,8 +172,8 @@ function resetOf(to: ResetTo, value: string): Reset | undefined {
   }
 }
 
-function Preview({ trial }: { trial: Trial<ResetResult> }) {
-  const r = trial.result;
+function Preview({ dryRun }: { dryRun: DryRun<ResetResult> }) {
+  const r = dryRun.result;
   if (!r) return null;
   return (
     <>

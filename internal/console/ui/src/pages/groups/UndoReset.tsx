@@ -9,7 +9,7 @@ import { Note } from "../../parts/Status.tsx";
 /** Offers to restore the committed offsets from before a reset. */
 export function UndoReset({ group, result, onGone }: { group: string; result: ResetResult; onGone: () => void }) {
   const { id } = useCluster();
-  const [asking, setAsking] = useState(false);
+  const [confirming, setConfirming] = useState(false);
   const body: Reset = { to: "plan", offsets: result.undo };
   if (result.undo.length === 0) return null;
   return (
@@ -17,7 +17,7 @@ export function UndoReset({ group, result, onGone }: { group: string; result: Re
       <Note level="info">
         <span className="row">
           {result.message}
-          <button type="button" className="btn small" onClick={() => setAsking(true)}>
+          <button type="button" className="btn small" onClick={() => setConfirming(true)}>
             Undo reset…
           </button>
           <button type="button" className="btn small quiet" onClick={onGone}>
@@ -25,11 +25,11 @@ export function UndoReset({ group, result, onGone }: { group: string; result: Re
           </button>
         </span>
       </Note>
-      {asking && (
+      {confirming && (
         <ChangeDialog
           title={`Undo offset reset of ${group}`}
           action="Undo"
-          onClose={() => setAsking(false)}
+          onClose={() => setConfirming(false)}
           onDone={onGone}
           change={{ method: "POST", path: api(id, `/groups/${seg(group)}/reset`), body }}
         >

@@ -17,7 +17,7 @@ import { LabTopic } from "./LabTopic.tsx";
 const levels: Record<LabState, Level> = { running: "good", paused: "warning", stopped: "bad", starting: "info", stopping: "info" };
 
 /** The actions available for each broker state. */
-const verbs: Record<LabState, [LabVerb, string][]> = {
+const actions: Record<LabState, [LabVerb, string][]> = {
   running: [
     ["stop", "Stop"],
     ["kill", "Kill"],
@@ -67,7 +67,7 @@ export default function LabPage() {
                 <Row key={b.id} broker={b} overview={overview} readOnly={readOnly} onDone={setCommand} />
               ))}
             </PlainTable>
-            {brokers[0] && <Equivalent broker={brokers[0].id} done={command} />}
+            {brokers[0] && <EquivalentCommand broker={brokers[0].id} done={command} />}
           </>
         )}
       </Show>
@@ -80,11 +80,11 @@ export default function LabPage() {
 }
 
 /** Shows the command for the last action, or an example if there was none. */
-function Equivalent({ broker, done }: { broker: number; done: string }) {
-  const trial = useLoad(`lab/${broker}`, (signal) =>
+function EquivalentCommand({ broker, done }: { broker: number; done: string }) {
+  const dryRun = useLoad(`lab/${broker}`, (signal) =>
     post<Done>(`/lab/brokers/${broker}`, { action: "stop" }, { dryRun: true }, signal),
   ).data;
-  return <Command text={done || (trial?.command ?? "")} />;
+  return <Command text={done || (dryRun?.command ?? "")} />;
 }
 
 interface RowProps {
@@ -117,7 +117,7 @@ function Row({ broker: b, overview, readOnly, onDone }: RowProps) {
       </td>
       <td>
         <span className="row" style={{ flexWrap: "nowrap" }}>
-          {verbs[b.state].map(([verb, name]) => (
+          {actions[b.state].map(([verb, name]) => (
             <button
               key={verb}
               type="button"

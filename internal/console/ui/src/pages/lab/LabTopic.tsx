@@ -9,7 +9,7 @@ import { Term } from "../../parts/Term.tsx";
 import { Placement } from "../topic/Placement.tsx";
 
 /** The maximum number of topics in the selector. */
-const most = 100;
+const maxTopics = 100;
 
 /** Shows the live replica placement of one topic. */
 export function LabTopic() {
@@ -18,11 +18,11 @@ export function LabTopic() {
   const all = useLive<TopicPage>({
     kind: "topics",
     cluster: id,
-    topics: { q: "", internal: true, sort: "name", desc: false, health: "", offset: 0, limit: most },
+    topics: { q: "", internal: true, sort: "name", desc: false, health: "", offset: 0, limit: maxTopics },
   }).data;
-  const fit = (all?.topics ?? []).filter((t) => t.replicationFactor > 1);
-  const asked = query.get("topic");
-  const shown = fit.find((t) => t.name === asked) ?? fit.find((t) => !t.internal) ?? fit[0];
+  const replicated = (all?.topics ?? []).filter((t) => t.replicationFactor > 1);
+  const requested = query.get("topic");
+  const shown = replicated.find((t) => t.name === requested) ?? replicated.find((t) => !t.internal) ?? replicated[0];
   if (!all) return null;
   if (!shown) {
     return (
@@ -39,7 +39,7 @@ export function LabTopic() {
       title="Replica placement"
       beside={
         <select className="input" aria-label="Topic to watch" value={shown.name} onChange={(e) => set({ topic: e.target.value }, true)}>
-          {fit.map((t) => (
+          {replicated.map((t) => (
             <option key={t.name}>{t.name}</option>
           ))}
         </select>

@@ -10,24 +10,24 @@ import { Icon } from "../../parts/Icon.tsx";
 import { Page, Section, Show } from "../../parts/Page.tsx";
 import { Status } from "../../parts/Status.tsx";
 import css from "./Learn.module.css";
-import { remember } from "./remember.ts";
+import { trackProgress } from "./progress.ts";
 import { type Names, type Step, steps } from "./steps.tsx";
 
 /** The tutorial. Each step gives instructions, detects its completion and explains the result. */
 export default function LearnPage() {
   const { id, lab } = useCluster();
   const [query, set] = useQuery();
-  const asked = { topic: query.get("topic") || "mytopic", group: query.get("group") || "Pizza", key: query.get("key") || "my key" };
-  const live = useLive<LearnFacts>({ kind: "learn", cluster: id, learn: asked });
-  const names: Names = { cluster: id, lab, bootstrap: useBootstrap(), ...asked };
+  const requested = { topic: query.get("topic") || "mytopic", group: query.get("group") || "Pizza", key: query.get("key") || "my key" };
+  const live = useLive<LearnFacts>({ kind: "learn", cluster: id, learn: requested });
+  const names: Names = { cluster: id, lab, bootstrap: useBootstrap(), ...requested };
   const facts = live.data;
-  const seen = remember(names, facts, steps);
+  const seen = trackProgress(names, facts, steps);
   const done = (s: Step) => seen.has(s.id);
   const firstOpen = steps.find((s) => !done(s)) ?? steps[0]!;
   // A completed step stays open until the user continues, so that its explanation can be read.
-  const begun = useRef<Step>(null);
-  if (facts) begun.current ??= firstOpen;
-  const current = steps.find((s) => s.id === query.get("step")) ?? begun.current ?? firstOpen;
+  const pinned = useRef<Step>(null);
+  if (facts) pinned.current ??= firstOpen;
+  const current = steps.find((s) => s.id === query.get("step")) ?? pinned.current ?? firstOpen;
   const next = steps[steps.indexOf(current) + 1];
   return (
     <Page
@@ -65,11 +65,11 @@ export default function LearnPage() {
           {(f) => (
             <div className="stack">
               <Section title={current.title} beside={<span role="status">{done(current) && <Status level="good">done</Status>}</span>}>
-                <p className={css.text}>{current.todo(names)}</p>
+                <p className={css.text}>{current.instructions(names)}</p>
                 <CommandLine text={current.command(names)} />
               </Section>
               <Section title="Result">
-                <div className={`stack tight ${css.text}`}>{current.told(f, names)}</div>
+                <div className={`stack tight ${css.text}`}>{current.explanation(f, names)}</div>
               </Section>
               {next && (
                 <div>
@@ -78,7 +78,7 @@ export default function LearnPage() {
                   </button>
                 </div>
               )}
-              <OwnNames names={names} set={set} />
+              <CustomNames names={names} set={set} />
             </div>
           )}
         </Show>
@@ -88,7 +88,7 @@ export default function LearnPage() {
 }
 
 /** Lets the user change the topic, group and key that the tutorial uses. */
-function OwnNames({ names, set }: { names: Names; set: (patch: Record<string, string>) => void }) {
+function CustomNames({ names, set }: { names: Names; set: (patch: Record<string, string>) => void }) {
   const [draft, setDraft] = useState({ topic: names.topic, group: names.group, key: names.key });
   return (
     <details>

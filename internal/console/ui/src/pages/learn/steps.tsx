@@ -4,8 +4,8 @@ import type { LearnFacts } from "../../api/types.ts";
 import { to } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { Term } from "../../parts/Term.tsx";
-import { KeyMath } from "./KeyMath.tsx";
-import { Tally } from "./Tally.tsx";
+import { PartitionerSteps } from "./PartitionerSteps.tsx";
+import { PartitionCounts } from "./PartitionCounts.tsx";
 
 /** The names and settings that the tutorial uses. */
 export interface Names {
@@ -24,10 +24,10 @@ export interface Step {
   /** Returns whether the step is complete. read is true if the topic was read in this browser. */
   done: (f: LearnFacts, read: boolean) => boolean;
   /** Returns the instructions. */
-  todo: (n: Names) => ReactNode;
+  instructions: (n: Names) => ReactNode;
   command: (n: Names) => string;
   /** Returns an explanation of the result, based on the user's data. */
-  told: (f: LearnFacts, n: Names) => ReactNode;
+  explanation: (f: LearnFacts, n: Names) => ReactNode;
 }
 
 const produceLink = (n: Names, text: string) => <Link href={`${to.topic(n.cluster, n.topic)}?produce=1`}>{text}</Link>;
@@ -38,14 +38,14 @@ export const steps: Step[] = [
     id: "create",
     title: "Create a topic",
     done: (f) => f.topicExists && f.partitions > 1,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         Create a <Term name="topic">topic</Term> named <code>{n.topic}</code> with 5 <Term name="partition">partitions</Term>. Either{" "}
         <Link href={`${to.cluster(n.cluster, "topics")}?create=1`}>open the form</Link> or run:
       </>
     ),
     command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --create --topic ${n.topic} --partitions 5`,
-    told: (f, n) =>
+    explanation: (f, n) =>
       f.topicExists ? (
         <>
           <p>
@@ -62,16 +62,16 @@ export const steps: Step[] = [
     id: "spread",
     title: "Produce without a key",
     done: (f) => BigInt(f.keyless) >= 10n,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         Send 10 records without a <Term name="key">key</Term>. Either {produceLink(n, "produce here")} with Copies set to 10, or run this
         command and type some lines:
       </>
     ),
     command: (n) => `kafka-console-producer --bootstrap-server ${n.bootstrap} --topic ${n.topic}`,
-    told: (f) => (
+    explanation: (f) => (
       <>
-        <Tally facts={f} of="keyless" />
+        <PartitionCounts facts={f} of="keyless" />
         <p>
           Records without a key are distributed across partitions. The console uses round-robin. The Java client fills a batch for one
           partition before it switches to another, which reduces the number of requests. Its distribution is even over time, but ten records
@@ -84,7 +84,7 @@ export const steps: Step[] = [
     id: "key",
     title: "Produce with a key",
     done: (f) => BigInt(f.withKey) >= 10n,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         Send 10 records with the key <code>{n.key}</code>. Either {produceLink(n, "produce here")} with that key and Copies set to 10, or
         run this command and type lines such as <code>{n.key}:hello</code>:
@@ -92,11 +92,11 @@ export const steps: Step[] = [
     ),
     command: (n) =>
       `kafka-console-producer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --property parse.key=true --property key.separator=:`,
-    told: (f, n) => (
+    explanation: (f, n) => (
       <>
-        <Tally facts={f} of="withKey" />
+        <PartitionCounts facts={f} of="withKey" />
         {f.keyPartitions.length === 1 && <p>All of them are in partition {f.keyPartitions[0]}. This is no coincidence:</p>}
-        <KeyMath math={f.partitioner} />
+        <PartitionerSteps math={f.partitioner} />
         <p>
           A key always has the same hash, so all records for <code>{n.key}</code> go to one partition and stay in order. Use a key when
           order matters per customer, order or device. The trade-off is skew: if half of all records had this key, one partition would
@@ -110,7 +110,7 @@ export const steps: Step[] = [
     id: "read",
     title: "Read from the beginning",
     done: (f, read) => read || f.readers > 0,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         View the <Link href={`${to.topic(n.cluster, n.topic)}?from=oldest`}>records, oldest first</Link>, in the console, or run this
         command for a few seconds:
@@ -118,7 +118,7 @@ export const steps: Step[] = [
     ),
     command: (n) =>
       `kafka-console-consumer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --from-beginning --property print.partition=true --property print.key=true`,
-    told: (f) => (
+    explanation: (f) => (
       <>
         <p>
           The topic has {plural(f.records, "record")}. Consuming does not remove them: they remain available to other consumers until{" "}
@@ -132,14 +132,14 @@ export const steps: Step[] = [
     id: "group",
     title: "Read as a group",
     done: (f) => f.groupExists && BigInt(f.groupCommitted) > 0n,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         Start a consumer in the <Term name="group">group</Term> <code>{n.group}</code>, leave it running, and open the group's{" "}
         <Link href={to.group(n.cluster, n.group)}>page</Link>:
       </>
     ),
     command: (n) => `kafka-console-consumer --bootstrap-server ${n.bootstrap} --topic ${n.topic} --from-beginning --group ${n.group}`,
-    told: (f, n) =>
+    explanation: (f, n) =>
       f.groupExists ? (
         <>
           <p>
@@ -160,14 +160,14 @@ export const steps: Step[] = [
     id: "lag",
     title: "Build up and drain lag",
     done: (f) => BigInt(f.lagWas) > 0n && f.groupExists && BigInt(f.groupLag) === 0n,
-    todo: (n) => (
+    instructions: (n) => (
       <>
         Stop the consumer with Ctrl-C, {produceLink(n, "produce more records")}, and check the{" "}
         <Link href={to.group(n.cluster, n.group)}>lag</Link>. Then restart the consumer with the same group:
       </>
     ),
     command: (n) => `kafka-consumer-groups --bootstrap-server ${n.bootstrap} --describe --group ${n.group}`,
-    told: (f) => (
+    explanation: (f) => (
       <>
         <p>
           <Term name="lag">Lag</Term> is now {count(f.groupLag)}. The recent maximum was {count(f.lagWas)}.
@@ -184,7 +184,7 @@ export const steps: Step[] = [
     id: "failover",
     title: "Stop a broker",
     done: (f) => f.brokers > 1 && f.replicationFactor > 1 && f.brokersOffline > 0 && f.underReplicated > 0,
-    todo: (n) =>
+    instructions: (n) =>
       n.lab ? (
         <>
           Create a topic with replication factor 3, stop a broker on the <Link href={to.cluster(n.cluster, "lab")}>Lab page</Link>, and
@@ -197,7 +197,7 @@ export const steps: Step[] = [
         </>
       ),
     command: (n) => `kafka-topics --bootstrap-server ${n.bootstrap} --describe --topic ${n.topic}`,
-    told: (f) =>
+    explanation: (f) =>
       f.brokers < 2 ? (
         <p>
           This cluster has {plural(f.brokers, "broker")}, so there is no other replica to fail over to. Run <code>brolga lab</code> to try

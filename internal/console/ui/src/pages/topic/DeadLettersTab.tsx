@@ -29,7 +29,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   const { id: cluster, readOnly } = useCluster();
   const { zone } = useSettings();
   const [query, set] = useQuery();
-  const [chosen, setChosen] = useState<ReadonlyMap<string, DeadLetter>>(new Map());
+  const [selected, setSelected] = useState<ReadonlyMap<string, DeadLetter>>(new Map());
   const [sending, setSending] = useState<Redrive>();
   const [open, setOpen] = useState<DeadLetter>();
   const q = query.get("q") ?? "";
@@ -38,9 +38,9 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
   const deserializers = readDeserializers(cluster, topic);
   const page = useLoad(`${path}/${q}/${cursor}`, (signal) => get<DeadLetterPage>(path, { q, cursor, ...deserializers }, signal));
   const toggle = (l: DeadLetter) => {
-    const next = new Map(chosen);
+    const next = new Map(selected);
     if (!next.delete(id(l))) next.set(id(l), l);
-    setChosen(next);
+    setSelected(next);
   };
   const columns: Column<DeadLetter>[] = [
     {
@@ -52,7 +52,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         <input
           type="checkbox"
           aria-label={`Select partition ${l.partition}, offset ${l.offset}`}
-          checked={chosen.has(id(l))}
+          checked={selected.has(id(l))}
           onChange={() => toggle(l)}
         />
       ),
@@ -64,7 +64,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       cell: (l) =>
         l.origin ? (
           <button type="button" className="btn text clip" onClick={() => setOpen(l)}>
-            {why(l.origin)}
+            {errorSummary(l.origin)}
           </button>
         ) : (
           <span className="muted">no error headers</span>
@@ -74,7 +74,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
       id: "from",
       title: "Source",
       width: "minmax(140px, 1fr)",
-      cell: (l) => (l.origin ? <From origin={l.origin} /> : <span className="muted">unknown</span>),
+      cell: (l) => (l.origin ? <SourceLink origin={l.origin} /> : <span className="muted">unknown</span>),
     },
     { id: "time", title: "Failed at", width: "200px", cell: (l) => time(l.timestamp, zone) },
     {
@@ -101,14 +101,14 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
           defaultValue={q}
           onChange={(e) => set({ q: e.target.value, cursor: null }, true)}
         />
-        {chosen.size > 0 && (
+        {selected.size > 0 && (
           <button
             type="button"
             className="btn primary"
             disabled={readOnly}
-            onClick={() => setSending({ records: [...chosen.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}
+            onClick={() => setSending({ records: [...selected.values()].map((l) => ({ partition: l.partition, offset: l.offset })) })}
           >
-            Redrive {count(chosen.size)}…
+            Redrive {count(selected.size)}…
           </button>
         )}
         <button type="button" className="btn" disabled={readOnly} onClick={() => setSending(q ? { q, ...deserializers } : {})}>
@@ -137,7 +137,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
                 row={(i) => p.letters[i]}
                 rowKey={id}
                 minWidth={860}
-                selected={(l) => chosen.has(id(l))}
+                selected={(l) => selected.has(id(l))}
                 onRow={setOpen}
               />
               {(p.previous || p.next) && (
@@ -155,7 +155,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
         }
       </Show>
       {open && (
-        <Letter
+        <DeadLetterDialog
           topic={topic}
           letter={open}
           onClose={() => setOpen(undefined)}
@@ -171,7 +171,7 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
           request={sending}
           onClose={() => setSending(undefined)}
           onDone={() => {
-            setChosen(new Map());
+            setSelected(new Map());
             page.reload();
           }}
         />
@@ -181,11 +181,11 @@ export default function DeadLettersTab({ topic }: { topic: string }) {
 }
 
 /** Returns the simple name of the exception and its message. */
-function why(o: Origin): string {
+function errorSummary(o: Origin): string {
   return [o.error?.split(".").at(-1), o.message].filter(Boolean).join(": ") || `Not processed by ${o.reader ?? writers[o.by]}`;
 }
 
-function From({ origin: o }: { origin: Origin }) {
+function SourceLink({ origin: o }: { origin: Origin }) {
   const { id: cluster } = useCluster();
   const known = o.partition >= 0 && o.offset !== "-1";
   return (
@@ -196,17 +196,27 @@ function From({ origin: o }: { origin: Origin }) {
   );
 }
 
-function Letter({ topic, letter: l, onClose, onSend }: { topic: string; letter: DeadLetter; onClose: () => void; onSend: () => void }) {
+function DeadLetterDialog({
+  topic,
+  letter: l,
+  onClose,
+  onSend,
+}: {
+  topic: string;
+  letter: DeadLetter;
+  onClose: () => void;
+  onSend: () => void;
+}) {
   const { id: cluster, readOnly } = useCluster();
   const o = l.origin;
   return (
     <Dialog title={`Partition ${l.partition}, offset ${l.offset}`} onClose={onClose} wide>
       {o && (
         <>
-          <p>{why(o)}</p>
+          <p>{errorSummary(o)}</p>
           <Facts
             facts={[
-              ["Source", <From origin={o} />],
+              ["Source", <SourceLink origin={o} />],
               ["Written by", writers[o.by]],
               ["Consumer", o.reader || "–"],
               ["Delivery attempts", o.attempts ? count(o.attempts) : "–"],

@@ -3,21 +3,21 @@ import { seg } from "../../api/client.ts";
 import type { DeletedRecords, DeleteRecords, Topic } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, minus, plural } from "../../lib/format.ts";
-import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
 import { TimeInput } from "../../parts/TimeInput.tsx";
 
-type Way = "offset" | "time" | "all";
+type Mode = "offset" | "time" | "all";
 
 /** Previews and deletes the records at the start of partitions. */
 export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClose: () => void }) {
   const { id } = useCluster();
-  const [way, setWay] = useState<Way>("offset");
+  const [mode, setMode] = useState<Mode>("offset");
   const [partition, setPartition] = useState("0");
   const [offset, setOffset] = useState("");
   const [when, setWhen] = useState("");
-  const body = bodyOf(way, partition, offset, when);
+  const body = bodyOf(mode, partition, offset, when);
   return (
     <ChangeDialog<DeletedRecords>
       title={`Delete records from ${t.name}`}
@@ -27,11 +27,11 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
       fields={["offset"]}
       change={body && { method: "POST", path: api(id, `/topics/${seg(t.name)}/delete-records`), body }}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           <div className="fields">
             <Field label="Delete">
-              <select className="input" value={way} onChange={(e) => setWay(e.target.value as Way)}>
+              <select className="input" value={mode} onChange={(e) => setMode(e.target.value as Mode)}>
                 <option value="offset">Before an offset</option>
                 <option value="time">Before a time</option>
                 <option value="all">All records</option>
@@ -39,24 +39,24 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
             </Field>
             <Field label="Partition">
               <select className="input" value={partition} onChange={(e) => setPartition(e.target.value)}>
-                {way !== "offset" && <option value="">All</option>}
+                {mode !== "offset" && <option value="">All</option>}
                 {t.partitionList.map((p) => (
                   <option key={p.partition}>{p.partition}</option>
                 ))}
               </select>
             </Field>
-            {way === "offset" && (
-              <Field label="First offset to keep" error={fault(trial, "offset")}>
+            {mode === "offset" && (
+              <Field label="First offset to keep" error={fieldError(dryRun, "offset")}>
                 <input className="input" inputMode="numeric" data-first value={offset} onChange={(e) => setOffset(e.target.value)} />
               </Field>
             )}
-            {way === "time" && (
+            {mode === "time" && (
               <Field label="Time">
                 <TimeInput value={when} onChange={setWhen} />
               </Field>
             )}
           </div>
-          {trial.result && trial.result.partitions.length > 0 && (
+          {dryRun.result && dryRun.result.partitions.length > 0 && (
             <PlainTable
               label="Records to delete"
               head={
@@ -68,7 +68,7 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
                 </tr>
               }
             >
-              {trial.result.partitions.slice(0, 64).map((p) => (
+              {dryRun.result.partitions.slice(0, 64).map((p) => (
                 <tr key={p.partition}>
                   <td className="num">{p.partition}</td>
                   <td className="num">{count(p.from)}</td>
@@ -84,9 +84,9 @@ export function DeleteRecordsDialog({ topic: t, onClose }: { topic: Topic; onClo
   );
 }
 
-function bodyOf(way: Way, partition: string, offset: string, when: string): DeleteRecords | undefined {
+function bodyOf(mode: Mode, partition: string, offset: string, when: string): DeleteRecords | undefined {
   const partitions = partition === "" ? [] : [Number(partition)];
-  switch (way) {
+  switch (mode) {
     case "offset":
       return /^-?\d+$/.test(offset) && partition !== ""
         ? { offsets: [{ partition: Number(partition), offset }], partitions: [] }

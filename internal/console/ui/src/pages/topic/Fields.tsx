@@ -12,39 +12,40 @@ import { fieldNames, rememberFields } from "./fieldNames.ts";
 interface Props {
   topic: string;
   deserializers: Deserializers;
-  chosen: string[];
+  selected: string[];
   onChange: (fields: string[]) => void;
 }
 
 /** Selects the record fields to show as columns. Suggestions come from the newest records. */
-export function Fields({ topic, deserializers, chosen, onChange }: Props) {
+export function Fields({ topic, deserializers, selected, onChange }: Props) {
   const { id } = useCluster();
-  const [known, setKnown] = useState<string[]>();
+  const [suggestions, setSuggestions] = useState<string[]>();
   const [text, setText] = useState("");
-  const choose = (fields: string[]) => {
+  const select = (fields: string[]) => {
     rememberFields(topic, fields);
     onChange(fields);
   };
-  const learn = () => {
-    if (!known) offered(api(id, `/topics/${seg(topic)}/messages`), deserializers).then(setKnown, () => setKnown([]));
+  const loadSuggestions = () => {
+    if (!suggestions)
+      suggestFields(api(id, `/topics/${seg(topic)}/messages`), deserializers).then(setSuggestions, () => setSuggestions([]));
   };
   const add = (e: FormEvent) => {
     e.preventDefault();
-    if (text.trim() && !chosen.includes(text.trim())) choose([...chosen, text.trim()]);
+    if (text.trim() && !selected.includes(text.trim())) select([...selected, text.trim()]);
     setText("");
   };
-  const names = [...new Set([...chosen, ...(known ?? [])])];
+  const names = [...new Set([...selected, ...(suggestions ?? [])])];
   return (
-    <Popover label={chosen.length > 0 ? `${chosen.length} columns` : "Columns"} name="Columns" onOpen={learn}>
+    <Popover label={selected.length > 0 ? `${selected.length} columns` : "Columns"} name="Columns" onOpen={loadSuggestions}>
       <strong>Field columns</strong>
-      {known && names.length === 0 && <p className="muted">The newest records have no JSON fields.</p>}
+      {suggestions && names.length === 0 && <p className="muted">The newest records have no JSON fields.</p>}
       <div className={css.fields}>
         {names.map((name) => (
           <Check
             key={name}
             label={name}
-            checked={chosen.includes(name)}
-            onChange={(on) => choose(on ? [...chosen, name] : chosen.filter((c) => c !== name))}
+            checked={selected.includes(name)}
+            onChange={(on) => select(on ? [...selected, name] : selected.filter((c) => c !== name))}
           />
         ))}
       </div>
@@ -65,7 +66,7 @@ export function Fields({ topic, deserializers, chosen, onChange }: Props) {
 }
 
 /** Returns the field paths of the newest record with a JSON key or value. */
-async function offered(path: string, deserializers: Deserializers): Promise<string[]> {
+async function suggestFields(path: string, deserializers: Deserializers): Promise<string[]> {
   const page = await get<MessagePage>(path, { limit: 20, ...deserializers });
   const newest = page.messages.find((m) => m.value.format === "json" || m.key.format === "json");
   if (!newest) return [];

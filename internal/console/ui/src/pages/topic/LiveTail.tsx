@@ -12,22 +12,22 @@ import type { View } from "./messageQuery.ts";
 import { MessageTable } from "./MessageTable.tsx";
 
 /** The maximum number of records that a live tail retains. */
-const kept = 100_000;
+const maxRecords = 100_000;
 
 interface Props {
   topic: string;
   view: View;
-  chosen: string;
+  selected: string;
   onOpen: (m: Message) => void;
   onClose: () => void;
 }
 
 /** Shows new records as they arrive, newest first, and counts dropped records. */
-export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
+export function LiveTail({ topic, view, selected, onOpen, onClose }: Props) {
   const { id } = useCluster();
-  const ring = useRef(new Ring(kept));
+  const ring = useRef(new Ring(maxRecords));
   const tail = useRef<ReturnType<typeof follow>>(null);
-  const [, draw] = useState(0);
+  const [, rerender] = useState(0);
   const [status, setStatus] = useState<TailStatus>();
   const [error, setError] = useState<ApiError>();
   const [paused, setPaused] = useState(false);
@@ -42,7 +42,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
       else if (event.messages ?? event.hello) setError(undefined);
       frame ||= requestAnimationFrame(() => {
         frame = 0;
-        draw((n) => n + 1);
+        rerender((n) => n + 1);
       });
     };
     const { partitions, q, filter, isolation, fields, deserializers } = view;
@@ -54,10 +54,10 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
     // The view is part of this component's key.
   }, []);
 
-  const steer = async (hold: boolean, skip = false) => {
+  const setTailPaused = async (pause: boolean, skip = false) => {
     try {
-      await tail.current?.hold(hold, skip);
-      setPaused(hold);
+      await tail.current?.pause(pause, skip);
+      setPaused(pause);
     } catch (e) {
       setError(ApiError.of(e));
     }
@@ -66,11 +66,11 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
   return (
     <div className="stack tight">
       <div className={css.count}>
-        <button type="button" className="btn small" onClick={() => void steer(!paused)}>
+        <button type="button" className="btn small" onClick={() => void setTailPaused(!paused)}>
           <Icon name={paused ? "play" : "pause"} size={14} /> {paused ? "Resume" : "Pause"}
         </button>
         {paused && (
-          <button type="button" className="btn small" onClick={() => void steer(false, true)}>
+          <button type="button" className="btn small" onClick={() => void setTailPaused(false, true)}>
             Skip to latest
           </button>
         )}
@@ -80,7 +80,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
           </span>
         )}
         {dropped && <Status level="warning">{count(dropped)} dropped: display rate limit exceeded</Status>}
-        {ring.current.forgotten > 0 && <span>{count(ring.current.forgotten)} older records discarded</span>}
+        {ring.current.evicted > 0 && <span>{count(ring.current.evicted)} older records discarded</span>}
       </div>
       {status?.warning && <Note level="warning">{status.warning}</Note>}
       {error && (
@@ -92,7 +92,7 @@ export function LiveTail({ topic, view, chosen, onOpen, onClose }: Props) {
         view={view}
         total={ring.current.length}
         row={(i) => ring.current.newest(i)}
-        chosen={chosen}
+        selected={selected}
         onOpen={onOpen}
         onClose={onClose}
         empty="Waiting for new records…"

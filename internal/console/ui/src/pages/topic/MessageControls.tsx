@@ -58,7 +58,7 @@ export function MessageControls({ view, topic, partitions, set, onRefresh, more 
         key={JSON.stringify(view.deserializers)}
         topic={topic}
         deserializers={view.deserializers}
-        chosen={view.fields}
+        selected={view.fields}
         onChange={(fields) => set({ fields: fields.join(",") || null })}
       />
       <Options view={view} partitions={partitions} set={set} more={more} />
@@ -103,26 +103,26 @@ function DeserializerMenu({ topic, selected, set }: { selected: Deserializers } 
 
 /** Less common options. Non-default values are summarized on the button. */
 function Options({ view, partitions, set, more }: Pick<Props, "view" | "partitions" | "set" | "more">) {
-  const chosen = view.partitions;
+  const selected = view.partitions;
   const toggle = (p: number) => {
-    const list = chosen.includes(p) ? chosen.filter((c) => c !== p) : [...chosen, p].sort((a, b) => a - b);
+    const list = selected.includes(p) ? selected.filter((c) => c !== p) : [...selected, p].sort((a, b) => a - b);
     set({ partitions: list.join(",") || null });
   };
-  const unusual = [
-    chosen.length > 3 ? `${chosen.length} partitions` : chosen.length > 0 && `partition ${chosen.join(", ")}`,
+  const summary = [
+    selected.length > 3 ? `${selected.length} partitions` : selected.length > 0 && `partition ${selected.join(", ")}`,
     view.isolation === "read_committed" && "committed",
   ].filter(Boolean);
   return (
-    <Popover label={unusual.length > 0 ? `Options: ${unusual.join(", ")}` : "Options"} name="Options">
+    <Popover label={summary.length > 0 ? `Options: ${summary.join(", ")}` : "Options"} name="Options">
       <div className="row">
         <Term name="partition">Partitions</Term>{" "}
-        <button type="button" className="btn small" disabled={chosen.length === 0} onClick={() => set({ partitions: null })}>
+        <button type="button" className="btn small" disabled={selected.length === 0} onClick={() => set({ partitions: null })}>
           All
         </button>
       </div>
       <div className={css.partitions}>
         {Array.from({ length: partitions }, (_, p) => (
-          <Check key={p} label={String(p)} checked={chosen.includes(p)} onChange={() => toggle(p)} />
+          <Check key={p} label={String(p)} checked={selected.includes(p)} onChange={() => toggle(p)} />
         ))}
       </div>
       <Check label="Committed only" checked={view.isolation === "read_committed"} onChange={(on) => set({ committed: on ? "1" : null })} />

@@ -4,7 +4,7 @@ import type { Message, MessagePage } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { count, plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
-import { noteRead } from "../../lib/read.ts";
+import { markRead } from "../../lib/read.ts";
 import { Show } from "../../parts/Page.tsx";
 import { Note } from "../../parts/Status.tsx";
 import css from "./Messages.module.css";
@@ -14,23 +14,23 @@ import { MessageTable } from "./MessageTable.tsx";
 interface Props {
   topic: string;
   view: View;
-  chosen: string;
+  selected: string;
   onOpen: (m: Message) => void;
   onClose: () => void;
   onProduce: () => void;
 }
 
 /** Shows the records of a topic one page at a time. */
-export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }: Props) {
+export function MessagePages({ topic, view, selected, onOpen, onClose, onProduce }: Props) {
   const { id, denied } = useCluster();
   const [cursor, setCursor] = useState("");
   const loaded = useLoad(`messages/${cursor}`, (signal) =>
     get<MessagePage>(api(id, `/topics/${seg(topic)}/messages`), { ...apiQuery(view), cursor }, signal),
   );
-  const begun = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
+  const readFromStart = view.position === "oldest" && (loaded.data?.messages.length ?? 0) > 0;
   useEffect(() => {
-    if (begun) noteRead(id, topic);
-  }, [begun, id, topic]);
+    if (readFromStart) markRead(id, topic);
+  }, [readFromStart, id, topic]);
   return (
     <div className="stack tight">
       <Show of={loaded}>
@@ -54,7 +54,7 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
               view={view}
               total={page.messages.length}
               row={(i) => page.messages[i]}
-              chosen={chosen}
+              selected={selected}
               onOpen={onOpen}
               onClose={onClose}
               empty={<EmptyTopic page={page} onProduce={denied("topic", "WRITE") ? undefined : onProduce} />}
@@ -68,9 +68,9 @@ export function MessagePages({ topic, view, chosen, onOpen, onClose, onProduce }
 
 function EmptyTopic({ page, onProduce }: { page: MessagePage; onProduce?: () => void }) {
   if (page.progress.warning) return <>No records in the available partitions.</>;
-  const held = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
-  if (held > 0n)
-    return <>No records in this range. The selected partitions contain up to {count(held)}; try Oldest first or Newest first.</>;
+  const total = page.ranges.reduce((sum, r) => sum + (BigInt(r.end) - BigInt(r.start)), 0n);
+  if (total > 0n)
+    return <>No records in this range. The selected partitions contain up to {count(total)}; try Oldest first or Newest first.</>;
   return (
     <>
       No records yet.{" "}

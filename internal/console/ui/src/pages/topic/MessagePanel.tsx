@@ -15,41 +15,41 @@ import { Facts } from "../../parts/Plain.tsx";
 import { Term } from "../../parts/Term.tsx";
 import type { Deserializers } from "./deserializers.ts";
 import css from "./Messages.module.css";
-import { Became } from "./MessageTable.tsx";
+import { OutcomeBadge } from "./MessageTable.tsx";
 import { PayloadView } from "./PayloadView.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
 import { ResendDialog } from "./ResendDialog.tsx";
 
 /** The size limits for the initial request and for "Show more". */
-const firstBytes = 1 << 18;
-const moreBytes = 1 << 23;
+const initialBytes = 1 << 18;
+const fullBytes = 1 << 23;
 
 interface Props {
   topic: string;
   partitions: number;
   deserializers: Deserializers;
-  chosen: string;
+  selected: string;
   onClose: () => void;
   onWritten: (result: Produced) => void;
 }
 
 /** Shows the details of a record next to the list. */
-export function MessagePanel({ topic, partitions, deserializers, chosen, onClose, onWritten }: Props) {
+export function MessagePanel({ topic, partitions, deserializers, selected, onClose, onWritten }: Props) {
   const { id, denied } = useCluster();
   const bootstrap = useBootstrap();
-  const [most, setMost] = useState(firstBytes);
-  const [again, setAgain] = useState<"resend" | "edit">();
-  const at = chosen.lastIndexOf("-");
-  const path = api(id, `/topics/${seg(topic)}/messages/${seg(chosen.slice(0, at))}/${seg(chosen.slice(at + 1))}`);
-  const loaded = useLoad(JSON.stringify([path, most, deserializers]), (signal) =>
-    get<Message>(path, { maxBytes: most, ...deserializers }, signal),
+  const [maxBytes, setMaxBytes] = useState(initialBytes);
+  const [dialog, setDialog] = useState<"resend" | "edit">();
+  const at = selected.lastIndexOf("-");
+  const path = api(id, `/topics/${seg(topic)}/messages/${seg(selected.slice(0, at))}/${seg(selected.slice(at + 1))}`);
+  const loaded = useLoad(JSON.stringify([path, maxBytes, deserializers]), (signal) =>
+    get<Message>(path, { maxBytes: maxBytes, ...deserializers }, signal),
   );
-  const more = most < moreBytes ? () => setMost(moreBytes) : undefined;
+  const more = maxBytes < fullBytes ? () => setMaxBytes(fullBytes) : undefined;
   return (
     <aside className={css.panel} aria-label="Record">
       <div className={css.panelHead}>
         <h2>
-          Partition {chosen.slice(0, at)}, offset {chosen.slice(at + 1)}
+          Partition {selected.slice(0, at)}, offset {selected.slice(at + 1)}
         </h2>
         <button type="button" className="btn quiet small" aria-label="Close record" onClick={onClose}>
           <Icon name="close" />
@@ -59,10 +59,10 @@ export function MessagePanel({ topic, partitions, deserializers, chosen, onClose
         {(m) => (
           <>
             <div className="row">
-              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("resend")}>
+              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setDialog("resend")}>
                 Resend…
               </button>
-              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setAgain("edit")}>
+              <button type="button" className="btn small" {...disabledBy(denied("topic", "WRITE"))} onClick={() => setDialog("edit")}>
                 Edit and send…
               </button>
               <CopyButton text={location.href} label="Copy link to this record" />
@@ -74,9 +74,9 @@ export function MessagePanel({ topic, partitions, deserializers, chosen, onClose
             <Command
               text={`kafka-console-consumer --bootstrap-server ${bootstrap} --topic ${topic} --partition ${m.partition} --offset ${m.offset} --max-messages 1 --property print.key=true --property print.headers=true`}
             />
-            {again === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setAgain(undefined)} />}
-            {again === "edit" && (
-              <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setAgain(undefined)} onDone={onWritten} />
+            {dialog === "resend" && <ResendDialog topic={topic} message={m} onClose={() => setDialog(undefined)} />}
+            {dialog === "edit" && (
+              <ProduceDialog topic={topic} partitions={partitions} template={m} onClose={() => setDialog(undefined)} onDone={onWritten} />
             )}
           </>
         )}
@@ -135,7 +135,7 @@ function MessageFacts({ message: m }: { message: Message }) {
           "Transaction",
           m.transactional ? (
             <>
-              <Became message={m} />
+              <OutcomeBadge message={m} />
               {m.outcome === "committed" ? "committed" : m.outcome ? "" : "yes"}
             </>
           ) : (

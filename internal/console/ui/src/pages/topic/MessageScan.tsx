@@ -12,13 +12,13 @@ import { MessageTable } from "./MessageTable.tsx";
 interface Props {
   topic: string;
   view: View;
-  chosen: string;
+  selected: string;
   onOpen: (m: Message) => void;
   onClose: () => void;
 }
 
 /** The results of a search so far. */
-interface Found {
+interface ScanState {
   messages: Message[];
   progress?: Progress;
   next?: string;
@@ -26,12 +26,12 @@ interface Found {
   error?: ApiError;
 }
 
-const nothing: Found = { messages: [], done: false };
+const initialState: ScanState = { messages: [], done: false };
 
 /** Runs a server-side search and shows matches and progress as they arrive. */
-export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
+export function MessageScan({ topic, view, selected, onOpen, onClose }: Props) {
   const { id } = useCluster();
-  const [found, setFound] = useState(nothing);
+  const [found, setFound] = useState(initialState);
   const [cursor, setCursor] = useState("");
   const stop = useRef<AbortController>(null);
   const { progress, done } = found;
@@ -39,7 +39,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
   useEffect(() => {
     const abort = new AbortController();
     stop.current = abort;
-    const state: Found = { messages: [], done: false };
+    const state: ScanState = { messages: [], done: false };
     let frame = 0;
     const show = () => {
       frame ||= requestAnimationFrame(() => {
@@ -69,13 +69,13 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
     // The view is part of this component's key.
   }, [cursor]);
 
-  const part = progress && progress.total !== "0" ? Math.min(1, Number(progress.scanned) / Number(progress.total)) : 0;
+  const fraction = progress && progress.total !== "0" ? Math.min(1, Number(progress.scanned) / Number(progress.total)) : 0;
   return (
     <div className="stack tight">
       <div className={css.count} role="status">
         {!done && (
           <span className={css.bar} aria-hidden="true">
-            <span style={{ width: `${part * 100}%` }} />
+            <span style={{ width: `${fraction * 100}%` }} />
           </span>
         )}
         <span>
@@ -114,7 +114,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
         view={view}
         total={found.messages.length}
         row={(i) => found.messages[i]}
-        chosen={chosen}
+        selected={selected}
         onOpen={onOpen}
         onClose={onClose}
         empty={emptyText(found)}
@@ -123,7 +123,7 @@ export function MessageScan({ topic, view, chosen, onOpen, onClose }: Props) {
   );
 }
 
-function emptyText({ done, error, progress }: Found): string {
+function emptyText({ done, error, progress }: ScanState): string {
   if (!done) return "Searching…";
   if (error) return "The search failed.";
   if (progress?.warning) return "No matching records in the available partitions.";

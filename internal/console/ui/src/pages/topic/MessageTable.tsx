@@ -12,7 +12,7 @@ interface Props {
   view: View;
   total: number;
   row: (i: number) => Message | undefined;
-  chosen: string;
+  selected: string;
   onOpen: (m: Message) => void;
   onClose: () => void;
   empty: ReactNode;
@@ -22,18 +22,18 @@ interface Props {
 export function MessageTable(p: Props) {
   const { zone } = useSettings();
   const phone = usePhone();
-  const reveal = useWalk(p);
-  const shape = phone ? { rowHeight: 52, headless: true } : p.chosen ? {} : { minWidth: 720 + 120 * p.view.fields.length };
+  const reveal = useArrowKeys(p);
+  const shape = phone ? { rowHeight: 52, headless: true } : p.selected ? {} : { minWidth: 720 + 120 * p.view.fields.length };
   return (
     <DataTable
       key={phone ? "phone" : "wide"}
       label="Records"
-      columns={phone ? lines(zone, p) : columns(zone, p)}
+      columns={phone ? compactColumns(zone, p) : columns(zone, p)}
       total={p.total}
       row={p.row}
       rowKey={messageId}
       rowHeight={32}
-      selected={(m) => messageId(m) === p.chosen}
+      selected={(m) => messageId(m) === p.selected}
       onRow={p.onOpen}
       reveal={reveal}
       empty={p.empty}
@@ -46,18 +46,18 @@ export function MessageTable(p: Props) {
 const small = matchMedia("(max-width: 640px)");
 const usePhone = () =>
   useSyncExternalStore(
-    (tell) => {
-      small.addEventListener("change", tell);
-      return () => small.removeEventListener("change", tell);
+    (listener) => {
+      small.addEventListener("change", listener);
+      return () => small.removeEventListener("change", listener);
     },
     () => small.matches,
   );
 
 /** Handles keyboard navigation while a record is open. Returns the row to scroll into view. */
-function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: number } | undefined {
+function useArrowKeys({ total, row, selected, onOpen, onClose }: Props): { index: number } | undefined {
   const [reveal, setReveal] = useState<{ index: number }>();
   useEffect(() => {
-    if (!chosen) return;
+    if (!selected) return;
     const onKey = (e: KeyboardEvent) => {
       const step = { ArrowDown: 1, ArrowUp: -1 }[e.key];
       if (
@@ -74,7 +74,7 @@ function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: numbe
       if (e.target instanceof Element && e.target.closest("pre")) return; // let the arrow keys scroll it
       e.preventDefault();
       let at = 0;
-      while (at < total && (row(at) === undefined || messageId(row(at)!) !== chosen)) at++;
+      while (at < total && (row(at) === undefined || messageId(row(at)!) !== selected)) at++;
       const next = at < total ? at + step : 0;
       const m = row(next);
       if (!m) return;
@@ -87,7 +87,7 @@ function useWalk({ total, row, chosen, onOpen, onClose }: Props): { index: numbe
   return reveal;
 }
 
-function Open({ message: m, onOpen, at }: { message: Message; onOpen: (m: Message) => void; at?: string }) {
+function OpenButton({ message: m, onOpen, at }: { message: Message; onOpen: (m: Message) => void; at?: string }) {
   return (
     <button
       type="button"
@@ -100,21 +100,21 @@ function Open({ message: m, onOpen, at }: { message: Message; onOpen: (m: Messag
   );
 }
 
-function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[] {
+function columns(zone: Zone, { view, selected, onOpen }: Props): Column<Message>[] {
   const value: Column<Message> = {
     id: "value",
     title: "Value",
     width: view.fields.length > 0 ? "minmax(136px, 2fr)" : "minmax(200px, 4fr)",
     cell: (m) => <Value message={m} q={view.q} />,
   };
-  if (chosen)
+  if (selected)
     return [
-      { id: "time", title: "Time", width: "200px", cell: (m) => <Open message={m} onOpen={onOpen} at={time(m.timestamp, zone)} /> },
+      { id: "time", title: "Time", width: "200px", cell: (m) => <OpenButton message={m} onOpen={onOpen} at={time(m.timestamp, zone)} /> },
       value,
     ];
   return [
     { id: "partition", title: "Partition", width: "64px", num: true, cell: (m) => m.partition },
-    { id: "offset", title: "Offset", width: "96px", num: true, cell: (m) => <Open message={m} onOpen={onOpen} /> },
+    { id: "offset", title: "Offset", width: "96px", num: true, cell: (m) => <OpenButton message={m} onOpen={onOpen} /> },
     { id: "time", title: "Time", width: "196px", cell: (m) => time(m.timestamp, zone) },
     { id: "key", title: "Key", width: "minmax(80px, 1fr)", cell: (m) => <Line payload={m.key} q={view.q} /> },
     ...view.fields.map(
@@ -126,7 +126,7 @@ function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[]
           const text = m.fields?.[i];
           return text ? (
             <span className="mono" title={text}>
-              <Marked text={text} q={view.q} />
+              <Highlighted text={text} q={view.q} />
             </span>
           ) : (
             <span className="muted">–</span>
@@ -140,7 +140,7 @@ function columns(zone: Zone, { view, chosen, onOpen }: Props): Column<Message>[]
 }
 
 /** Returns a two-line layout for narrow screens, with the value first. */
-function lines(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
+function compactColumns(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
   return [
     {
       id: "message",
@@ -152,7 +152,7 @@ function lines(zone: Zone, { view, onOpen }: Props): Column<Message>[] {
             <Value message={m} q={view.q} />
           </div>
           <div className={`clip ${css.second}`}>
-            <Open message={m} onOpen={onOpen} at={time(m.timestamp, zone).slice(5, 19)} /> {m.partition}-{m.offset} ·{" "}
+            <OpenButton message={m} onOpen={onOpen} at={time(m.timestamp, zone).slice(5, 19)} /> {m.partition}-{m.offset} ·{" "}
             <Line payload={m.key} q={view.q} />
           </div>
         </>
@@ -166,18 +166,18 @@ function Value({ message: m, q }: { message: Message; q: string }) {
   if (m.note) return <>{m.note}</>;
   return (
     <>
-      <Became message={m} />
+      <OutcomeBadge message={m} />
       <Line payload={m.value} q={q} tombstone />
     </>
   );
 }
 
 /** Shows a badge on a record whose transaction is aborted or still open. */
-export function Became({ message: m }: { message: Message }) {
+export function OutcomeBadge({ message: m }: { message: Message }) {
   if (m.outcome !== "aborted" && m.outcome !== "open") return null;
   return (
     <span
-      className={`${css.became} ${css[m.outcome]}`}
+      className={`${css.outcome} ${css[m.outcome]}`}
       title={
         m.outcome === "aborted"
           ? "The transaction was aborted. read_committed consumers will skip this record."
@@ -196,13 +196,13 @@ function Line({ payload: p, q, tombstone = false }: { payload: Payload; q: strin
     <span className="mono" title={p.error}>
       {p.error && <span className={css.nothing}>not decoded</span>}
       {p.error && " "}
-      <Marked text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />
+      <Highlighted text={p.hit ? `… ${p.hit}` : oneLine(p)} q={q} />
     </span>
   );
 }
 
 /** Highlights the occurrences of the search text. */
-function Marked({ text, q }: { text: string; q: string }) {
+function Highlighted({ text, q }: { text: string; q: string }) {
   if (!q) return text;
   const lower = text.toLowerCase();
   const parts: ReactNode[] = [];

@@ -30,20 +30,20 @@ interface Props {
 export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
   const { id } = useCluster();
   const [query, set] = useQuery();
-  const [turn, setTurn] = useState(0);
+  const [generation, setGeneration] = useState(0);
   const [copying, setCopying] = useState(false);
   const view = readView(query, rememberedFields(topic), readDeserializers(id, topic, query));
   const bootstrap = useBootstrap();
-  const chosen = query.get("message") ?? "";
+  const selected = query.get("message") ?? "";
   // Opening a record pushes a history entry; moving between records replaces it.
-  const open = (m: Message) => set({ message: messageId(m) }, chosen !== "", chosen ? history.state : { opened: true });
+  const open = (m: Message) => set({ message: messageId(m) }, selected !== "", selected ? history.state : { opened: true });
   const close = () => ((history.state as { opened?: boolean } | null)?.opened ? history.back() : set({ message: null }, true));
   const seen = useRef({ written, turn: 0 });
   if (seen.current.written !== written) seen.current = { written, turn: seen.current.turn + 1 };
-  const key = JSON.stringify([id, topic, view, turn, view.position === "live" ? 0 : seen.current.turn]);
+  const key = JSON.stringify([id, topic, view, generation, view.position === "live" ? 0 : seen.current.turn]);
   const exported = (format: "ndjson" | "csv", raw = false) =>
     address(api(id, `/topics/${seg(topic)}/messages/export`), { ...apiQuery(view), limit: 0, format, raw });
-  const props = { topic, view, chosen, onOpen: open, onClose: close };
+  const props = { topic, view, selected, onOpen: open, onClose: close };
   return (
     <div className="stack">
       <MessageControls
@@ -51,7 +51,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         topic={topic}
         partitions={partitions}
         set={set}
-        onRefresh={() => setTurn(turn + 1)}
+        onRefresh={() => setGeneration(generation + 1)}
         more={
           <div className="row" role="group" aria-label="Export">
             <a className="btn small" href={exported("ndjson")} download>
@@ -69,7 +69,7 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
           </div>
         }
       />
-      <div className={`${css.split} ${chosen ? css.withPanel : ""}`}>
+      <div className={`${css.split} ${selected ? css.withPanel : ""}`}>
         {view.position === "live" ? (
           <LiveTail key={key} {...props} />
         ) : view.q || view.filter ? (
@@ -77,13 +77,13 @@ export function MessagesTab({ topic, partitions, written, onWritten }: Props) {
         ) : (
           <MessagePages key={key} {...props} onProduce={() => set({ produce: "1" })} />
         )}
-        {chosen && (
+        {selected && (
           <MessagePanel
-            key={chosen}
+            key={selected}
             topic={topic}
             partitions={partitions}
             deserializers={view.deserializers}
-            chosen={chosen}
+            selected={selected}
             onClose={close}
             onWritten={onWritten}
           />

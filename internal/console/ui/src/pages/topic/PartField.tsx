@@ -2,14 +2,14 @@ import { type ReactElement, useState } from "react";
 import { bytes } from "../../lib/format.ts";
 import { Field } from "../../parts/Field.tsx";
 import css from "./Messages.module.css";
-import { bytesOfPart, emptyPart, longestBinary, longestText, type Part, partOfBytes, turned } from "./part.ts";
+import { bytesOfPart, emptyPart, maxBinaryBytes, maxTextBytes, type Part, partOfBytes, toggleHex } from "./part.ts";
 
 interface Props {
   label: string;
   part: Part;
   onChange: (part: Part) => void;
   /** Describes the meaning of null, such as "no key". */
-  nothing: string;
+  nullMeaning: string;
   hint?: string;
   error?: string;
   /** The height of a multi-line input. If omitted, the input has a single line. */
@@ -20,10 +20,10 @@ interface Props {
 }
 
 /** Edits the key or value of a record as text or hex, and distinguishes null from empty. */
-export function PartField({ label, part: p, onChange, nothing, hint, error, rows, first, source }: Props) {
+export function PartField({ label, part: p, onChange, nullMeaning, hint, error, rows, first, source }: Props) {
   const lines = rows !== undefined;
-  if (p.long) return <Long label={label} part={p} onChange={onChange} source={source} lines={lines} />;
-  const other = turned(p, lines);
+  if (p.long) return <LargePart label={label} part={p} onChange={onChange} source={source} lines={lines} />;
+  const other = toggleHex(p, lines);
   const now = bytesOfPart(p);
   const type = (text: string) => onChange({ ...p, text, kept: undefined });
   const props = {
@@ -31,7 +31,7 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
     value: p.text,
     spellCheck: false,
     autoComplete: "off",
-    placeholder: p.hex ? "00 ff …" : p.none ? `null: ${nothing}` : "empty: 0 bytes",
+    placeholder: p.hex ? "00 ff …" : p.none ? `null: ${nullMeaning}` : "empty: 0 bytes",
     "data-first": first || undefined,
     onChange: (e: { target: { value: string } }) => type(e.target.value),
   };
@@ -45,7 +45,7 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
           value={p.none ? "null" : "empty"}
           onChange={(e) => onChange({ ...p, none: e.target.value === "null", kept: undefined })}
         >
-          <option value="null">null ({nothing})</option>
+          <option value="null">null ({nullMeaning})</option>
           <option value="empty">empty (0 bytes)</option>
         </select>
       ) : (
@@ -77,7 +77,7 @@ export function PartField({ label, part: p, onChange, nothing, hint, error, rows
 }
 
 /** A part that is too large to edit inline and is sent unchanged. */
-function Long({
+function LargePart({
   label,
   part: p,
   onChange,
@@ -108,7 +108,7 @@ function Long({
         <span>
           {bytes(size)} of {binary ? "binary data" : "text"} will be sent unchanged.
         </span>
-        {source && size <= (binary ? longestBinary : longestText) && (
+        {source && size <= (binary ? maxBinaryBytes : maxTextBytes) && (
           <button type="button" className="btn small" onClick={() => void edit()}>
             Edit
           </button>

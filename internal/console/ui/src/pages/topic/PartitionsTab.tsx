@@ -10,15 +10,15 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Check } from "../../parts/Field.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { type Hold, HeldUp, useHolds } from "./HeldUp.tsx";
+import { type Blocker, BlockingTransactions, useBlockers } from "./BlockingTransactions.tsx";
 import { Placement } from "./Placement.tsx";
 
 /** Shows the leader, replicas, ISR and offsets of each partition, with live updates. */
 export function PartitionsTab({ topic: t }: { topic: Topic }) {
   const { denied } = useCluster();
   const [electing, setElecting] = useState(false);
-  const holds = useHolds(t.name);
-  const away = t.partitionList.filter((p) => !p.preferred).length;
+  const blockers = useBlockers(t.name);
+  const notPreferred = t.partitionList.filter((p) => !p.preferred).length;
   return (
     <div className="stack">
       <div className="row">
@@ -29,13 +29,13 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
         <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setElecting(true)}>
           Elect leaders…
         </button>
-        {away > 0 && <Status level="info">{away} without their preferred leader</Status>}
+        {notPreferred > 0 && <Status level="info">{notPreferred} without their preferred leader</Status>}
       </div>
-      <HeldUp topic={t.name} holds={holds} />
+      <BlockingTransactions topic={t.name} blockers={blockers} />
       <Placement partitions={t.partitionList} />
       <DataTable
         label="Partitions"
-        columns={columns(holds)}
+        columns={columns(blockers)}
         total={t.partitionList.length}
         row={(i) => t.partitionList[i]}
         rowKey={(p) => String(p.partition)}
@@ -46,9 +46,9 @@ export function PartitionsTab({ topic: t }: { topic: Topic }) {
   );
 }
 
-const columns = (holds: ReadonlyMap<number, Hold>): Column<Partition>[] => [
+const columns = (blockers: ReadonlyMap<number, Blocker>): Column<Partition>[] => [
   { id: "partition", title: "Partition", width: "64px", num: true, cell: (p) => p.partition },
-  { id: "state", title: "State", width: "minmax(112px, 1fr)", cell: (p) => <State partition={p} hold={holds.get(p.partition)} /> },
+  { id: "state", title: "State", width: "minmax(112px, 1fr)", cell: (p) => <State partition={p} blocker={blockers.get(p.partition)} /> },
   { id: "leader", title: "Leader", width: "104px", cell: (p) => (p.leader < 0 ? "–" : `${p.leader} (epoch ${p.leaderEpoch})`) },
   { id: "replicas", title: "Replicas", width: "80px", cell: (p) => p.replicas.map((r) => r.broker).join(", ") },
   {
@@ -68,16 +68,16 @@ const columns = (holds: ReadonlyMap<number, Hold>): Column<Partition>[] => [
   { id: "in", title: "Records in", width: "80px", num: true, cell: (p) => rate(p.in) },
 ];
 
-function State({ partition: p, hold }: { partition: Partition; hold?: Hold }) {
+function State({ partition: p, blocker }: { partition: Partition; blocker?: Blocker }) {
   const { id } = useCluster();
   if (p.leader < 0) return <Status level="bad">no leader</Status>;
   if (p.replicas.some((r) => r.adding || r.removing)) return <Status level="info">reassigning</Status>;
   const out = p.replicas.filter((r) => !r.inSync).length;
   if (out > 0) return <Status level="warning">{out} out of sync</Status>;
-  if (hold)
+  if (blocker)
     return (
       <Status level="warning">
-        <Link href={to.transaction(id, hold.transaction.producerId)}>blocked</Link>
+        <Link href={to.transaction(id, blocker.transaction.producerId)}>blocked</Link>
       </Status>
     );
   return <Status level="good">in sync</Status>;

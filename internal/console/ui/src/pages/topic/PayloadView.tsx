@@ -43,7 +43,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
   const showsBytes = mode === "hex" || mode === "raw";
   const text = mode === "hex" ? hexDump(bytesOf(p)) : mode === "raw" ? p.data : mode === "decoded" ? p.text! : prettyJson(json!);
   /** Returns the complete data in the selected mode, downloading it if the payload is truncated. */
-  const whole = async () => {
+  const fullText = async () => {
     let data = bytesOf(p);
     if (p.truncated) {
       const response = await fetch(download, { credentials: "same-origin" });
@@ -67,7 +67,7 @@ export function PayloadView({ name, payload: p, download, onMore }: Props) {
             </button>
           ))}
         </span>
-        <CopyButton text={showsBytes ? whole : text} label={`Copy ${name.toLowerCase()}`} />
+        <CopyButton text={showsBytes ? fullText : text} label={`Copy ${name.toLowerCase()}`} />
         <a className="btn small quiet" href={download} download>
           Download
         </a>

@@ -2,27 +2,27 @@ import type { Partition, Replica } from "../../api/types.ts";
 import css from "./Placement.module.css";
 
 /** The maximum number of partitions in the diagram. The table lists all of them. */
-const most = 256;
+const maxPartitions = 256;
 
 const kinds = {
-  leader: ["L", "leads"],
-  follower: ["F", "in sync"],
-  behind: ["B", "behind"],
+  leader: ["L", "leader"],
+  follower: ["F", "in-sync follower"],
+  behind: ["!", "out of sync"],
   offline: ["O", "offline"],
-  moving: ["M", "moving"],
+  moving: ["R", "reassigning"],
 } as const;
 type Kind = keyof typeof kinds;
 
 function kindOf(p: Partition, r: Replica): Kind {
   if (r.offline) return "offline";
   if (p.leader === r.broker) return "leader";
-  if (r.adding || r.removing) return "reassigning";
-  return r.inSync ? "follower" : "out of sync";
+  if (r.adding || r.removing) return "moving";
+  return r.inSync ? "follower" : "behind";
 }
 
 /** A grid of brokers and partitions that shows the role and state of each replica. */
 export function Placement({ partitions }: { partitions: Partition[] }) {
-  const shown = partitions.slice(0, most);
+  const shown = partitions.slice(0, maxPartitions);
   const brokers = [...new Set(shown.flatMap((p) => p.replicas.map((r) => r.broker)))].sort((a, b) => a - b);
   const used = new Set(shown.flatMap((p) => p.replicas.map((r) => kindOf(p, r))));
   return (
@@ -54,9 +54,9 @@ export function Placement({ partitions }: { partitions: Partition[] }) {
               {kinds[k][1]}
             </span>
           ))}
-        {partitions.length > most && (
+        {partitions.length > maxPartitions && (
           <span>
-            first {most} of {partitions.length} partitions
+            first {maxPartitions} of {partitions.length} partitions
           </span>
         )}
       </div>

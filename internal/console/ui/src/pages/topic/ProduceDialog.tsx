@@ -4,12 +4,12 @@ import type { Compression, Message, Produce, Produced } from "../../api/types.ts
 import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { parseJson } from "../../lib/json.ts";
-import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Check, Field } from "../../parts/Field.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { HeaderFields } from "./HeaderFields.tsx";
 import { PartField } from "./PartField.tsx";
-import { type Draft, draftOf, keepDraft, messagesOf } from "./produceDraft.ts";
+import { type Draft, draftOf, saveDraft, messagesOf } from "./produceDraft.ts";
 
 interface Props {
   topic: string;
@@ -24,7 +24,7 @@ interface Props {
 export function ProduceDialog({ topic, partitions, template, onClose, onDone }: Props) {
   const { id, limits } = useCluster();
   const [draft, setDraft] = useState<Draft>(() => draftOf(topic, template));
-  const patch = (p: Partial<Draft>) => setDraft((d) => keepDraft(topic, { ...d, ...p }));
+  const patch = (p: Partial<Draft>) => setDraft((d) => saveDraft(topic, { ...d, ...p }));
   const messages = useMemo(() => messagesOf(draft), [draft]);
   const copies = Math.max(1, Math.floor(Number(draft.copies) || 1));
   const total = (messages?.length ?? 0) * copies;
@@ -49,15 +49,15 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
       fields={["key", "partition", "copies"]}
       change={problem || total === 0 ? undefined : { method: "POST", path, body }}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           {template && <p className="muted">Unedited fields will be sent byte for byte. Binary data is shown and edited in hex.</p>}
           <PartField
             label="Key"
             part={draft.key}
             onChange={(key) => patch({ key })}
-            nothing="no key"
-            error={fault(trial, "key")}
+            nullMeaning="no key"
+            error={fieldError(dryRun, "key")}
             source={source("key")}
             hint="Records with the same key go to the same partition, in order"
           />
@@ -65,7 +65,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
             label="Value"
             part={draft.value}
             onChange={(value) => patch({ value })}
-            nothing="tombstone"
+            nullMeaning="tombstone"
             rows={8}
             first
             source={source("value")}
@@ -74,7 +74,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
           {!template && <Check label="One record per line" checked={draft.eachLine} onChange={(eachLine) => patch({ eachLine })} />}
           <HeaderFields headers={draft.headers} onChange={(headers) => patch({ headers })} />
           <div className="fields">
-            <Field label="Partition" error={fault(trial, "partition")}>
+            <Field label="Partition" error={fieldError(dryRun, "partition")}>
               <select className="input" value={draft.partition} onChange={(e) => patch({ partition: e.target.value })}>
                 <option value="">Automatic</option>
                 {Array.from({ length: partitions }, (_, p) => (
@@ -89,7 +89,7 @@ export function ProduceDialog({ topic, partitions, template, onClose, onDone }: 
                 ))}
               </select>
             </Field>
-            <Field label="Copies" error={problem ?? fault(trial, "copies")}>
+            <Field label="Copies" error={problem ?? fieldError(dryRun, "copies")}>
               <input
                 className="input"
                 inputMode="numeric"

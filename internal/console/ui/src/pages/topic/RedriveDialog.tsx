@@ -26,7 +26,7 @@ export function RedriveDialog({
   const [again, setAgain] = useState(false);
   const [byKey, setByKey] = useState(false);
   const [counted, setCounted] = useState<RedriveProgress>();
-  const [trial, setTrial] = useState<RedriveEnd>();
+  const [dryRun, setDryRun] = useState<RedriveEnd>();
   const [before, setBefore] = useState(0);
   const [progress, setProgress] = useState<RedriveProgress>();
   const [error, setError] = useState<ApiError>();
@@ -36,13 +36,13 @@ export function RedriveDialog({
 
   useEffect(() => {
     const stop = new AbortController();
-    setTrial(undefined);
+    setDryRun(undefined);
     setError(undefined);
     readNdjson<RedriveEvent>(address(path, { dryRun: true }), { ...request, again, byKey }, stop.signal, (e) => {
       if (e.progress) setCounted(e.progress);
       if (e.error) setError(new ApiError(e.error.code, e.error.message, e.error.hint));
       if (e.end) {
-        setTrial(e.end);
+        setDryRun(e.end);
         if (!again) setBefore(Number(e.end.before));
       }
     }).catch((e: unknown) => !stop.signal.aborted && setError(ApiError.of(e)));
@@ -52,7 +52,7 @@ export function RedriveDialog({
   const send = async () => {
     running.current = new AbortController();
     setError(undefined);
-    setProgress({ seen: "0", total: trial?.total ?? "0", sent: "0", before: "0", failed: "0", targets: [], reasons: [] });
+    setProgress({ seen: "0", total: dryRun?.total ?? "0", sent: "0", before: "0", failed: "0", targets: [], reasons: [] });
     try {
       await readNdjson<RedriveEvent>(address(path), body, running.current.signal, (e) => {
         if (e.progress) setProgress(e.progress);
@@ -79,21 +79,21 @@ export function RedriveDialog({
   };
   return (
     <Dialog title="Redrive dead letters" onClose={close}>
-      {!trial && !error && !progress && (
+      {!dryRun && !error && !progress && (
         <p role="status">Scanning{counted ? `: ${count(counted.seen)} of ${count(counted.total)}` : "…"}</p>
       )}
-      {trial && !progress && (
+      {dryRun && !progress && (
         <>
           <p>
-            <strong>{plural(trial.sent, "record")}</strong> will be redriven with the original key, value and headers
-            {trial.targets.length > 0 && <> to {trial.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.
+            <strong>{plural(dryRun.sent, "record")}</strong> will be redriven with the original key, value and headers
+            {dryRun.targets.length > 0 && <> to {dryRun.targets.map((t) => `${t.name} (${count(t.count)})`).join(", ")}</>}.
           </p>
-          {trial.reasons.map((r) => (
+          {dryRun.reasons.map((r) => (
             <Note key={r.name} level="warning">
               {count(r.count)}: {r.name}
             </Note>
           ))}
-          {trial.warnings.map((w) => (
+          {dryRun.warnings.map((w) => (
             <Note key={w} level="warning">
               {w}
             </Note>
@@ -116,7 +116,7 @@ export function RedriveDialog({
           {error.message} {error.hint}
         </Note>
       )}
-      {trial?.command && <Command text={trial.command} />}
+      {dryRun?.command && <Command text={dryRun.command} />}
       <DialogButtons>
         <button type="button" className="btn" onClick={close}>
           {progress ? "Stop" : "Cancel"}
@@ -125,7 +125,7 @@ export function RedriveDialog({
           type="button"
           className="btn primary"
           data-first
-          disabled={!trial || trial.sent === "0" || progress !== undefined}
+          disabled={!dryRun || dryRun.sent === "0" || progress !== undefined}
           onClick={() => void send()}
         >
           Redrive

@@ -13,7 +13,7 @@ interface Props {
 }
 
 /** The debounce delay before a search starts automatically. */
-const pauseMs = 500;
+const debounceMs = 500;
 
 /** A search box that accepts text or a filter expression, and shows how the input was interpreted. */
 export function SearchBox({ q, filter, onSet }: Props) {
@@ -49,7 +49,7 @@ export function SearchBox({ q, filter, onSet }: Props) {
   const ready = text !== value && (!expression || known?.ok);
   useEffect(() => {
     if (!ready) return;
-    const timer = setTimeout(() => search(), pauseMs);
+    const timer = setTimeout(() => search(), debounceMs);
     return () => clearTimeout(timer);
   }, [ready, text]);
   return (

@@ -13,7 +13,7 @@ import { readDeserializers } from "./deserializers.ts";
 import css from "./Statistics.module.css";
 import { start, useJob } from "./statisticsJob.ts";
 
-const amounts: [string, string][] = [
+const sampleSizes: [string, string][] = [
   ["", "All records"],
   ["1000000", "Newest 1,000,000"],
   ["100000", "Newest 100,000"],
@@ -35,7 +35,7 @@ export default function StatisticsTab({ topic }: { topic: string }) {
           disabled={job?.running}
           onChange={(e) => setNewest(e.target.value)}
         >
-          {amounts.map(([value, name]) => (
+          {sampleSizes.map(([value, name]) => (
             <option key={value} value={value}>
               {name}
             </option>
@@ -170,10 +170,10 @@ function Result({ topic, result: r }: { topic: string; result: Statistics }) {
   );
 }
 
-const percent = (part: number) => `${part > 0 && part < 0.1 ? (part * 100).toFixed(1) : Math.round(part * 100)} %`;
+const percent = (part: number) => `${part > 0 && part < 0.1 ? (part * 100).toFixed(1) : Math.round(part * 100)}%`;
 
 function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
-  const most = Math.max(...s.buckets.map((b) => Number(b.count)), 1);
+  const max = Math.max(...s.buckets.map((b) => Number(b.count)), 1);
   if (s.count === "0")
     return (
       <Section title={title}>
@@ -194,7 +194,7 @@ function Sizes({ title, sizes: s }: { title: string; sizes: SizeStatistics }) {
           <div key={b.below} style={{ display: "contents" }}>
             <dt>&lt; {bytes(b.below)}</dt>
             <dd>
-              <span className={css.bar} style={{ width: `${(100 * Number(b.count)) / most}%` }} />
+              <span className={css.bar} style={{ width: `${(100 * Number(b.count)) / max}%` }} />
               <span className="num">{count(b.count)}</span>
             </dd>
           </div>

@@ -13,7 +13,7 @@ import { Menu } from "../../parts/Menu.tsx";
 import { Gone, Page } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
 import { Tabs } from "../../parts/Tabs.tsx";
-import { WhoMay } from "../access/WhoMay.tsx";
+import { AccessCheck } from "../access/AccessCheck.tsx";
 import { ConfigTab } from "./ConfigTab.tsx";
 import { DeleteRecordsDialog } from "./DeleteRecordsDialog.tsx";
 import { GroupsTab } from "./GroupsTab.tsx";
@@ -21,7 +21,7 @@ import { MessagesTab } from "./MessagesTab.tsx";
 import { PartitionsTab } from "./PartitionsTab.tsx";
 import { ProduceDialog } from "./ProduceDialog.tsx";
 import { ProducersTab } from "./ProducersTab.tsx";
-import { Written } from "./Written.tsx";
+import { ProduceResult } from "./ProduceResult.tsx";
 
 const StatisticsTab = lazy(() => import("./StatisticsTab.tsx"));
 const DeadLettersTab = lazy(() => import("./DeadLettersTab.tsx"));
@@ -88,7 +88,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
           { name: "Statistics", to: address("statistics") },
         ]}
       />
-      {written && <Written topic={topic} result={written} onClose={() => setWritten(undefined)} />}
+      {written && <ProduceResult topic={topic} result={written} onClose={() => setWritten(undefined)} />}
       {tab === "messages" && <MessagesTab topic={topic} partitions={t?.partitions ?? 0} written={written} onWritten={setWritten} />}
       {tab === "statistics" && (
         <Suspense fallback={null}>
@@ -103,7 +103,7 @@ export default function TopicPage({ topic, tab }: { topic: string; tab: string }
       {tab === "partitions" && t && <PartitionsTab topic={t} />}
       {tab === "groups" && <GroupsTab topic={topic} />}
       {tab === "config" && <ConfigTab topic={topic} />}
-      {tab === "access" && <WhoMay topic={topic} />}
+      {tab === "access" && <AccessCheck topic={topic} />}
       {tab === "producers" && <ProducersTab topic={topic} />}
       {query.get("produce") && (
         <ProduceDialog topic={topic} partitions={t?.partitions ?? 0} onClose={() => set({ produce: null })} onDone={setWritten} />

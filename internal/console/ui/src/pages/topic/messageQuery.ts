@@ -26,9 +26,9 @@ export function readView(query: URLSearchParams, remembered: string[] = [], dese
   const position = query.get("from") ?? "newest";
   return {
     position: (["newest", "oldest", "offset", "time", "live"].includes(position) ? position : "newest") as View["position"],
-    offset: whole(query.get("offset")),
-    timestamp: moment(query.get("time")),
-    until: moment(query.get("until")),
+    offset: parseInteger(query.get("offset")),
+    timestamp: parseTimestamp(query.get("time")),
+    until: parseTimestamp(query.get("until")),
     partitions: (query.get("partitions") ?? "").split(",").filter(Boolean).map(Number).filter(Number.isInteger),
     q: query.get("q") ?? "",
     filter: query.get("filter") ?? "",
@@ -39,13 +39,13 @@ export function readView(query: URLSearchParams, remembered: string[] = [], dese
   };
 }
 
-function whole(text: string | null): string | undefined {
+function parseInteger(text: string | null): string | undefined {
   return text && /^-?\d{1,19}$/.test(text) ? text : undefined;
 }
 
 /** Parses a timestamp into milliseconds. Values large enough to be microseconds or nanoseconds are converted. */
-export function moment(text: string | null): string | undefined {
-  const n = whole(text);
+export function parseTimestamp(text: string | null): string | undefined {
+  const n = parseInteger(text);
   if (n === undefined || n.startsWith("-")) return undefined;
   return n.length > 17 ? n.slice(0, -6) : n.length > 14 ? n.slice(0, -3) : n;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesOfPart, partOfBytes, turned } from "./part.ts";
+import { bytesOfPart, partOfBytes, toggleHex } from "./part.ts";
 
 const of = (text: string) => new TextEncoder().encode(text);
 
@@ -19,7 +19,7 @@ test("a part round-trips its bytes", () => {
     for (const lines of [true, false]) {
       const part = partOfBytes(bytes, lines);
       assert.deepEqual(bytesOfPart(part), bytes, `${bytes} as ${JSON.stringify(part)}`);
-      const other = turned(part, lines);
+      const other = toggleHex(part, lines);
       if (other) assert.deepEqual(bytesOfPart(other), bytes, `${bytes} turned to ${JSON.stringify(other)}`);
     }
   }

@@ -20,8 +20,8 @@ export const noPart: Part = { text: "", hex: false, none: true };
 export const emptyPart: Part = { ...noPart, none: false };
 
 /** The maximum sizes of editable text and binary data. */
-export const longestText = 1 << 20;
-export const longestBinary = 1 << 16;
+export const maxTextBytes = 1 << 20;
+export const maxBinaryBytes = 1 << 16;
 
 /** Converts bytes to a part: text if that is lossless, otherwise hex. */
 export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
@@ -43,7 +43,7 @@ export function partOfBytes(bytes: Uint8Array, lines: boolean): Part {
 export function partOf(p: Payload, lines: boolean): Part {
   if (p.null) return { ...noPart, kept: true };
   const binary = p.encoding === "base64";
-  if (p.truncated || p.size > (binary ? longestBinary : longestText))
+  if (p.truncated || p.size > (binary ? maxBinaryBytes : maxTextBytes))
     return { text: "", hex: false, none: false, kept: true, long: { size: p.size, binary } };
   return partOfBytes(bytesOf(p), lines);
 }
@@ -56,7 +56,7 @@ export function bytesOfPart(p: Part): Uint8Array | null | undefined {
 }
 
 /** Switches a part between text and hex. Returns undefined if the conversion would lose data. */
-export function turned(p: Part, lines: boolean): Part | undefined {
+export function toggleHex(p: Part, lines: boolean): Part | undefined {
   const bytes = bytesOfPart(p);
   if (!bytes) return bytes === null ? { ...p, hex: !p.hex } : undefined;
   if (!p.hex) return { ...p, hex: true, crlf: undefined, text: toHex(bytes) };

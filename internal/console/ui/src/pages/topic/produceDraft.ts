@@ -47,7 +47,7 @@ export function draftOf(topic: string, template?: Message): Draft {
 }
 
 /** Saves a draft for the next use, unless it is an edit of an existing record. */
-export function keepDraft(topic: string, draft: Draft): Draft {
+export function saveDraft(topic: string, draft: Draft): Draft {
   if (draft.from) return draft;
   try {
     sessionStorage.setItem(key(topic), JSON.stringify(draft));
@@ -62,18 +62,18 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
   const parts = [d.key, d.value, ...d.headers.map((h) => h.value)];
   if (parts.some((p) => bytesOfPart(p) === undefined)) return undefined;
   const plain = !parts.some((p) => p.hex && !p.kept);
-  const word = (p: Part) => {
+  const encode = (p: Part) => {
     const bytes = bytesOfPart(p)!;
     return bytes === null ? undefined : plain ? new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes) : toBase64(bytes);
   };
   const keep = (["key", "value"] as const).filter((name) => d[name].kept);
   const header = (h: DraftHeader): NewHeader =>
-    h.kept === undefined ? { name: h.name, value: word(h.value) ?? null } : { name: "", value: null, keep: h.kept };
+    h.kept === undefined ? { name: h.name, value: encode(h.value) ?? null } : { name: "", value: null, keep: h.kept };
   const message: NewMessage = {
     partition: d.partition === "" ? undefined : Number(d.partition),
     encoding: plain ? undefined : "base64",
-    key: d.key.kept ? undefined : word(d.key),
-    value: d.value.kept ? undefined : word(d.value),
+    key: d.key.kept ? undefined : encode(d.key),
+    value: d.value.kept ? undefined : encode(d.value),
     headers: d.headers.filter((h) => h.kept !== undefined || h.name !== "").map(header),
     from: d.from,
     keep: d.from && keep,
@@ -82,5 +82,5 @@ export function messagesOf(d: Draft): NewMessage[] | undefined {
   return d.value.text
     .split("\n")
     .filter((l) => l !== "")
-    .map((text) => ({ ...message, value: word({ ...d.value, text, crlf: undefined }) }));
+    .map((text) => ({ ...message, value: encode({ ...d.value, text, crlf: undefined }) }));
 }

@@ -14,24 +14,24 @@ export interface Job {
 }
 
 /** The maximum number of retained results. */
-const most = 20;
+const maxJobs = 20;
 const jobs = new Map<string, Job>();
 const listeners = new Set<() => void>();
 
 function set(name: string, job: Job): void {
   jobs.delete(name);
   jobs.set(name, job);
-  for (const old of jobs.keys()) if (jobs.size > most && !jobs.get(old)!.running) jobs.delete(old);
-  for (const tell of listeners) tell();
+  for (const old of jobs.keys()) if (jobs.size > maxJobs && !jobs.get(old)!.running) jobs.delete(old);
+  for (const listener of listeners) listener();
 }
 
 const nameOf = (cluster: string, topic: string) => `${cluster}/${topic}`;
 
 export function useJob(cluster: string, topic: string): Job | undefined {
   return useSyncExternalStore(
-    (tell) => {
-      listeners.add(tell);
-      return () => listeners.delete(tell);
+    (listener) => {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
     },
     () => jobs.get(nameOf(cluster, topic)),
   );

@@ -5,7 +5,7 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
 import { toast } from "../../lib/toast.ts";
-import { amount } from "../../lib/units.ts";
+import { parseAmount } from "../../lib/units.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { ConfigLine, unitOf } from "./CreateTopic.tsx";
 
@@ -16,7 +16,7 @@ interface Props {
   onDone: () => void;
 }
 
-const says = {
+const effects = {
   purge: "All records in these topics will be permanently deleted. The topics will be kept, and their offsets will not be reset.",
   config: "The value will be set on each topic. Other configs are not affected.",
 };
@@ -30,7 +30,7 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
   const body: BulkTopics = { action, topics };
   if (action === "config") {
     if (value === "") body.unset = [name];
-    else body.set = { [name]: amount(value, unitOf(defaults?.configs, name)) };
+    else body.set = { [name]: parseAmount(value, unitOf(defaults?.configs, name)) };
   }
   return (
     <ChangeDialog<BulkResult>
@@ -45,7 +45,7 @@ export function BulkDialog({ action, topics, onClose, onDone }: Props) {
         onDone();
       }}
     >
-      <p>{says[action]}</p>
+      <p>{effects[action]}</p>
       <ul>
         {topics.slice(0, 10).map((t) => (
           <li key={t}>{t}</li>

@@ -4,8 +4,8 @@ import { get } from "../../api/client.ts";
 import type { ConfigDoc, NewTopic, TopicDefaults } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
 import { useLoad } from "../../lib/load.ts";
-import { amount, inWords } from "../../lib/units.ts";
-import { ChangeDialog, fault } from "../../parts/ChangeDialog.tsx";
+import { parseAmount, formatAmount } from "../../lib/units.ts";
+import { ChangeDialog, fieldError } from "../../parts/ChangeDialog.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Icon } from "../../parts/Icon.tsx";
 import { Note } from "../../parts/Status.tsx";
@@ -34,7 +34,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
     name,
     partitions: partitions ? Number(partitions) : -1,
     replicationFactor: factor ? Number(factor) : -1,
-    configs: Object.fromEntries(configs.filter(([k, v]) => k && v).map(([k, v]) => [k, amount(v, unitOf(defaults?.configs, k))])),
+    configs: Object.fromEntries(configs.filter(([k, v]) => k && v).map(([k, v]) => [k, parseAmount(v, unitOf(defaults?.configs, k))])),
   };
   return (
     <ChangeDialog
@@ -45,9 +45,9 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
       fields={["name", "partitions", "replicationFactor", ...configs.map(([k]) => `configs.${k}`)]}
       onDone={() => setTimeout(() => navigate(to.topic(id, name)))}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
-          <Field label="Name" error={problem ?? fault(trial, "name")} hint="Letters, digits, . _ and -">
+          <Field label="Name" error={problem ?? fieldError(dryRun, "name")} hint="Letters, digits, . _ and -">
             <input
               className="input"
               data-first
@@ -60,7 +60,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
           <div className="fields">
             <Field
               label="Partitions"
-              error={many ?? fault(trial, "partitions")}
+              error={many ?? fieldError(dryRun, "partitions")}
               hint={defaults ? `Default: ${defaults.partitions}. Can be increased later, but not decreased` : undefined}
             >
               <input
@@ -73,7 +73,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
             </Field>
             <Field
               label="Replication factor"
-              error={fault(trial, "replicationFactor")}
+              error={fieldError(dryRun, "replicationFactor")}
               hint={defaults ? `Default: ${defaults.replicationFactor}. Maximum: ${defaults.brokers}` : undefined}
             >
               <input
@@ -95,7 +95,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
               docs={defaults?.configs ?? []}
               name={key}
               value={value}
-              error={key ? fault(trial, `configs.${key}`) : undefined}
+              error={key ? fieldError(dryRun, `configs.${key}`) : undefined}
               onChange={(k, v) => setConfigs(configs.map((c, j) => (j === i ? [k, v] : c)))}
               onRemove={() => setConfigs(configs.filter((_, j) => j !== i))}
             />
@@ -111,7 +111,7 @@ export function CreateTopic({ onClose }: { onClose: () => void }) {
   );
 }
 
-/** Returns the unit of a config, for amount(). */
+/** Returns the unit of a config, for parseAmount(). */
 export const unitOf = (docs: ConfigDoc[] | undefined, name: string) => docs?.find((d) => d.name === name)?.unit;
 
 interface LineProps {
@@ -146,7 +146,7 @@ export function ConfigLine({ docs, name, value, error, onChange, onRemove }: Lin
           <input
             className="input grow"
             aria-label={`Value of ${name || "the config"}`}
-            placeholder={inWords(doc?.default, doc?.unit) ?? doc?.default ?? ""}
+            placeholder={formatAmount(doc?.default, doc?.unit) ?? doc?.default ?? ""}
             value={value}
             onChange={(e) => onChange(name, e.target.value)}
           />

@@ -126,10 +126,10 @@ export function TopicsPage() {
       {query.get("create") && <CreateTopic onClose={() => set({ create: null })} />}
       {bulk === "delete" && (
         <BulkDelete
-          thing="topic"
+          noun="topic"
           names={[...selected].sort()}
           change={{ method: "POST", path: api(cluster.id, "/topics/bulk"), body: { action: "delete", topics: [...selected].sort() } }}
-          lost="These topics will be permanently deleted."
+          warning="These topics will be permanently deleted."
           onClose={() => setBulk(undefined)}
           onDone={() => setSelected(new Set())}
         />

@@ -4,12 +4,12 @@ import { api, useCluster } from "../../lib/cluster.ts";
 import { plural } from "../../lib/format.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Note } from "../../parts/Status.tsx";
-import { nameOf } from "./words.ts";
+import { nameOf } from "./transactionState.ts";
 
 /** Confirms aborting a transaction and explains the effects. */
 export function AbortDialog({ transaction: t, onClose }: { transaction: Transaction; onClose: () => void }) {
   const { id } = useCluster();
-  const hangs = t.partitionList.filter((p) => p.hanging).length;
+  const hanging = t.partitionList.filter((p) => p.hanging).length;
   return (
     <ChangeDialog<AbortedTransaction>
       title={`Abort transaction ${t.id || `of producer ${t.producerId}`}`}
@@ -18,12 +18,12 @@ export function AbortDialog({ transaction: t, onClose }: { transaction: Transact
       onClose={onClose}
       change={{ method: "POST", path: api(id, `/transactions/${seg(t.producerId)}/abort`), body: { epoch: t.epoch, began: t.began } }}
     >
-      {(trial) => (
+      {(dryRun) => (
         <>
           {t.hanging ? (
             <p>
-              The transaction is hanging in {plural(hangs, "partition")}. Its records there will be aborted, and <code>read_committed</code>{" "}
-              consumers will skip them.
+              The transaction is hanging in {plural(hanging, "partition")}. Its records there will be aborted, and{" "}
+              <code>read_committed</code> consumers will skip them.
             </p>
           ) : (
             <p>
@@ -32,7 +32,7 @@ export function AbortDialog({ transaction: t, onClose }: { transaction: Transact
               application must create a new producer.
             </p>
           )}
-          {trial.result?.blocked && <Note level="warning">{trial.result.blocked}</Note>}
+          {dryRun.result?.blocked && <Note level="warning">{dryRun.result.blocked}</Note>}
         </>
       )}
     </ChangeDialog>

@@ -12,7 +12,7 @@ import { Note, Status } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { AbortDialog } from "./AbortDialog.tsx";
 import { State } from "./State.tsx";
-import { isOpen, nameOf, openFor } from "./words.ts";
+import { isOpen, nameOf, openFor } from "./transactionState.ts";
 
 /** The page of a producer's transaction: its partitions and the groups that it blocks. */
 export default function TransactionPage({ producer }: { producer: string }) {

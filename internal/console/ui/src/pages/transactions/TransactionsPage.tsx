@@ -14,7 +14,7 @@ import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 import { AbortDialog } from "./AbortDialog.tsx";
 import { State } from "./State.tsx";
-import { isOpen, nameOf, openFor } from "./words.ts";
+import { isOpen, nameOf, openFor } from "./transactionState.ts";
 
 /** Lists open transactions, oldest first, with their producers and the groups that they block. */
 export default function TransactionsPage() {
@@ -117,13 +117,13 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
     },
     { id: "age", title: "Open for", width: "88px", num: true, sortable: true, cell: (t) => duration(openFor(t)) },
     { id: "state", title: "State", width: "104px", sortable: true, cell: (t) => <State transaction={t} /> },
-    { id: "partitions", title: "Partitions", width: "minmax(144px, 2fr)", sortable: true, cell: (t) => <Places transaction={t} /> },
+    { id: "partitions", title: "Partitions", width: "minmax(144px, 2fr)", sortable: true, cell: (t) => <PartitionList transaction={t} /> },
     {
       id: "waits",
       title: "",
       head: <Term name="readCommitted">Blocked groups</Term>,
       width: "minmax(128px, 1fr)",
-      cell: (t) => <Waiting cluster={cluster} transaction={t} />,
+      cell: (t) => <BlockedGroups cluster={cluster} transaction={t} />,
     },
     {
       id: "producerId",
@@ -151,7 +151,7 @@ function columns(cluster: string, readOnly: boolean, abort: (t: Transaction) => 
   ];
 }
 
-function Places({ transaction: t }: { transaction: Transaction }) {
+function PartitionList({ transaction: t }: { transaction: Transaction }) {
   if (t.partitions === 0) return "–";
   const all = t.partitionList.map((p) => `${p.topic}-${p.partition}`);
   const few = all.slice(0, 3);
@@ -164,7 +164,7 @@ function Places({ transaction: t }: { transaction: Transaction }) {
   );
 }
 
-function Waiting({ cluster, transaction: t }: { cluster: string; transaction: Transaction }) {
+function BlockedGroups({ cluster, transaction: t }: { cluster: string; transaction: Transaction }) {
   if (t.groups.length === 0) return <span className="muted">{isOpen(t) ? "none" : "–"}</span>;
   return (
     <span title={t.groups.join(", ")}>

@@ -9,15 +9,15 @@ import { type Column, DataTable } from "../../parts/DataTable.tsx";
 import { Field } from "../../parts/Field.tsx";
 import { Show } from "../../parts/Page.tsx";
 import { Note, Status } from "../../parts/Status.tsx";
-import { principal, resourceNames, resources } from "./words.ts";
+import { principal, resourceNames, resources } from "./resources.ts";
 
 /** Shows which principals are authorized for an operation, and why. The topic prop fixes the resource. */
-export function WhoMay({ topic }: { topic?: string }) {
+export function AccessCheck({ topic }: { topic?: string }) {
   const [query, set] = useQuery();
   const resource = topic ? "TOPIC" : ((query.get("resource") ?? "TOPIC") as ACLResource);
   const choices = resources[resource]?.operations ?? [];
-  const asked = query.get("operation") as ACLOperation | null;
-  const operation = asked && choices.includes(asked) ? asked : (choices[0] ?? "READ");
+  const requested = query.get("operation") as ACLOperation | null;
+  const operation = requested && choices.includes(requested) ? requested : (choices[0] ?? "READ");
   const name = topic ?? query.get("name") ?? "";
   const user = query.get("user") ?? "";
   const host = query.get("host") ?? "";
@@ -35,7 +35,7 @@ export function WhoMay({ topic }: { topic?: string }) {
             </select>
           </Field>
         )}
-        {!topic && resource !== "CLUSTER" && <Typed label="Name" value={name} onChange={(v) => set({ name: v }, true)} />}
+        {!topic && resource !== "CLUSTER" && <TextField label="Name" value={name} onChange={(v) => set({ name: v }, true)} />}
         <Field label="Operation">
           <select className="input" value={operation} onChange={(e) => set({ operation: e.target.value })}>
             {choices.map((o) => (
@@ -43,11 +43,11 @@ export function WhoMay({ topic }: { topic?: string }) {
             ))}
           </select>
         </Field>
-        <Typed label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
-        <Typed label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
+        <TextField label="Principal" hint="Leave empty for all principals" value={user} onChange={(v) => set({ user: v }, true)} />
+        <TextField label="Host" hint="Leave empty for any host" value={host} onChange={(v) => set({ host: v }, true)} />
       </div>
       {name || resource === "CLUSTER" ? (
-        <Answer resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
+        <AccessResults resource={resource} name={name} operation={operation} user={principal(user)} host={host} />
       ) : (
         <p className="muted">Enter a resource name to see which principals are authorized.</p>
       )}
@@ -55,7 +55,7 @@ export function WhoMay({ topic }: { topic?: string }) {
   );
 }
 
-function Typed({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
+function TextField({ label, hint, value, onChange }: { label: string; hint?: string; value: string; onChange: (value: string) => void }) {
   const [text, setText] = useState(value);
   return (
     <Field label={label} hint={hint}>
@@ -72,7 +72,7 @@ function Typed({ label, hint, value, onChange }: { label: string; hint?: string;
   );
 }
 
-function Answer({
+function AccessResults({
   resource,
   name,
   operation,

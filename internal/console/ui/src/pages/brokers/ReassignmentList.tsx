@@ -7,18 +7,18 @@ import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Section } from "../../parts/Page.tsx";
 import { PlainTable } from "../../parts/Plain.tsx";
-import css from "./Moves.module.css";
+import css from "./ReassignmentList.module.css";
 import { ThrottleNote } from "./Throttle.tsx";
 
 /** Lists the partition reassignments in progress. */
-export function Moves() {
+export function ReassignmentList() {
   const { id, denied } = useCluster();
   const live = useLive<Reassignments>({ kind: "reassignments", cluster: id });
-  const [stopping, setStopping] = useState<Move>();
+  const [canceling, setCanceling] = useState<Move>();
   const moves = live.data?.moves ?? [];
   return (
     <Section title="Reassignments in progress">
-      <ThrottleNote moving={moves.length > 0} />
+      <ThrottleNote reassigning={moves.length > 0} />
       {live.error ? (
         <p className="muted">{live.error.message}</p>
       ) : moves.length === 0 ? (
@@ -64,7 +64,7 @@ export function Moves() {
                 </div>
               </td>
               <td className="num">
-                <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setStopping(m)}>
+                <button type="button" className="btn small" {...disabledBy(denied("cluster", "ALTER"))} onClick={() => setCanceling(m)}>
                   Cancel…
                 </button>
               </td>
@@ -72,15 +72,15 @@ export function Moves() {
           ))}
         </PlainTable>
       )}
-      {stopping && (
+      {canceling && (
         <ChangeDialog<Reassigned>
-          title={`Cancel reassignment of ${stopping.topic}-${stopping.partition}`}
+          title={`Cancel reassignment of ${canceling.topic}-${canceling.partition}`}
           action="Cancel reassignment"
-          onClose={() => setStopping(undefined)}
+          onClose={() => setCanceling(undefined)}
           change={{
             method: "POST",
             path: api(id, "/reassignments"),
-            body: { partitions: [{ topic: stopping.topic, partition: stopping.partition, replicas: [] }] },
+            body: { partitions: [{ topic: canceling.topic, partition: canceling.partition, replicas: [] }] },
           }}
         >
           <p>The partition will revert to its original replicas.</p>

@@ -6,47 +6,47 @@ import { count, duration, plural } from "../../lib/format.ts";
 import { Note } from "../../parts/Status.tsx";
 
 /** An open transaction that blocks read_committed consumers of a partition. */
-export interface Hold {
+export interface Blocker {
   transaction: Transaction;
   at: TransactionPartition;
 }
 
 /** Returns the blocking transaction of each partition of a topic. */
-export function useHolds(topic: string): ReadonlyMap<number, Hold> {
+export function useBlockers(topic: string): ReadonlyMap<number, Blocker> {
   const { id, transactions } = useCluster();
   const live = useLive<TransactionPage>(
     transactions ? { kind: "transactions", cluster: id, transactions: { topic, limit: 100 } } : undefined,
   );
-  const holds = new Map<number, Hold>();
+  const blockers = new Map<number, Blocker>();
   for (const transaction of live.data?.transactions ?? [])
-    for (const at of transaction.partitionList) if (at.holdsUp) holds.set(at.partition, { transaction, at });
-  return holds;
+    for (const at of transaction.partitionList) if (at.holdsUp) blockers.set(at.partition, { transaction, at });
+  return blockers;
 }
 
-const most = 3;
+const maxShown = 3;
 
 /** Shows a warning for each of the oldest transactions that block a topic's consumers. */
-export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<number, Hold> }) {
+export function BlockingTransactions({ topic, blockers }: { topic: string; blockers: ReadonlyMap<number, Blocker> }) {
   const { id } = useCluster();
-  const places = new Map<Transaction, number[]>();
-  for (const { transaction, at } of holds.values()) places.set(transaction, [...(places.get(transaction) ?? []), at.partition]);
-  if (places.size === 0) return null;
-  const all = [...places];
+  const byProducer = new Map<Transaction, number[]>();
+  for (const { transaction, at } of blockers.values()) byProducer.set(transaction, [...(byProducer.get(transaction) ?? []), at.partition]);
+  if (byProducer.size === 0) return null;
+  const all = [...byProducer];
   return (
     <Note level={all.some(([t]) => t.hanging) ? "bad" : "warning"}>
-      {all.slice(0, most).map(([t, partitions]) => (
+      {all.slice(0, maxShown).map(([t, partitions]) => (
         <p key={t.producerId}>
-          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${few(partitions)} are`} blocked by{" "}
+          {partitions.length === 1 ? `Partition ${partitions[0]} is` : `${describePartitions(partitions)} are`} blocked by{" "}
           <Link href={to.transaction(id, t.producerId)}>{t.id ? `transaction ${t.id}` : "a hanging transaction"}</Link> of producer{" "}
           {t.producerId}
           {t.began !== undefined && <>, open for {duration(Math.max(0, t.asOf - t.began))}</>}. <code>read_committed</code> consumers cannot
           advance until it completes.
         </p>
       ))}
-      {all.length > most && (
+      {all.length > maxShown && (
         <p>
           <Link href={`${to.cluster(id, "transactions")}?topic=${encodeURIComponent(topic)}`}>
-            {plural(all.length - most, "more blocking transaction")}
+            {plural(all.length - maxShown, "more blocking transaction")}
           </Link>
         </p>
       )}
@@ -55,7 +55,7 @@ export function HeldUp({ topic, holds }: { topic: string; holds: ReadonlyMap<num
 }
 
 /** Lists a few partitions by number, or returns their count if there are many. */
-function few(partitions: number[]): string {
+function describePartitions(partitions: number[]): string {
   const named = 10;
   return partitions.length <= named ? `Partitions ${partitions.join(", ")}` : `${count(partitions.length)} partitions`;
 }

@@ -2,7 +2,7 @@ import type { Partitioner } from "../../api/types.ts";
 import { PlainTable } from "../../parts/Plain.tsx";
 
 /** Shows how the default partitioner maps the user's key to a partition. */
-export function KeyMath({ math: m }: { math: Partitioner }) {
+export function PartitionerSteps({ math: m }: { math: Partitioner }) {
   return (
     <div className="stack tight">
       <p>

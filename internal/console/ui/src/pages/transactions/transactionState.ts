@@ -13,7 +13,7 @@ export const isOpen = (t: Transaction): boolean => t.hanging || open.includes(t.
 export const openFor = (t: Transaction): number | undefined =>
   isOpen(t) && t.began !== undefined ? Math.max(0, t.asOf - t.began) : undefined;
 
-const words: Record<string, string> = {
+const stateLabels: Record<string, string> = {
   Ongoing: "open",
   PrepareCommit: "committing",
   PrepareAbort: "aborting",
@@ -23,7 +23,7 @@ const words: Record<string, string> = {
 };
 
 /** Returns the label and severity of a transaction's state, and Kafka's name for it. */
-export function stateOf(t: Transaction): { level: Level; word: string; kafka?: string } {
-  if (t.hanging) return { level: "bad", word: "hanging" };
-  return { level: isOpen(t) ? "info" : "none", word: words[t.state] ?? t.state, kafka: words[t.state] && t.state };
+export function stateOf(t: Transaction): { level: Level; label: string; kafka?: string } {
+  if (t.hanging) return { level: "bad", label: "hanging" };
+  return { level: isOpen(t) ? "info" : "none", label: stateLabels[t.state] ?? t.state, kafka: stateLabels[t.state] && t.state };
 }

@@ -7,7 +7,7 @@ import icon from "../icon.svg";
 import css from "./Shell.module.css";
 
 /** The navigation items of a cluster. key is the shortcut that follows "g". */
-export const places: { page: string; name: string; icon: IconName; key: string; only?: "lab" | "transactions" | "connect" }[] = [
+export const navItems: { page: string; name: string; icon: IconName; key: string; only?: "lab" | "transactions" | "connect" }[] = [
   { page: "overview", name: "Overview", icon: "overview", key: "o" },
   { page: "topics", name: "Topics", icon: "topics", key: "t" },
   { page: "groups", name: "Consumer groups", icon: "groups", key: "g" },
@@ -20,14 +20,14 @@ export const places: { page: string; name: string; icon: IconName; key: string; 
 ];
 
 /** Returns the navigation items that apply to a cluster. */
-export const placesOf = (cluster: ClusterContext) => places.filter((p) => !p.only || cluster[p.only]);
+export const navItemsOf = (cluster: ClusterContext) => navItems.filter((p) => !p.only || cluster[p.only]);
 
 async function logOut(): Promise<void> {
   await post("/logout").catch(() => undefined);
   location.reload();
 }
 
-export function Rail({ open, onClose, meta }: { open: boolean; onClose: () => void; meta: Meta }) {
+export function Sidebar({ open, onClose, meta }: { open: boolean; onClose: () => void; meta: Meta }) {
   const cluster = useCluster();
   const [path] = useLocation();
   return (
@@ -37,7 +37,7 @@ export function Rail({ open, onClose, meta }: { open: boolean; onClose: () => vo
         <Link href={to.cluster(cluster.id)} className={css.brand} onClick={onClose}>
           <img src={icon} alt="" width={22} height={22} /> brolga
         </Link>
-        {placesOf(cluster).map((p) => {
+        {navItemsOf(cluster).map((p) => {
           const address = to.cluster(cluster.id, p.page);
           const here = path === address || path.startsWith(`${address}/`);
           return (

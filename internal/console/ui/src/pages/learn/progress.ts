@@ -6,7 +6,7 @@ import type { Names } from "./steps.tsx";
  * Persists completed steps in the browser, because conditions such as zero lag or an offline broker are
  * temporary. Deleting the topic resets the tutorial.
  */
-export function remember(
+export function trackProgress(
   n: Names,
   facts: LearnFacts | undefined,
   steps: { id: string; done: (f: LearnFacts, read: boolean) => boolean }[],

@@ -7,10 +7,10 @@ import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
 
 /** The maximum number of partitions listed individually. */
-const most = 32;
+const maxListed = 32;
 
 /** Shows the partitions and offsets of the records that were just produced. */
-export function Written({ topic, result: r, onClose }: { topic: string; result: Produced; onClose: () => void }) {
+export function ProduceResult({ topic, result: r, onClose }: { topic: string; result: Produced; onClose: () => void }) {
   const { id } = useCluster();
   const at = (p: WrittenRange) => `${to.topic(id, topic)}?from=offset&partitions=${p.partition}&offset=${p.first}`;
   return (
@@ -25,7 +25,7 @@ export function Written({ topic, result: r, onClose }: { topic: string; result: 
         </button>
       </div>
       <ul className="places" aria-label="Produced records by partition">
-        {r.partitions.slice(0, most).map((p) => (
+        {r.partitions.slice(0, maxListed).map((p) => (
           <li key={p.partition}>
             <Link href={at(p)}>partition {p.partition}</Link>:{" "}
             {p.first === p.last ? `offset ${count(p.first)}` : `offsets ${count(p.first)} to ${count(p.last)}`}
@@ -33,7 +33,7 @@ export function Written({ topic, result: r, onClose }: { topic: string; result: 
           </li>
         ))}
       </ul>
-      {r.partitions.length > most && <p className="muted">and {r.partitions.length - most} more</p>}
+      {r.partitions.length > maxListed && <p className="muted">and {r.partitions.length - maxListed} more</p>}
       <span className="muted">
         Learn how the <Term name="key">key</Term> determines the <Term name="partition">partition</Term>.
       </span>

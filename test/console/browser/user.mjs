@@ -1,7 +1,7 @@
-// A person at work: what it takes is counted, in clicks, fields to fill in and seconds.
+// A simulated user that counts clicks, filled fields and elapsed time.
 
-/** Counts a click for whatever takes one; choosing from a list takes two. */
-export class Person {
+/** Counts the effort of a task. Selecting from a list counts as two clicks. */
+export class User {
   clicks = 0;
   fields = 0;
   #began = performance.now();
