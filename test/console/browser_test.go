@@ -26,7 +26,7 @@ func chromium(t *testing.T) string {
 	return ""
 }
 
-// event is a line that report.mjs prints for a test, or for a note of one.
+// event is a line of output from report.mjs: a test result or a diagnostic.
 type event struct {
 	Note   string `json:"note"`
 	Name   string `json:"name"`

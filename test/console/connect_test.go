@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestConnect shows a Kafka Connect cluster that answers as version 4.4 does.
+// TestConnect tests the Connect page against a fake of the Kafka Connect 4.4 REST API.
 func TestConnect(t *testing.T) {
 	t.Parallel()
 	connect := httptest.NewServer(&fakeConnect{task: failedTask})
@@ -21,7 +21,7 @@ func TestConnect(t *testing.T) {
 	runBrowser(t, "connect.test.mjs", w.env("CONNECT_URL="+connect.URL)...)
 }
 
-// fakeConnect is a Kafka Connect with one sink. A restart of what failed mends it.
+// fakeConnect is a Kafka Connect worker with one sink connector, whose failed task recovers when it is restarted.
 type fakeConnect struct {
 	mu   sync.Mutex
 	task string

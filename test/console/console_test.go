@@ -32,7 +32,7 @@ func TestPages(t *testing.T) {
 	runBrowser(t, "pages.test.mjs", w.env()...)
 }
 
-// withMetrics returns the overrides for a broker with metrics, which Apache Kafka has no listener for.
+// withMetrics returns the overrides that enable the metrics listener. Apache Kafka has no such listener.
 func withMetrics(t *testing.T) []string {
 	if harness.Kafka() {
 		return nil

@@ -30,7 +30,7 @@ func TestTenTasks(t *testing.T) {
 	runBrowser(t, "tasks.test.mjs", w.env()...)
 }
 
-// manyOrders writes 5,000 orders more than Pizza has read.
+// manyOrders produces 5,000 orders that the group Pizza has not consumed.
 func (w *world) manyOrders() {
 	w.t.Helper()
 	var records []*kgo.Record
@@ -51,8 +51,8 @@ func TestRedrive(t *testing.T) {
 	runBrowser(t, "redrive.test.mjs", w.env()...)
 }
 
-// deadLetters writes what Spring Kafka's DeadLetterPublishingRecoverer would for six records of
-// payments that could not be processed.
+// deadLetters produces six failed records of the topic payments, in the format of Spring Kafka's
+// DeadLetterPublishingRecoverer.
 func (w *world) deadLetters() {
 	w.t.Helper()
 	harness.CreateTopic(w.t, w.broker.Address, "payments", 2)

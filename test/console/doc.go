@@ -1,10 +1,9 @@
-// Package console tests the web console of the built executable in a real browser: Debian's
-// Chromium, driven by Playwright. The tests are in browser/*.test.mjs. The Go code starts a
-// broker, fills it, does what the tests request meanwhile (send many messages, stop and
-// restart a broker), and reports each of them as a subtest. Tests that mostly wait run in
-// parallel; those that measure run alone.
+// Package console tests the web console of the built executable in Chromium, driven by Playwright. The tests are in
+// browser/*.test.mjs. The Go code starts and populates a broker, performs actions that the tests request (produce
+// records, restart the broker), and reports each browser test as a subtest. Tests run in parallel unless they measure
+// performance.
 //
-//	CONSOLE_SCREENSHOTS=dir make test-browser   stores a picture of every page
-//	CONSOLE_LONG=1 make test-browser            100,000 messages in 60 s instead of 20 s, real frame rates,
-//	                                            300 ms until a page is ready
+//	CONSOLE_SCREENSHOTS=dir make test-browser   saves a screenshot of every page
+//	CONSOLE_LONG=1 make test-browser            tails 100,000 records for 60 s instead of 20 s, checks frame rates,
+//	                                            and limits page load to 300 ms
 package console

@@ -18,8 +18,7 @@ import (
 // labBrokers is the default number of brokers in a lab.
 const labBrokers = 3
 
-// startLab runs "brolga lab" until the end of the test and returns the environment variables
-// for the browser's tests.
+// startLab runs "brolga lab" until the test ends and returns the environment variables for the browser tests.
 func startLab(t *testing.T) []string {
 	t.Helper()
 	chromium(t)

@@ -22,9 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 )
 
-// Two transactions block read_committed consumers: one that its producer has never ended, and
-// one that no coordinator knows. The page shows both and can abort them. Consumers then get
-// the records after them, but not those in them.
+// TestOpenTransactions blocks read_committed consumers with an open transaction and a hanging one. The console must
+// show and abort both, after which consumers skip the aborted records.
 func TestOpenTransactions(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, "transaction.partition.verification.enable=false")
@@ -63,7 +62,7 @@ func TestOpenTransactions(t *testing.T) {
 		t.Error("the producer of the aborted transaction can still commit")
 	}
 	var open view.TransactionPage
-	w.ask("transactions", &open)
+	w.callAPI("transactions", &open)
 	if open.Total != 0 {
 		t.Errorf("still open: %+v", open)
 	}
@@ -88,7 +87,7 @@ func TestManyTransactions(t *testing.T) {
 	runBrowser(t, "many_transactions.test.mjs", w.env()...)
 }
 
-// initProducer initialises a client as the producer of a transactional id.
+// initProducer initializes a producer with a transactional ID.
 func initProducer(ctx context.Context, client *kgo.Client, id string) (*kmsg.InitProducerIDResponse, error) {
 	req := kmsg.NewPtrInitProducerIDRequest()
 	req.TransactionalID, req.TransactionTimeoutMillis = &id, 60_000
@@ -157,15 +156,15 @@ func (w *world) hang(id, topic string) {
 	}
 }
 
-// ask sends a request about its own cluster to the console's API.
-func (w *world) ask(path string, answer any) {
+// callAPI sends a request for the built-in cluster to the console's API.
+func (w *world) callAPI(path string, response any) {
 	w.t.Helper()
 	var meta view.Meta
 	w.fetch("/api/v1/meta", &meta)
-	w.fetch("/api/v1/clusters/"+meta.DefaultCluster+"/"+path, answer)
+	w.fetch("/api/v1/clusters/"+meta.DefaultCluster+"/"+path, response)
 }
 
-func (w *world) fetch(path string, answer any) {
+func (w *world) fetch(path string, response any) {
 	w.t.Helper()
 	req, err := http.NewRequestWithContext(w.t.Context(), http.MethodGet, w.url+path, nil)
 	if err != nil {
@@ -178,7 +177,7 @@ func (w *world) fetch(path string, answer any) {
 	defer resp.Body.Close()
 	b, err := io.ReadAll(resp.Body)
 	if err == nil {
-		err = json.Unmarshal(b, answer)
+		err = json.Unmarshal(b, response)
 	}
 	if err != nil || resp.StatusCode != http.StatusOK {
 		w.t.Fatalf("%s: %d %s %v", path, resp.StatusCode, strings.TrimSpace(string(b)), err)

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestSecured uses a cluster with logins. Its users are root, who may do everything, ada, who may read
-// the topic orders, and bob, each with the password pw. The test's own client uses another listener.
+// TestSecured tests a cluster with authentication. root is a super user, ada has READ on the topic orders, and bob has
+// no permissions. All have the password pw. The test's own client uses a separate listener.
 func TestSecured(t *testing.T) {
 	t.Parallel()
 	address := func() string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t))) }

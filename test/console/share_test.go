@@ -13,20 +13,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// What a share group has locked, given back and given up, and its dead letters.
+// TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
 func TestShareGroup(t *testing.T) {
 	t.Parallel()
 	locked := "3"
 	if harness.Kafka() {
-		locked = "–" // only brolga's brokers tell
+		locked = "–" // Apache Kafka does not report acquired records
 	}
 	w := newWorld(t, append(withMetrics(t), longLocks...)...)
 	w.queue()
 	runBrowser(t, "share.test.mjs", w.env("LOCKED="+locked)...)
 }
 
-// queue lets a share group read seven jobs: it accepts the first, rejects the second and the sixth, gives
-// the third back and keeps the others.
+// queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the
+// third and keeps the others acquired.
 func (w *world) queue() {
 	w.t.Helper()
 	harness.CreateTopic(w.t, w.broker.Address, "jobs", 1)
@@ -58,13 +58,13 @@ func (w *world) queue() {
 	}
 }
 
-// longLocks lets a member keep records for as long as a test takes.
+// longLocks extends acquisition locks to outlast the test.
 var longLocks = []string{
 	"group.share.max.record.lock.duration.ms=3600000", "group.share.record.lock.duration.ms=3600000",
 	"errors.deadletterqueue.auto.create.topics.enable=true",
 }
 
-// setGroup sets configs of a group, key=value.
+// setGroup sets group configs, given as key=value.
 func setGroup(t *testing.T, client *kgo.Client, group string, configs ...string) {
 	t.Helper()
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()

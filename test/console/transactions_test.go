@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// The console shows an Apache Kafka cluster with committed, aborted and open transactions.
+// TestTransactions tests the display of committed, aborted and open transactions of an Apache Kafka cluster.
 func TestTransactions(t *testing.T) {
 	t.Parallel()
 	chromium(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// world is a broker with a console, and executes what the browser's tests request.
+// world is a broker with a console. It also performs the actions that the browser tests request.
 type world struct {
 	t       *testing.T
 	broker  *harness.Broker
@@ -55,12 +55,12 @@ func (w *world) env(more ...string) []string {
 	return append(envOf(w.t, w.url, w.broker.Address), append(more, "CONTROL_URL="+w.control.URL)...)
 }
 
-// flood writes messages to the topic tail, evenly distributed over some seconds.
-func (w *world) flood(answer http.ResponseWriter, r *http.Request) {
+// flood produces records to the topic tail at a constant rate.
+func (w *world) flood(response http.ResponseWriter, r *http.Request) {
 	messages, err1 := strconv.Atoi(r.FormValue("messages"))
 	seconds, err2 := strconv.Atoi(r.FormValue("seconds"))
 	if err1 != nil || err2 != nil || seconds < 1 {
-		http.Error(answer, "messages and seconds are whole numbers", http.StatusBadRequest)
+		http.Error(response, "messages and seconds are whole numbers", http.StatusBadRequest)
 		return
 	}
 	go w.runFlood(messages, seconds)
@@ -89,8 +89,7 @@ func (w *world) runFlood(messages, seconds int) {
 	}
 }
 
-// fill creates data for the pages: a topic with all kinds of messages, and a group that has
-// read some of them.
+// fill creates test data: a topic with various kinds of records, and a group that has consumed some of them.
 func (w *world) fill() {
 	w.t.Helper()
 	harness.CreateTopic(w.t, w.broker.Address, "orders", 5)
