@@ -7,8 +7,8 @@ package replica
 
 import "testing"
 
-// TestReplicationAllocatesNothing: once the buffers have grown, neither a follower's fetch nor
-// appending the response allocates memory.
+// TestReplicationAllocatesNothing verifies that in steady state neither serving a follower's fetch nor appending the
+// response allocates.
 func TestReplicationAllocatesNothing(t *testing.T) {
 	for _, batches := range []int{1, 50} {
 		x := newPair(t, 10)

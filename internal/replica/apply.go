@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// Apply updates the set to an image, given its delta. One goroutine calls it with every image,
-// in order. A replica whose log cannot be opened gets no leader role and answers with a
+// Apply updates the set to a new metadata image, given its delta. It must be called from a single goroutine with every
+// image, in order. A replica whose log cannot be opened never becomes the leader, and requests for it fail with a
 // storage error.
 func (s *Set) Apply(img *metadata.Image, d *metadata.Delta) {
 	s.applyMu.Lock()
@@ -41,11 +41,11 @@ func (s *Set) Apply(img *metadata.Image, d *metadata.Delta) {
 	}
 	s.fetchers.prune()
 	if len(d.Brokers) > 0 && s.o.AlterPartition != nil {
-		s.All((*Partition).reviewISR) // the brokers that may join have changed
+		s.All((*Partition).reviewISR) // the set of brokers eligible for the ISR may have changed
 	}
 }
 
-// Resource types of configurations.
+// Config resource types.
 const (
 	topicResource  = 2
 	brokerResource = 4
@@ -59,8 +59,8 @@ func allPartitions(t *metadata.Topic) []int32 {
 	return numbers
 }
 
-// update applies the state of some partitions of a topic. Partitions without a replica on this
-// broker are ignored, or leave it.
+// update applies the metadata of the given partitions of a topic. Partitions that are not assigned to this broker are
+// ignored or, if they have a local replica, removed.
 func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 	topic := s.TopicByID(t.ID)
 	var parts []*Partition
@@ -68,47 +68,47 @@ func (s *Set) update(img *metadata.Image, t *metadata.Topic, numbers []int32) {
 		parts = slices.Clone(*topic.parts.Load())
 	}
 	settings := s.configs.of(s, img, t.Name)
-	var here, leaving []*Partition
+	var local, leaving []*Partition
 	for _, number := range numbers {
 		mp := t.Partition(number)
-		mine := mp != nil && slices.Contains(mp.Replicas, s.o.BrokerID)
+		assigned := mp != nil && slices.Contains(mp.Replicas, s.o.BrokerID)
 		have := int(number) < len(parts) && parts[number] != nil
-		if mine && have && s.retireForReopening(parts[number]) {
+		if assigned && have && s.retireForReopening(parts[number]) {
 			have = false
 		}
 		switch {
-		case mine && !have:
+		case assigned && !have:
 			if topic == nil {
 				topic = &Topic{Name: t.Name, ID: t.ID, Internal: IsInternal(t.Name), set: s, counts: s.o.Metrics.Get(t.Name)}
 			}
 			parts = growTo(parts, int(number)+1)
 			parts[number] = s.open(topic, number, mp, settings)
-			here = append(here, parts[number])
-		case mine:
-			here = append(here, parts[number])
+			local = append(local, parts[number])
+		case assigned:
+			local = append(local, parts[number])
 		case have:
 			leaving = append(leaving, parts[number])
 			parts[number] = nil
 		}
 	}
-	for _, p := range here {
+	for _, p := range local {
 		p.setRole(t.Partition(p.number), settings)
 	}
 	if topic != nil {
 		s.publish(topic, parts)
 	}
-	for _, p := range here {
+	for _, p := range local {
 		s.fetchers.assign(p)
 	}
 	for _, p := range leaving {
-		s.leave(p)
+		s.removeReplica(p)
 	}
 }
 
-// retireForReopening ends p, but keeps its files, if they have to be opened again: its log was rebuilt,
-// or is corrupt and no longer the only copy.
+// retireForReopening retires p without deleting its files if its log must be reopened: either the log was rebuilt, or
+// it is corrupt and no longer the only copy. It reports whether p was retired.
 func (s *Set) retireForReopening(p *Partition) bool {
-	if !p.Gone() && !(p.unopenable && s.othersMayLead(p)) {
+	if !p.Gone() && !(p.unopenable && s.hasOtherEligibleLeader(p)) {
 		return false
 	}
 	p.gone.Store(true)
@@ -124,8 +124,7 @@ func growTo(parts []*Partition, n int) []*Partition {
 	return parts
 }
 
-// publish makes the topic's partitions visible, or removes the topic when it has none left
-// here.
+// publish makes the topic's partitions visible, or removes the topic if it has no local partitions left.
 func (s *Set) publish(t *Topic, parts []*Partition) {
 	t.parts.Store(&parts)
 	s.mu.Lock()
@@ -137,7 +136,7 @@ func (s *Set) publish(t *Topic, parts []*Partition) {
 	s.byName[t.Name], s.byID[t.ID] = t, t
 }
 
-// removeLocked removes a topic; a newer one of the same name stays.
+// removeLocked removes a topic. A newer topic with the same name is unaffected.
 func (s *Set) removeLocked(t *Topic) {
 	delete(s.byID, t.ID)
 	if s.byName[t.Name] == t {
@@ -157,32 +156,32 @@ func (s *Set) drop(t *metadata.Topic) {
 	s.mu.Unlock()
 	for _, p := range *topic.parts.Load() {
 		if p != nil {
-			s.leave(p)
+			s.removeReplica(p)
 		}
 	}
 }
 
-// leave ends a replica: first everybody who waits is told, then its files are deleted.
-func (s *Set) leave(p *Partition) {
+// removeReplica removes a replica from this broker. It notifies all waiting requests and then deletes the replica's files.
+func (s *Set) removeReplica(p *Partition) {
 	p.gone.Store(true)
 	p.endRole(ErrUnknownPartition, nil)
 	s.fetchers.assign(p)
 	if err := s.o.Logs.Delete(p.id(), p.topic.ID); err != nil {
-		s.log.Error("Removing a replica failed", "topic", p.topic.Name, "partition", p.number, "err", err)
+		s.log.Error("Failed to delete replica", "topic", p.topic.Name, "partition", p.number, "err", err)
 	}
 }
 
-// home returns where the metadata places this broker's replica. The first image shows the
-// state before this process started; a replica that it lists as in sync had records.
+// home returns the directory assignment of this broker's replica. The first image reflects the state before this
+// process started, so a replica that it lists as in sync must already have a log.
 func (s *Set) home(mp *metadata.Partition) logdir.Home {
 	me := s.o.BrokerID
 	counts := mp.Leader == me || slices.Contains(mp.ISR, me) || slices.Contains(mp.ELR, me)
 	return logdir.Home{Dir: mp.Directory(me), Old: s.first && counts}
 }
 
-// open creates the replica and opens its log. Of a damaged log it keeps what is readable and fetches
-// the rest, if another replica has it: this process has not claimed to be complete, so it is not in
-// the ISR then.
+// open creates the replica and opens its log. If the log is damaged and another replica has the data, open keeps the
+// intact prefix and the rest is fetched again. This is safe because the broker has not registered with a clean
+// shutdown, so the replica is not in the ISR.
 func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *topicConfig) *Partition {
 	p := &Partition{topic: t, number: number}
 	p.watermark.Store(unknownOffset)
@@ -196,16 +195,16 @@ func (s *Set) open(t *Topic, number int32, mp *metadata.Partition, settings *top
 		return p
 	}
 	if err != nil {
-		s.log.Error("Opening the log of a replica failed", "topic", t.Name, "partition", number, "err", err)
+		s.log.Error("Failed to open replica log", "topic", t.Name, "partition", number, "err", err)
 		return p
 	}
-	log.SetConfig(&settings.log) // it may have been opened with older ones
+	log.SetConfig(&settings.log) // the log may have been opened with an older config
 	p.log = log
-	_ = p.report(log.RecheckCorrupt()) // before the replica can claim to be intact
+	_ = p.report(log.RecheckCorrupt()) // before the replica reports itself as intact
 	return p
 }
 
-// checkpointed returns the high watermark of the last checkpoint, or unknownOffset.
+// checkpointed returns the checkpointed high watermark of p, or unknownOffset.
 func (s *Set) checkpointed(p *Partition) int64 {
 	if hw, ok := s.o.Logs.HighWatermark(p.id()); ok {
 		return hw
@@ -213,15 +212,15 @@ func (s *Set) checkpointed(p *Partition) int64 {
 	return unknownOffset
 }
 
-// reconfigureAll updates the settings of every log, because a default has changed.
+// reconfigureAll updates the config of every log after a default has changed.
 func (s *Set) reconfigureAll(img *metadata.Image) {
 	s.mu.RLock()
-	names := make([]string, 0, len(s.byName))
+	matchesReplica := make([]string, 0, len(s.byName))
 	for name := range s.byName {
-		names = append(names, name)
+		matchesReplica = append(matchesReplica, name)
 	}
 	s.mu.RUnlock()
-	for _, name := range names {
+	for _, name := range matchesReplica {
 		s.reconfigure(img, name)
 	}
 }

@@ -10,70 +10,69 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// replicaChanges are the changes of ISRs and leaders in a metadata change.
+// replicaChanges summarizes the ISR and leader changes in a metadata delta.
 type replicaChanges struct {
-	left, joined map[int32][]string // partitions by the broker that left or joined their ISR
+	left, joined map[int32][]string // partitions, keyed by the broker that left or joined their ISR
 	leaderless   []string
 }
 
-// LogChanges logs how a delta changes the ISRs of the partitions that broker self leads, with one line per broker, and,
-// if this node is the active controller, which partitions have lost their leader.
+// LogChanges logs the ISR changes in d for the partitions that broker self leads, one line per affected broker. On the
+// active controller, it also logs the partitions that have lost their leader.
 func LogChanges(log *slog.Logger, image *metadata.Image, d *metadata.Delta, self int32, active bool) {
 	replicaChangesOf(image, d, self, active).log(log)
 }
 
-// replicaChangesOf finds the changes that are worth a log line. If no broker is left, for
-// example because the last one is being stopped, partitions without a leader are not worth
-// one.
+// replicaChangesOf collects the changes to log. Leaderless partitions are omitted if no broker is active, for example
+// because the last one is shutting down.
 func replicaChangesOf(image *metadata.Image, d *metadata.Delta, self int32, active bool) *replicaChanges {
 	active = active && slices.ContainsFunc(slices.Collect(image.Brokers()), (*metadata.Broker).Active)
-	news := &replicaChanges{left: map[int32][]string{}, joined: map[int32][]string{}}
+	changes := &replicaChanges{left: map[int32][]string{}, joined: map[int32][]string{}}
 	for _, c := range d.ChangedTopics {
 		for _, number := range c.Partitions {
-			was, is := c.Old.Partition(number), c.New.Partition(number)
-			if was == nil || is == nil {
+			before, after := c.Old.Partition(number), c.New.Partition(number)
+			if before == nil || after == nil {
 				continue
 			}
 			name := fmt.Sprintf("%s-%d", c.New.Name, number)
-			if active && is.Leader == metadata.NoLeader && was.Leader != metadata.NoLeader {
-				news.leaderless = append(news.leaderless, name)
+			if active && after.Leader == metadata.NoLeader && before.Leader != metadata.NoLeader {
+				changes.leaderless = append(changes.leaderless, name)
 			}
-			if is.Leader != self {
+			if after.Leader != self {
 				continue
 			}
-			for _, id := range was.ISR {
-				if !slices.Contains(is.ISR, id) {
-					news.left[id] = append(news.left[id], name)
+			for _, id := range before.ISR {
+				if !slices.Contains(after.ISR, id) {
+					changes.left[id] = append(changes.left[id], name)
 				}
 			}
-			for _, id := range is.ISR {
-				if !slices.Contains(was.ISR, id) {
-					news.joined[id] = append(news.joined[id], name)
+			for _, id := range after.ISR {
+				if !slices.Contains(before.ISR, id) {
+					changes.joined[id] = append(changes.joined[id], name)
 				}
 			}
 		}
 	}
-	return news
+	return changes
 }
 
-func (news *replicaChanges) log(log *slog.Logger) {
-	for _, id := range slices.Sorted(maps.Keys(news.left)) {
-		log.Info("Shrinking ISR", "without", id, "count", len(news.left[id]), "partitions", firstOf(news.left[id]))
+func (changes *replicaChanges) log(log *slog.Logger) {
+	for _, id := range slices.Sorted(maps.Keys(changes.left)) {
+		log.Info("Shrinking ISR", "removedBroker", id, "count", len(changes.left[id]), "partitions", firstOf(changes.left[id]))
 	}
-	for _, id := range slices.Sorted(maps.Keys(news.joined)) {
-		log.Info("Expanding ISR", "with", id, "count", len(news.joined[id]), "partitions", firstOf(news.joined[id]))
+	for _, id := range slices.Sorted(maps.Keys(changes.joined)) {
+		log.Info("Expanding ISR", "addedBroker", id, "count", len(changes.joined[id]), "partitions", firstOf(changes.joined[id]))
 	}
-	if len(news.leaderless) > 0 {
-		log.Warn("Partitions have no leader: no replica in sync is there, and nobody can write or read them until one is",
-			"count", len(news.leaderless), "partitions", firstOf(news.leaderless))
+	if len(changes.leaderless) > 0 {
+		log.Warn("Partitions are offline: no in-sync replica is available. They cannot be read or written until one returns",
+			"count", len(changes.leaderless), "partitions", firstOf(changes.leaderless))
 	}
 }
 
-// firstOf lists the first of many names.
-func firstOf(names []string) string {
+// firstOf joins the first few names for a log message.
+func firstOf(matchesReplica []string) string {
 	const shown = 5
-	text := strings.Join(names[:min(shown, len(names))], ", ")
-	if len(names) > shown {
+	text := strings.Join(matchesReplica[:min(shown, len(matchesReplica))], ", ")
+	if len(matchesReplica) > shown {
 		text += ", …"
 	}
 	return text

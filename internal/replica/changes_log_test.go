@@ -52,15 +52,15 @@ func TestISRsAreLoggedByBroker(t *testing.T) {
 	for _, c := range []struct {
 		got, want string
 	}{
-		{change(1, 1, 2), `msg="Shrinking ISR" without=3 count=20 partitions="orders-0, orders-1, orders-2, orders-3, orders-4, …"`},
-		{change(1, 1, 2, 3), `msg="Expanding ISR" with=3 count=20`},
-		{change(metadata.NoLeader, 1), `msg="Partitions have no leader`},
+		{change(1, 1, 2), `msg="Shrinking ISR" removedBroker=3 count=20 partitions="orders-0, orders-1, orders-2, orders-3, orders-4, …"`},
+		{change(1, 1, 2, 3), `msg="Expanding ISR" addedBroker=3 count=20`},
+		{change(metadata.NoLeader, 1), `msg="Partitions are offline`},
 	} {
 		if strings.Count(c.got, "\n") != 1 || !strings.Contains(c.got, c.want) {
 			t.Errorf("%s, want %s", c.got, c.want)
 		}
 	}
-	// When all brokers are stopped, the log does not report partitions without leaders.
+	// Leaderless partitions are not logged when all brokers are stopped.
 	change(1, 1)
 	broker(&wire.BrokerRegistrationChangeRecord{BrokerId: 1, InControlledShutdown: 1})
 	broker(&wire.FenceBrokerRecord{Id: 2})

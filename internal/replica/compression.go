@@ -5,20 +5,20 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// compression is the topic's own compression, which replaces the producer's.
+// compression is a topic's compression.type and level, which override the producer's.
 type compression struct {
 	codec batch.Codec
 	level int
 }
 
-// compressionOf returns the topic's compression, or nil if the producer chooses.
+// compressionOf returns the topic's compression, or nil if it retains the producer's.
 func compressionOf(t *config.TopicSettings) *compression {
 	codec, ok := batch.ParseCodec(t.CompressionType)
 	if !ok {
-		return nil // "producer"
+		return nil // compression.type=producer
 	}
 	c := &compression{codec: codec, level: batch.DefaultLevel}
-	// Kafka's numbers for each codec's default level are -1, 9 and 3.
+	// Kafka's default levels are -1 for gzip, 9 for lz4 and 3 for zstd.
 	switch {
 	case codec == batch.Gzip && t.GzipLevel > 0:
 		c.level = t.GzipLevel
@@ -30,15 +30,14 @@ func compressionOf(t *config.TopicSettings) *compression {
 	return c
 }
 
-// claims reports whether the unchecked batch b has another codec, so that its records have to
-// be decompressed.
-func (c *compression) claims(b []byte) bool {
+// needsRecompression reports whether the unvalidated batch b uses a different codec and must therefore be recompressed.
+func (c *compression) needsRecompression(b []byte) bool {
 	h, err := batch.ParseHeader(b)
 	return err == nil && h.Codec() != c.codec
 }
 
-// apply returns the checked batch b with the topic's codec. As in Kafka, a batch that already
-// has it stays as it is, whatever its level. The size of a new batch still has to be checked.
+// apply recompresses the validated batch b with the topic's codec. As in Kafka, a batch that already uses that codec is
+// left unchanged, regardless of its level. The caller must check the size of the result.
 func (c *compression) apply(b []byte, info *batch.Info) ([]byte, error) {
 	if info.Codec() == c.codec {
 		return b, nil

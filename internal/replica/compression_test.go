@@ -21,7 +21,7 @@ func batchAt(codec batch.Codec, value []byte, timestamps ...int64) []byte {
 	return b.Build(nil)
 }
 
-// stored returns the only batch in the log from an offset on.
+// stored returns the single batch in the log at or after offset.
 func stored(t *testing.T, p *Partition, offset int64) (batch.Header, []batch.Record) {
 	t.Helper()
 	s, err := p.Log().Read(offset, 1<<20, p.Log().EndOffset(), true)
@@ -47,7 +47,7 @@ func stored(t *testing.T, p *Partition, offset int64) (batch.Header, []batch.Rec
 	return r.Header(), recs
 }
 
-func TestTopicsOwnCompression(t *testing.T) {
+func TestTopicCompressionType(t *testing.T) {
 	value := bytes.Repeat([]byte("value "), 200)
 	codecs := []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd}
 	for _, from := range codecs {
@@ -60,7 +60,7 @@ func TestTopicsOwnCompression(t *testing.T) {
 				name, want = "producer", from
 			}
 			t.Run(from.String()+" to "+name, func(t *testing.T) {
-				w := newWorld(t)
+				w := newTestEnv(t)
 				p := w.topic("t", 1)
 				w.config("t", "compression.type", name)
 				raw := batchAt(from, value, testNowMs-5, testNowMs)
@@ -91,7 +91,7 @@ func TestTopicsOwnCompression(t *testing.T) {
 }
 
 func TestRecompressedProducerBatchesKeepTheirSequence(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.config("t", "compression.type", "zstd")
 	send := func(seq int32) (Staged, error) {
@@ -120,7 +120,7 @@ func TestRecompressedProducerBatchesKeepTheirSequence(t *testing.T) {
 }
 
 func TestMaxMessageBytesAfterRecompression(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.config("t", "compression.type", "uncompressed")
 	w.config("t", "max.message.bytes", "5000")
@@ -133,8 +133,8 @@ func TestMaxMessageBytesAfterRecompression(t *testing.T) {
 	h, _ := batch.ParseHeader(bad)
 	bad[len(bad)-9] ^= 0xff
 	batch.PutHeader(bad, h)
-	var refused *batch.Error
-	if err := p.Stage(bad, StageOptions{NowMs: testNowMs}, &Staged{}); !errors.As(err, &refused) {
+	var rejectedBatches *batch.Error
+	if err := p.Stage(bad, StageOptions{NowMs: testNowMs}, &Staged{}); !errors.As(err, &rejectedBatches) {
 		t.Fatal(err)
 	}
 	if p.Log().EndOffset() != 0 {
@@ -143,7 +143,7 @@ func TestMaxMessageBytesAfterRecompression(t *testing.T) {
 }
 
 func TestLogAppendTimeOfRecompressedBatches(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.config("t", "message.timestamp.type", "LogAppendTime")
 	w.config("t", "compression.type", "lz4")
@@ -165,7 +165,7 @@ func TestLogAppendTimeOfRecompressedBatches(t *testing.T) {
 }
 
 func TestTimestampBounds(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.config("t", "message.timestamp.before.max.ms", "1000")
 	w.config("t", "message.timestamp.after.max.ms", "50")
@@ -180,26 +180,26 @@ func TestTimestampBounds(t *testing.T) {
 			{[]int64{batch.NoTimestamp, testNowMs}, nil},
 		} {
 			err := p.Stage(batchAt(codec, nil, tc.timestamps...), StageOptions{NowMs: testNowMs}, &Staged{})
-			var refused *batch.Error
-			if !errors.As(err, &refused) {
+			var rejectedBatches *batch.Error
+			if !errors.As(err, &rejectedBatches) {
 				if err != nil || tc.bad != nil {
 					t.Errorf("%s %v: %v", codec, tc.timestamps, err)
 				}
 				continue
 			}
 			var named []int32
-			for _, r := range refused.Records {
+			for _, r := range rejectedBatches.Records {
 				named = append(named, r.Index)
 			}
-			if refused.Kind != batch.InvalidTimestamp || fmt.Sprint(named) != fmt.Sprint(tc.bad) {
-				t.Errorf("%s %v: kind %d, records %v, want %v", codec, tc.timestamps, refused.Kind, named, tc.bad)
+			if rejectedBatches.Kind != batch.InvalidTimestamp || fmt.Sprint(named) != fmt.Sprint(tc.bad) {
+				t.Errorf("%s %v: kind %d, records %v, want %v", codec, tc.timestamps, rejectedBatches.Kind, named, tc.bad)
 			}
 		}
 	}
 }
 
 func TestCompressionLevels(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	for _, tc := range []struct {
 		codec, key, level string
@@ -224,10 +224,9 @@ func TestCompressionLevels(t *testing.T) {
 	}
 }
 
-// TestPlainStageDoesNotAllocate: topics with compression.type=producer have no additional
-// cost.
+// TestPlainStageDoesNotAllocate verifies that staging does not allocate with compression.type=producer.
 func TestPlainStageDoesNotAllocate(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.config("t", "segment.bytes", "1073741824")
 	raw := batchAt(batch.None, make([]byte, 100), testNowMs)

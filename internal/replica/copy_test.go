@@ -21,15 +21,15 @@ type pair struct {
 	t       testing.TB
 	leader  *Set
 	fetcher *fetcher
-	parts   []*Partition // of the leader
+	parts   []*Partition // the leader's partitions
 	copies  []*Partition
 }
 
-// directConn answers from a set. Responses are encoded and decoded, and buffers are reused. In
-// production the records are sent from the file.
+// directConn serves fetches directly from a Set. It encodes and decodes responses with reused buffers, whereas a real
+// broker sends the records from the file.
 type directConn struct {
 	set    *Set
-	answer wire.FetchResponse
+	result wire.FetchResponse
 	buf    []byte
 	reader wire.Reader
 }
@@ -40,12 +40,12 @@ func (c *directConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) err
 		return err
 	}
 	f.Run(nil)
-	c.answer.SetDefaults()
-	c.answer.SessionId = f.SessionID()
+	c.result.SetDefaults()
+	c.result.SessionId = f.SessionID()
 	for i := range f.Results {
 		r := &f.Results[i]
-		c.answer.Responses = extend(c.answer.Responses)
-		t := &c.answer.Responses[len(c.answer.Responses)-1]
+		c.result.Responses = extend(c.result.Responses)
+		t := &c.result.Responses[len(c.result.Responses)-1]
 		t.TopicId, t.Partitions = r.Part.ID, extend(t.Partitions[:0])
 		p := &t.Partitions[0]
 		p.SetDefaults()
@@ -56,14 +56,14 @@ func (c *directConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) err
 			p.Records = []byte{}
 		}
 	}
-	c.buf = c.answer.Append(c.buf[:0], fetchVersion)
-	// From the last to the first, so that the positions stay valid.
+	c.buf = c.result.Append(c.buf[:0], fetchVersion)
+	// Iterate backward, so that the positions stay valid.
 	for i := len(f.Results) - 1; i >= 0; i-- {
 		r := &f.Results[i]
 		if r.Bytes == 0 {
 			continue
 		}
-		at, n := c.answer.Responses[i].Partitions[0].RecordsAt, len(c.buf)
+		at, n := c.result.Responses[i].Partitions[0].RecordsAt, len(c.buf)
 		for cap(c.buf)-n < r.Bytes {
 			c.buf = append(c.buf[:cap(c.buf)], 0)
 		}
@@ -139,7 +139,7 @@ func newPair(t testing.TB, partitions int) *pair {
 		x.parts, x.copies = append(x.parts, p), append(x.copies, q)
 		x.fetcher.add(q, q.follow.Load())
 	}
-	x.fetcher.applyOrders()
+	x.fetcher.applyCommands()
 	x.round()
 	return x
 }
@@ -165,8 +165,8 @@ func (l *diskLogs) Create(tp commitlog.TopicPartition, _ [16]byte, _ logdir.Home
 
 func (x *pair) round() {
 	x.fetcher.prepare()
-	x.fetcher.answered(x.fetcher.conn.Fetch(&x.fetcher.req, &x.fetcher.resp))
-	if x.fetcher.failed.times > 0 {
+	x.fetcher.handleResponse(x.fetcher.conn.Fetch(&x.fetcher.req, &x.fetcher.resp))
+	if x.fetcher.failed.attempts > 0 {
 		x.t.Fatal("a fetch failed")
 	}
 }

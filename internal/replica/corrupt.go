@@ -25,7 +25,7 @@ func (s *Set) CorruptReplicas() (n int) {
 	return n
 }
 
-// noteCorrupt logs and counts a corrupt segment once, and starts the repair: a leader hands over to an
+// noteCorrupt logs and counts a corrupt segment, once, and starts the repair: a leader transfers leadership to an
 // intact replica, and a follower rebuilds its log.
 func (p *Partition) noteCorrupt(err error) {
 	if !p.log.MarkCorrupt(err) {
@@ -37,8 +37,9 @@ func (p *Partition) noteCorrupt(err error) {
 		s.logUnopenable(p, err)
 		return
 	}
-	s.log.Error("A log has a corrupt batch. It is repaired if an intact in-sync replica exists; otherwise fetches of the batch fail "+
-		"with CORRUPT_MESSAGE, and nothing is deleted. Check the disk", "topic", p.topic.Name, "partition", p.number, "err", err)
+	s.log.Error("Found a corrupt batch in a log; check the disk. The log will be repaired if an intact in-sync replica exists. "+
+		"Otherwise fetches of the batch fail with CORRUPT_MESSAGE, and no data is "+
+		"deleted", "topic", p.topic.Name, "partition", p.number, "err", err)
 	p.reviewISR()
 	p.wakeFetcher()
 }
@@ -46,11 +47,11 @@ func (p *Partition) noteCorrupt(err error) {
 // wakeFetcher makes a follower check whether it has to rebuild its log.
 func (p *Partition) wakeFetcher() {
 	if f := p.fetcher.Load(); f != nil {
-		f.send(order{p: p, recheck: true})
+		f.send(fetcherCommand{p: p, recheck: true})
 	}
 }
 
-// load loads the log.
+// load loads the log and records any corruption that it finds.
 func (p *Partition) load() error {
 	err := p.log.Load()
 	if err != nil {
@@ -59,8 +60,8 @@ func (p *Partition) load() error {
 	return err
 }
 
-// readError reports the error of a read and returns the one for the client. Java consumers fail on
-// CORRUPT_MESSAGE, so they get a retriable error as long as another replica can take over.
+// readError reports a read error and returns the error to send to the client. Java consumers treat CORRUPT_MESSAGE as
+// fatal, so they get a retriable error as long as another replica can take over.
 func (p *Partition) readError(err error) error {
 	if !errors.Is(p.report(err), commitlog.ErrCorrupt) {
 		return err
@@ -79,16 +80,15 @@ func (p *Partition) readError(err error) error {
 	return ErrCorrupt
 }
 
-// spotCheckMs is the minimum time between two spot checks for the consumers of a partition, and between
-// two for its followers.
+// spotCheckMs is the minimum interval between spot checks of a partition. Consumers and followers are tracked
+// separately.
 const spotCheckMs = 1000
 
-// spotCheck verifies the records of a read, unless that was done recently according to due, and returns
-// false if they are corrupt. The caller then reads again, and gets the batches before the corrupt one or
-// an error.
+// spotCheck verifies the records of a read, at most once per spotCheckMs, and returns false if they are corrupt. The
+// caller must then repeat the read, which returns the batches before the corrupt one or an error.
 //
-// Records go from the file to the socket unchecked. A client that receives a corrupt batch fetches the
-// same offset again, so it is enough to check reads that do not continue the previous one.
+// Records are normally sent from the file to the socket without verification. A client that receives a corrupt batch
+// fetches the same offset again, so it is sufficient to check non-sequential reads.
 func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact bool) {
 	due := &p.consumerCheckMs
 	if follower {
@@ -105,9 +105,9 @@ func (p *Partition) spotCheck(records *commitlog.Slice, follower bool) (intact b
 	return true
 }
 
-// Read returns whole batches for a client, from the one that contains offset up to the exclusive offset
-// end; at least one, and otherwise at most maxBytes. With committedOnly it also returns their aborted
-// transactions. A corrupt batch yields ErrNotLeader or ErrCorrupt; other errors are those of the log.
+// Read returns whole batches for a client, from the batch that contains offset up to the exclusive offset end. It
+// returns at least one batch, and otherwise at most maxBytes. If committedOnly is set, it also returns their aborted
+// transactions. A corrupt batch yields ErrNotLeader or ErrCorrupt; other errors come from the log.
 func (p *Partition) Read(offset int64, maxBytes int, end int64, committedOnly bool) (commitlog.Slice, []commitlog.AbortedTxn, error) {
 	return p.read(clientRead{offset: offset, end: end, maxBytes: maxBytes, minOne: true, committedOnly: committedOnly})
 }
@@ -118,7 +118,7 @@ type clientRead struct {
 	maxBytes      int
 	minOne        bool
 	committedOnly bool
-	sequential    bool // it begins where the client's previous read ended
+	sequential    bool // the read starts where the client's previous read ended
 }
 
 func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commitlog.AbortedTxn, err error) {
@@ -137,7 +137,7 @@ func (p *Partition) read(q clientRead) (records commitlog.Slice, aborted []commi
 	return p.read(q)
 }
 
-// resignRetryMs is the pause after a controller of an earlier release has rejected a resignation.
+// resignRetryMs is the backoff after a controller running an earlier release rejects a resignation.
 const resignRetryMs = 60_000
 
 func (p *Partition) mayResignLocked() bool {
@@ -145,8 +145,8 @@ func (p *Partition) mayResignLocked() bool {
 	return s.o.AlterPartition != nil && s.monotonicMs() >= p.resignAfterMs
 }
 
-// proposeResignationLocked proposes an ISR of the intact followers, without this leader, if its log is
-// corrupt and there are any. The controller elects one of them.
+// proposeResignationLocked proposes a new ISR that consists of the intact followers and excludes this leader, if the
+// leader's log is corrupt and there are such followers. The controller then elects one of them.
 func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 	if !p.log.Corrupt() || !p.mayResignLocked() {
 		return false
@@ -157,7 +157,7 @@ func (p *Partition) proposeResignationLocked(l *leadership) (proposed bool) {
 		switch {
 		case !contains(l.isr, r.id) || !r.intact():
 		case r.endOffset == unknownOffset:
-			return false // its first fetch reports its condition, or else it leaves the ISR
+			return false // wait until it reports its condition in a fetch or leaves the ISR
 		case p.topic.set.eligible(r):
 			c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
 		}

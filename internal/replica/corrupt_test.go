@@ -31,7 +31,7 @@ func (l *lab) segment(broker int32) []byte {
 	return b
 }
 
-// Positions in a batch.
+// Byte positions of fields in a batch.
 const (
 	offsetField = 3
 	lengthField = 9
@@ -39,7 +39,7 @@ const (
 	recordBytes = batch.HeaderSize + 7
 )
 
-// corrupt changes a byte of the batch at an offset of what fill has produced, while the broker runs.
+// corrupt modifies a byte of the batch that fill produced at offset, while the broker is running.
 func (l *lab) corrupt(broker int32, offset, field int) {
 	l.t.Helper()
 	f, err := l.brokers[broker].logs.mem.Open(labSegment, os.O_RDWR, 0)
@@ -53,7 +53,7 @@ func (l *lab) corrupt(broker int32, offset, field int) {
 	}
 }
 
-// scrub does what the scrubber does for topic t.
+// scrub runs the equivalent of the scrubber on topic t.
 func (l *lab) scrub(broker int32) error {
 	p := l.part(broker, "t")
 	err := p.log.Verify(func(int) bool { return true })
@@ -81,7 +81,7 @@ func (l *lab) wantRepaired(broker int32) {
 	}
 }
 
-// TestCorruptOnlyCopy: consumers get the batches before the corrupt one, and then CORRUPT_MESSAGE.
+// TestCorruptOnlyCopy verifies that consumers get the batches before the corrupt one, and then CORRUPT_MESSAGE.
 func TestCorruptOnlyCopy(t *testing.T) {
 	for _, field := range []int{offsetField, lengthField, magicField, recordBytes} {
 		inLab(t, func(t *testing.T, l *lab) {
@@ -111,7 +111,8 @@ func TestCorruptOnlyCopy(t *testing.T) {
 	}
 }
 
-// TestCorruptLeaderResignsAndIsRepaired, also with log.durability=fsync. The consumer gets a retriable error.
+// TestCorruptLeaderResignsAndIsRepaired verifies that a corrupt leader resigns and is rebuilt, with either
+// log.durability setting, and that consumers get a retriable error.
 func TestCorruptLeaderResignsAndIsRepaired(t *testing.T) {
 	for _, field := range []int{lengthField, recordBytes} {
 		inLab(t, func(t *testing.T, l *lab) {
@@ -137,8 +138,8 @@ func TestCorruptLeaderResignsAndIsRepaired(t *testing.T) {
 	}
 }
 
-// TestFollowerFindsCorruptLeader: a follower rejects a batch with a wrong CRC, and its retry makes the
-// leader check it.
+// TestFollowerFindsCorruptLeader verifies that a follower rejects a batch with an invalid CRC, and that its retry makes
+// the leader verify the batch.
 func TestFollowerFindsCorruptLeader(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -164,8 +165,8 @@ func (l *lab) slowFetches() {
 	}
 }
 
-// TestInterruptedRebuild: the replica leaves the ISR at once and keeps its old log, whether it or its
-// leader dies. The repair then starts again.
+// TestInterruptedRebuild verifies that a rebuilding replica leaves the ISR immediately, keeps its old log if it or its
+// leader is killed, and then restarts the rebuild.
 func TestInterruptedRebuild(t *testing.T) {
 	for _, dies := range []int32{1, 2} {
 		inLab(t, func(t *testing.T, l *lab) {
@@ -194,8 +195,8 @@ func TestInterruptedRebuild(t *testing.T) {
 	}
 }
 
-// TestRebuildKeepsRecordsAboveTheHighWatermark: a new leader's high watermark can be below committed
-// records, so the replacement must also reach the end of the old log.
+// TestRebuildKeepsRecordsAboveTheHighWatermark verifies that the replacement must also reach the end of the old log,
+// because a new leader's high watermark can be below committed records.
 func TestRebuildKeepsRecordsAboveTheHighWatermark(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.slowFetches()
@@ -220,18 +221,18 @@ func TestRebuildKeepsRecordsAboveTheHighWatermark(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestRebuildDoesNotAcknowledge: until the controller has removed the replica from the ISR, what it fetches
-// into its replacement log does not count.
+// TestRebuildDoesNotAcknowledge verifies that records fetched into a replacement log do not count as replicated while
+// the replica is still in the ISR.
 func TestRebuildDoesNotAcknowledge(t *testing.T) {
 	r := newRemote(2)
 	r.endOffset, r.rebuilding = 10, true
-	if r.count(false); r.ackedOffset != unknownOffset {
+	if r.updateAckedOffset(false); r.ackedOffset != unknownOffset {
 		t.Errorf("offset %d counts", r.ackedOffset)
 	}
 }
 
-// TestBothReplicasCorrupt: different batches are repaired from each other. If it is the same batch, both
-// keep their logs and stay in sync, and leadership settles.
+// TestBothReplicasCorrupt verifies that replicas with different corrupt batches repair each other. If the same batch is
+// corrupt on both, they keep their logs and stay in sync, and leadership stabilizes.
 func TestBothReplicasCorrupt(t *testing.T) {
 	for _, second := range []int{4, 15} {
 		inLab(t, func(t *testing.T, l *lab) {
@@ -242,7 +243,7 @@ func TestBothReplicasCorrupt(t *testing.T) {
 			before := [][]byte{l.segment(1), l.segment(2)}
 			l.onAlter(func(*wire.AlterPartitionRequest) error {
 				if l.image.TopicByName("t").Partition(0).LeaderEpoch > 5 {
-					return errNoConnection // ends a loop, in which no time would pass
+					return errNoConnection // breaks a loop in which simulated time would not advance
 				}
 				return nil
 			})
@@ -269,7 +270,8 @@ func TestBothReplicasCorrupt(t *testing.T) {
 	}
 }
 
-// TestCorruptLeaderWaitsForAnInSyncReplica: a replica outside the ISR is not elected.
+// TestCorruptLeaderWaitsForAnInSyncReplica verifies that a corrupt leader does not resign in favor of a replica outside
+// the ISR.
 func TestCorruptLeaderWaitsForAnInSyncReplica(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -286,8 +288,8 @@ func TestCorruptLeaderWaitsForAnInSyncReplica(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestCorruptionWithEarlierReleases: with an old controller the leader stays and still manages its ISR. With
-// an old leader a follower is rebuilt all the same.
+// TestCorruptionWithEarlierReleases verifies that with an old controller a corrupt leader stays in place and still
+// manages its ISR, and that with an old leader a corrupt follower is still rebuilt.
 func TestCorruptionWithEarlierReleases(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.oldController, l.oldLeaders = true, true
@@ -321,7 +323,8 @@ func TestCorruptionWithEarlierReleases(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestRebuildThatDoesNotFit is discarded, and the replica continues with its old log until there is space.
+// TestRebuildThatDoesNotFit verifies that a rebuild is discarded if the disk is full, and that the replica keeps its
+// old log until space is available.
 func TestRebuildThatDoesNotFit(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		var full atomic.Bool
@@ -345,7 +348,8 @@ func TestRebuildThatDoesNotFit(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestCorruptionIsRememberedAcrossARestart, without waiting for the scrubber, unless the file was restored.
+// TestCorruptionIsRememberedAcrossARestart verifies that corruption is detected again after a restart, without the
+// scrubber, unless the file was restored.
 func TestCorruptionIsRememberedAcrossARestart(t *testing.T) {
 	for _, restored := range []bool{false, true} {
 		inLab(t, func(t *testing.T, l *lab) {

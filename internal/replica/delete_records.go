@@ -7,14 +7,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ToHighWatermark is the offset in a DeleteRecords that stands for the high watermark.
+// ToHighWatermark is the DeleteRecords offset that denotes the high watermark.
 const ToHighWatermark int64 = -1
 
-// DeleteRecords moves the start of the log to the offset before, which is at most the high
-// watermark, and returns the new start offset. Consumers no longer see the records below it;
-// their files are deleted later, and followers learn the new start with their next fetch. Do
-// not answer the client before SaveStarts: until then a crash restores the records. Topics
-// that are only compacted keep the newest value of each key and return ErrCompactedOnly.
+// DeleteRecords advances the log start offset to before, which must not exceed the high watermark, and returns the new
+// start offset. Consumers immediately stop seeing the records below it. The segments are deleted later, and followers
+// receive the new start offset in their next fetch. Call SaveStarts before responding to the client, because until then
+// a crash would restore the records. For a topic with cleanup.policy=compact alone, DeleteRecords returns
+// ErrCompactedOnly.
 func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	if _, err := p.leaderFor(-1); err != nil {
 		return unknownOffset, err
@@ -41,9 +41,8 @@ func (p *Partition) DeleteRecords(before int64) (logStart int64, err error) {
 	return p.log.StartOffset(), nil
 }
 
-// SaveStarts makes the new log starts of DeleteRecords durable, for several partitions at
-// once. The error is ErrStorage: a directory has failed, and the records deleted there may
-// come back.
+// SaveStarts persists the log start offsets of several partitions after DeleteRecords. It returns ErrStorage if a
+// directory has failed, in which case the deleted records there may reappear.
 func (s *Set) SaveStarts(parts []*Partition) error {
 	if len(parts) == 0 {
 		return nil
@@ -55,9 +54,8 @@ func (s *Set) SaveStarts(parts []*Partition) error {
 	return s.o.Logs.SaveStarts(logs)
 }
 
-// LogShortened is called when retention has deleted the beginning of a replica's log. Its
-// followers learn of it even if nothing is written any more, so that none of them restores the
-// deleted records when it becomes leader.
+// LogShortened is called when retention has advanced the start offset of a replica's log. It notifies the followers
+// even if the partition is idle, so that none of them restores the deleted records on becoming the leader.
 func (s *Set) LogShortened(tp commitlog.TopicPartition) {
 	if t := s.TopicByName([]byte(tp.Topic)); t != nil {
 		if p := t.Partition(tp.Partition); p != nil {
@@ -66,7 +64,7 @@ func (s *Set) LogShortened(tp commitlog.TopicPartition) {
 	}
 }
 
-// notifyFollowers makes the next fetch of each follower look at the partition.
+// notifyFollowers adds the partition to the next fetch response of each follower.
 func (p *Partition) notifyFollowers() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -75,9 +73,9 @@ func (p *Partition) notifyFollowers() {
 	}
 }
 
-// AwaitLowWatermark waits until every live replica's log starts at the offset start or later,
-// and returns the smallest of their start offsets. It gives up at a time or when stop is
-// closed. The error is wire.RequestTimedOut or that of a lost leadership.
+// AwaitLowWatermark waits until the log start offset of every live replica is at least start, and returns the lowest of
+// them. It returns wire.RequestTimedOut if the deadline until passes or stop is closed, and a leadership error if this
+// broker is no longer the leader.
 func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan struct{}) (lowWatermark int64, err error) {
 	var late <-chan time.Time
 	for {
@@ -108,8 +106,8 @@ func (p *Partition) AwaitLowWatermark(start int64, until time.Time, stop <-chan 
 	}
 }
 
-// lowWatermarkLocked returns the smallest log start of the live replicas, or unknownOffset
-// while one has not reported it.
+// lowWatermarkLocked returns the lowest log start offset of the live replicas, or unknownOffset if any of them has not
+// reported one.
 func (p *Partition) lowWatermarkLocked() int64 {
 	low := p.log.StartOffset()
 	img := p.topic.set.image.Load()
@@ -121,7 +119,7 @@ func (p *Partition) lowWatermarkLocked() int64 {
 	return low
 }
 
-// notifyStartMovedLocked wakes those who wait for replicas to move their log starts.
+// notifyStartMovedLocked wakes the callers of AwaitLowWatermark.
 func (p *Partition) notifyStartMovedLocked() {
 	if p.startMoved != nil {
 		close(p.startMoved)

@@ -13,10 +13,10 @@ import (
 var ErrDiskFull = fmt.Errorf("the broker's disk is full: %w", wire.KafkaStorageError)
 
 const (
-	// spacePause is how often a follower on a full disk checks whether there is space again.
+	// spacePause is the interval at which a follower with a full disk checks for free space.
 	spacePause = 500 * time.Millisecond
-	// spacePausesPerFetch is how many pauses pass between its fetches, from which it learns the high watermark and the log
-	// start offset, so that it can delete old segments.
+	// spacePausesPerFetch is the number of pauses between the fetches of a follower with a full disk. The fetches
+	// update its high watermark and log start offset, so that it can delete old segments.
 	spacePausesPerFetch = 20
 )
 
@@ -26,7 +26,7 @@ func (p *Partition) admit(bytes int) bool {
 	return admit == nil || p.topic.Internal || admit(p.log.Dir(), bytes)
 }
 
-// admit is Partition.admit for fetched bytes. A rebuild never uses the reserve.
+// admit is like Partition.admit, for fetched bytes. A rebuild never uses the reserve.
 func (fp *followedPartition) admit(bytes int) bool {
 	if admit := fp.p.topic.set.o.Admit; admit != nil && fp.rebuild != nil {
 		return admit(fp.p.log.Dir(), bytes)
@@ -34,8 +34,8 @@ func (fp *followedPartition) admit(bytes int) bool {
 	return fp.p.admit(bytes)
 }
 
-// leadingMarkers returns the control batches at the start of records. A follower appends them even on a full disk, so that
-// transactions can end.
+// leadingMarkers returns the control batches at the start of records. A follower appends them even if its disk is full,
+// so that transactions can complete.
 func leadingMarkers(records []byte) []byte {
 	n := 0
 	for {
@@ -47,7 +47,7 @@ func leadingMarkers(records []byte) []byte {
 	}
 }
 
-// pauseForSpace pauses a partition whose next batch the disk has no space for.
+// pauseForSpace pauses a partition because there is no disk space for its next batch.
 func (f *fetcher) pauseForSpace(fp *followedPartition) {
 	fp.spacePauses = spacePausesPerFetch
 	fp.backoff.pause(spacePause)
@@ -56,9 +56,9 @@ func (f *fetcher) pauseForSpace(fp *followedPartition) {
 	}
 }
 
-// extendSpacePause extends a pause for space that is over, unless there is space now or the next fetch is due.
+// extendSpacePause renews an expired disk-full pause, unless space is available again or the next fetch is due.
 func (fp *followedPartition) extendSpacePause() {
-	if fp.spacePauses == 0 || !fp.backoff.over() {
+	if fp.spacePauses == 0 || !fp.backoff.expired() {
 		return
 	}
 	if fp.spacePauses--; fp.admit(0) {

@@ -1,24 +1,37 @@
-// Package replica holds the partitions of this broker: which of them it leads, which it copies
-// from other brokers, up to where their records are committed, and who waits for that to move.
-// Clients and followers read and write partition data through it, and it requests ISR changes.
+// Package replica manages the partition replicas on a broker. It tracks which partitions the broker leads and follows,
+// replicates from other leaders, maintains high watermarks, parks produce and fetch requests until they can complete,
+// and proposes ISR changes. It corresponds to Kafka's ReplicaManager and Partition.
 //
-// Invariants. The high watermark never moves back within a leader epoch. On a leader it never
-// passes what every replica has that is in the ISR, may already be in it, or is about to join;
-// consumers and waiting produces see nothing beyond it. With log.durability=fsync only what is
-// on disk counts. Records are appended to a log only in the leader epoch from the metadata. A
-// follower truncates first, then appends, then moves the high watermark. A waiting produce is
-// answered exactly once: when its offset is committed, when leadership ends, or when it times
-// out. Everything that can complete a waiting fetch wakes it; nothing polls.
+// A [Set] holds all local replicas, and a [Partition] is one replica. [Set.Apply] gives each partition a leader or
+// follower role according to the cluster metadata.
 //
-// Concurrency. Connection goroutines call everything here at the same time, beside the one
-// goroutine that publishes metadata (Set.Apply). One goroutine per leader broker and fetcher
-// copies partitions, and another one asks the controller for ISR changes. Each partition has a
-// mutex for its role, its high watermark and its waiters. Each follower's fetch session has
-// one for its list of partitions with news, which is locked after the partition's. No I/O and
-// no calls into other rooms happen under them, except reading counters of the log. The log
-// itself refuses appends of stale epochs, so no lock is held during an append.
+// # Invariants
 //
-// It deliberately knows nothing of groups, transactions and principals, and of request formats
-// only the types of package wire. It decides nothing about leadership, which comes from the
-// metadata image. An ISR changes when the image says so, whatever was requested.
+//   - The high watermark never decreases within a leader epoch.
+//   - On a leader, the high watermark never exceeds the log end offset of any replica that is in the ISR, has been
+//     proposed for it, or is about to join it. With log.durability=fsync, only synced records count.
+//   - Consumers never see, and acks=all never acknowledges, a record at or above the high watermark.
+//   - Records are appended only in the leader epoch given by the metadata.
+//   - A follower first truncates, then appends, then advances its high watermark.
+//   - A waiting produce request completes exactly once: when its offset is committed, when leadership is lost, or when
+//     it times out.
+//   - Every event that can complete a waiting fetch wakes it. There is no polling.
+//
+// # Concurrency
+//
+// Connection goroutines call into this package concurrently, alongside the single goroutine that calls [Set.Apply].
+// Each fetcher is a goroutine that replicates partitions from one leader broker. One more goroutine sends
+// AlterPartition requests to the controller.
+//
+// Partition.mu guards role changes, the high watermark and the waiting requests. Roles are immutable values stored in
+// atomic pointers, so reading them needs no lock. Each follower's fetch session has a mutex for its list of changed
+// partitions, which is acquired after Partition.mu. Neither lock is held during I/O or calls into other packages,
+// except to read the log's offsets and size. The log itself rejects appends from stale epochs, so no lock is held
+// during an append.
+//
+// # Scope
+//
+// The package is independent of groups, transaction coordinators and principals, and uses requests only as the types in
+// package wire. It does not elect leaders, and an ISR change takes effect only when it appears in the metadata. See
+// DESIGN.md for details.
 package replica

@@ -5,25 +5,23 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 )
 
-// Flusher makes logs durable; *logdir.Dirs implements it. A Set with a Flusher runs with
-// log.durability=fsync: only what a replica has on disk counts, the leader included. So the
-// high watermark, acks=all and consumers never see a record that a power failure of all
-// brokers could lose.
+// Flusher makes logs durable; *logdir.Dirs implements it. A Set with a Flusher runs with log.durability=fsync, where
+// only synced records count as replicated, including on the leader. The high watermark therefore never covers a record
+// that a power failure of all brokers could lose.
 //
-// A follower reports what is on its disk in the HighWatermark of its fetches (tag 1 of version
-// 18, KIP-1166). Only fetches of the metadata log use that field otherwise, and Kafka ignores
-// it everywhere else. Its default, the largest number, means that the follower reports
-// nothing; then nothing of that follower counts here. This needs no private tag, so the codec
-// stays as generated from Kafka's definitions.
+// A follower reports its synced offset in the HighWatermark field of its fetch requests (tag 1 in version 18,
+// KIP-1166). Kafka uses that field only for the metadata log and ignores it elsewhere. The default value,
+// math.MaxInt64, means that the follower does not report a synced offset, and none of its records count. Reusing the
+// field avoids a private tag, so the codec stays as generated from Kafka's definitions.
 type Flusher interface {
-	// SyncSoon makes everything in the log durable, batched with other requests, and then notifies
-	// to. It does not block.
+	// SyncSoon schedules a sync of the log, batched with other requests, and notifies to when it completes. It does not
+	// block.
 	SyncSoon(l *commitlog.Log, to logdir.Waiter)
 }
 
-// SetFlusher turns log.durability=fsync on or, with nil, off, also while partitions are led
-// and followed. When it is turned on, the leaders' logs are synced at once, and what followers
-// have counts when they have reported what is on disk.
+// SetFlusher enables log.durability=fsync, or disables it if f is nil. It may be called while partitions are active.
+// When fsync is enabled, the leaders' logs are synced immediately, and a follower's records count once it has reported
+// its synced offset.
 func (s *Set) SetFlusher(f Flusher) {
 	if f == nil {
 		s.durable.Store(nil)
@@ -31,7 +29,7 @@ func (s *Set) SetFlusher(f Flusher) {
 		s.durable.Store(&f)
 	}
 	s.All(func(p *Partition) {
-		p.countRemotes(f != nil)
+		p.recomputeAckedOffsets(f != nil)
 		if p.lead.Load() != nil && p.log.Loaded() {
 			p.syncSoon()
 			p.advance()
@@ -47,13 +45,13 @@ func (s *Set) flusher() Flusher {
 	return nil
 }
 
-// countRemotes counts what the other replicas have anew. They may have reported it before, and do so
-// again only when there is news.
-func (p *Partition) countRemotes(fsync bool) {
+// recomputeAckedOffsets recomputes the acknowledged offset of each follower. A follower may have reported its synced offset
+// earlier, and does not repeat it until it changes.
+func (p *Partition) recomputeAckedOffsets(fsync bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range p.remotes {
-		p.remotes[i].count(fsync)
+		p.remotes[i].updateAckedOffset(fsync)
 	}
 }
 
@@ -65,8 +63,8 @@ func (p *Partition) ackedEnd() int64 {
 	return p.log.RecoveryPoint()
 }
 
-// syncSoon requests a sync of the leader's log, if one is needed. Followers were notified
-// before it, so that their disks work at the same time.
+// syncSoon requests a sync of the leader's log if it has unsynced records. Followers are notified first, so that all
+// disks sync in parallel.
 func (p *Partition) syncSoon() {
 	if f := p.topic.set.flusher(); f != nil && p.log.RecoveryPoint() < p.log.EndOffset() {
 		f.SyncSoon(p.log, p)
@@ -81,31 +79,30 @@ func (p *Partition) Synced(err error) {
 	}
 }
 
-// followerSync waits for the logs that were filled by one fetch response.
+// followerSync waits for the syncs of the logs that one fetch response appended to.
 type followerSync struct {
-	done chan error // room for the result of every log
+	done chan error // buffered for one result per log
 	n    int
 }
 
 // Synced implements logdir.Waiter.
 func (w *followerSync) Synced(err error) { w.done <- err }
 
-// syncFilled makes the records of one fetch response durable before the next request reports
-// them. All its partitions are synced together while nothing more is fetched: this is the
-// follower's group commit.
-func (f *fetcher) syncFilled() {
+// syncAppended syncs the records of one fetch response before the next request reports them. Fetching pauses while all
+// affected partitions are synced together, which acts as the follower's group commit.
+func (f *fetcher) syncAppended() {
 	flusher := f.s.flusher()
-	if len(f.filled) == 0 || flusher == nil {
-		f.filled = f.filled[:0]
+	if len(f.unsynced) == 0 || flusher == nil {
+		f.unsynced = f.unsynced[:0]
 		return
 	}
-	w := &followerSync{done: make(chan error, len(f.filled))}
-	for _, fp := range f.filled {
+	w := &followerSync{done: make(chan error, len(f.unsynced))}
+	for _, fp := range f.unsynced {
 		w.n++
 		flusher.SyncSoon(fp.p.log, w)
 	}
-	clear(f.filled)
-	f.filled = f.filled[:0]
+	clear(f.unsynced)
+	f.unsynced = f.unsynced[:0]
 	for ; w.n > 0; w.n-- {
 		select {
 		case <-w.done: //nolint:errcheck // a failed sync is not durable, and the log knows it
@@ -115,30 +112,30 @@ func (f *fetcher) syncFilled() {
 	}
 }
 
-// noteFilled notes that a partition's log may have more than the disk.
-func (f *fetcher) noteFilled(fp *followedPartition) {
+// markUnsynced records that a partition's log may have unsynced records.
+func (f *fetcher) markUnsynced(fp *followedPartition) {
 	if f.s.flusher() != nil {
-		f.filled = append(f.filled, fp)
+		f.unsynced = append(f.unsynced, fp)
 	}
 }
 
-// checkDurability restarts the fetch session when log.durability has changed: the leader has
-// to learn for each partition what counts now, and earlier appends were not tracked.
+// checkDurability resets the fetch session if log.durability has changed. The leader needs a new report for every
+// partition, and earlier appends were not tracked for syncing.
 func (f *fetcher) checkDurability() {
-	if tells := f.s.flusher() != nil; tells != f.reportsDurable {
-		f.reportsDurable = tells
+	if fsync := f.s.flusher() != nil; fsync != f.reportsDurable {
+		f.reportsDurable = fsync
 		f.session.reset()
-		f.dueAgain()
+		f.markAllDue()
 		for _, fp := range f.parts {
-			if tells && fp.p.log.RecoveryPoint() < fp.p.log.EndOffset() {
-				f.filled = append(f.filled, fp)
+			if fsync && fp.p.log.RecoveryPoint() < fp.p.log.EndOffset() {
+				f.unsynced = append(f.unsynced, fp)
 			}
 		}
-		f.syncFilled()
+		f.syncAppended()
 	}
 }
 
-// durableEnd returns what a fetch reports about the follower's disk.
+// durableEnd returns the synced offset to report in a fetch request.
 func (f *fetcher) durableEnd(fp *followedPartition) int64 {
 	if !f.reportsDurable {
 		return noHighWatermark

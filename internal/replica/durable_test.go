@@ -16,7 +16,8 @@ func inFsyncLab(t *testing.T, fn func(t *testing.T, l *lab), ids ...int32) {
 	synctest.Test(t, func(t *testing.T) { fn(t, newLab(t, true, ids...)) })
 }
 
-// TestPowerFailureOfEveryBroker: with log.durability=fsync all acknowledged records survive.
+// TestPowerFailureOfEveryBroker verifies that with log.durability=fsync, all acknowledged records survive a
+// cluster-wide power failure.
 func TestPowerFailureOfEveryBroker(t *testing.T) {
 	inFsyncLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -40,8 +41,8 @@ func TestPowerFailureOfEveryBroker(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestWatermarkWaitsForDisks: the leader's own disk counts too, and all disks write in
-// parallel.
+// TestWatermarkWaitsForDisks verifies that the high watermark also waits for the leader's sync, and that all replicas
+// sync in parallel.
 func TestWatermarkWaitsForDisks(t *testing.T) {
 	inFsyncLab(t, func(t *testing.T, l *lab) {
 		l.topic("one", 1)
@@ -65,8 +66,8 @@ func TestWatermarkWaitsForDisks(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestFollowerWithoutFsync: a follower that does not report what it has synced does not count,
-// so nothing is acknowledged because of it.
+// TestFollowerWithoutFsync verifies that a follower that does not report its synced offset does not count toward
+// acknowledgments.
 func TestFollowerWithoutFsync(t *testing.T) {
 	inFsyncLab(t, func(t *testing.T, l *lab) {
 		b := l.brokers[2]
@@ -83,9 +84,9 @@ func TestFollowerWithoutFsync(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestFsyncIsTurnedOnAndOff while partitions are in use. Brokers learn about the change one
-// after the other, and nothing that was committed is taken back. What is acknowledged after
-// all know about it survives a power failure of all brokers.
+// TestFsyncIsTurnedOnAndOff changes log.durability on one broker at a time while partitions are in use. The high
+// watermark must not regress, and records acknowledged after all brokers have enabled fsync must survive a cluster-wide
+// power failure.
 func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 	ids := []int32{1, 2, 3}
 	synctest.Test(t, func(t *testing.T) {
@@ -96,14 +97,14 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 		l.mustProduce(1, "idle", "a")
 		l.awaitIdle("t")
 		hw := l.part(1, "t").HighWatermark()
-		for _, order := range [][]int32{{1, 2, 3}, {3, 2, 1}} {
-			for _, id := range order {
+		for _, fetcherCommand := range [][]int32{{1, 2, 3}, {3, 2, 1}} {
+			for _, id := range fetcherCommand {
 				l.brokers[id].set.SetFlusher(l.brokers[id].logs)
 				if now := l.part(1, "t").HighWatermark(); now < hw {
 					t.Fatalf("the watermark went back from %d to %d", hw, now)
 				}
 			}
-			l.mustProduce(1, "t", "b") // waits for all
+			l.mustProduce(1, "t", "b") // waits for all replicas
 			l.mustProduce(1, "idle", "b")
 			for _, id := range ids {
 				log := l.part(id, "t").log
@@ -111,7 +112,7 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 					t.Errorf("broker %d has %d on its disk, acknowledged is %d", id, durable, want)
 				}
 			}
-			for _, id := range order {
+			for _, id := range fetcherCommand {
 				l.brokers[id].set.SetFlusher(nil)
 			}
 			l.mustProduce(1, "t", "c")
@@ -125,15 +126,15 @@ func TestFsyncIsTurnedOnAndOff(t *testing.T) {
 	})
 }
 
-// lateFlusher syncs nothing for an hour.
+// lateFlusher delays every sync by an hour.
 type lateFlusher struct{}
 
 func (lateFlusher) SyncSoon(_ *commitlog.Log, to logdir.Waiter) {
 	time.AfterFunc(time.Hour, func() { to.Synced(logdir.ErrOffline) })
 }
 
-// TestReportsBeforeFsyncIsTurnedOnCount: a follower reports once what is on its disk. The leader must
-// not forget that when it turns fsync on itself, because no further report comes until there is news.
+// TestReportsBeforeFsyncIsTurnedOnCount verifies that when the leader enables fsync, it uses the synced offsets that
+// followers reported earlier, because they do not repeat an unchanged offset.
 func TestReportsBeforeFsyncIsTurnedOnCount(t *testing.T) {
 	inFsyncLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)

@@ -5,33 +5,33 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// States of a partition and mistakes of the client, as their error codes.
+// Errors caused by the state of a partition or by an invalid request, as Kafka error codes.
 const (
-	// ErrUnknownPartition: the metadata has no such topic or partition.
+	// ErrUnknownPartition indicates that the topic or partition does not exist in the metadata.
 	ErrUnknownPartition = wire.UnknownTopicOrPartition
-	// ErrUnknownTopicID: the metadata has no topic with this id.
+	// ErrUnknownTopicID indicates that the topic ID does not exist in the metadata.
 	ErrUnknownTopicID = wire.UnknownTopicId
-	// ErrNotLeader: another broker leads the partition, or none.
+	// ErrNotLeader indicates that this broker is not the leader of the partition.
 	ErrNotLeader = wire.NotLeaderOrFollower
-	// ErrFencedEpoch: the client's leader epoch is older than this broker's.
+	// ErrFencedEpoch indicates that the client's leader epoch is older than this broker's.
 	ErrFencedEpoch = wire.FencedLeaderEpoch
-	// ErrUnknownEpoch: the client's leader epoch is newer than this broker's.
+	// ErrUnknownEpoch indicates that the client's leader epoch is newer than this broker's.
 	ErrUnknownEpoch = wire.UnknownLeaderEpoch
-	// ErrOffsetNotAvailable: the high watermark of a new leader has not reached the start of its
-	// epoch, so the end of the log is not known yet (KIP-207).
+	// ErrOffsetNotAvailable indicates that a new leader's high watermark has not yet reached the start of its epoch, so
+	// it may be stale (KIP-207).
 	ErrOffsetNotAvailable = wire.OffsetNotAvailable
-	// ErrNotEnoughReplicas: fewer in-sync replicas than min.insync.replicas;
-	// nothing was appended.
+	// ErrNotEnoughReplicas indicates that the ISR is smaller than min.insync.replicas. Nothing was appended.
 	ErrNotEnoughReplicas = wire.NotEnoughReplicas
-	// ErrNotEnoughReplicasAfterAppend: the same, but noticed after the records were appended.
+	// ErrNotEnoughReplicasAfterAppend indicates that the records were appended, but the ISR is smaller than
+	// min.insync.replicas.
 	ErrNotEnoughReplicasAfterAppend = wire.NotEnoughReplicasAfterAppend
-	// ErrCorrupt: the log is corrupt, and no intact replica can take over.
+	// ErrCorrupt indicates that the log is corrupt and no intact replica can take over.
 	ErrCorrupt = wire.CorruptMessage
-	// ErrCompactedOnly: the topic does not allow deleting records by offset.
+	// ErrCompactedOnly indicates that the topic's cleanup policy does not allow deleting records by offset.
 	ErrCompactedOnly = wire.PolicyViolation
 )
 
-// Errors of the log, so that callers need not import it.
+// Errors re-exported from commitlog, so that callers need not import it.
 var (
 	ErrOffsetOutOfRange     = commitlog.ErrOffsetOutOfRange
 	ErrStaleEpoch           = commitlog.ErrStaleEpoch

@@ -13,9 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// KIP-966, the last replica standing: with fewer than min.insync.replicas nothing is
-// committed, so a power failure of the last member of the ISR loses nothing that anybody has
-// seen.
+// TestKIP966LastReplicaStanding verifies that nothing is committed below min.insync.replicas, so that a power failure
+// of the last ISR member loses no committed records.
 func TestKIP966LastReplicaStanding(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -39,8 +38,8 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// KAFKA-7128: right after an election the high watermark may be outdated. A replica that has
-// only reached that offset does not join the ISR.
+// TestKAFKA7128JoiningAfterAnElection verifies that a replica does not join the ISR merely by reaching the high
+// watermark, which may be stale after an election.
 func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3, 4)
@@ -50,7 +49,7 @@ func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 		}
 		l.disconnect(2, 1)
 		time.Sleep(time.Second)
-		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection }) // or 3 joins again
+		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection }) // keeps broker 3 from rejoining
 		l.change("t", keepLeader, 1, 2, 4)
 		for i := range 8 {
 			l.stageOnly(1, "t", fmt.Sprint(i))
@@ -90,8 +89,8 @@ func TestKAFKA7128JoiningAfterAnElection(t *testing.T) {
 	}, 1, 2, 3, 4)
 }
 
-// KIP-903: a broker comes back with an empty disk while the leader is adding it to the ISR. It
-// does not get in because of what its previous process had.
+// TestKIP903EmptyDiskDuringAlterPartition restarts a broker with an empty disk while the leader is adding it to the
+// ISR. It must not join based on the log of its previous incarnation.
 func TestKIP903EmptyDiskDuringAlterPartition(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -99,13 +98,13 @@ func TestKIP903EmptyDiskDuringAlterPartition(t *testing.T) {
 			l.mustProduce(1, "t", fmt.Sprint(i))
 		}
 		l.kill(2)
-		asked := make(chan struct{}, 100)
+		sent := make(chan struct{}, 100)
 		l.onAlter(func(*wire.AlterPartitionRequest) error {
-			asked <- struct{}{}
+			sent <- struct{}{}
 			return errors.New("the controller is slow")
 		})
 		l.restart(2, false)
-		<-asked
+		<-sent
 		l.kill(2)
 		l.onAlter(func(req *wire.AlterPartitionRequest) error {
 			if log := l.brokers[2].logs.open[commitlog.TopicPartition{Topic: "t"}]; log.EndOffset() < 10 {
@@ -123,8 +122,8 @@ func TestKIP903EmptyDiskDuringAlterPartition(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-13091: when a replica leaves the ISR, produce requests that were waiting for it are
-// completed.
+// TestKAFKA13091ShrinkWhileProducesWait verifies that produce requests that are waiting for a replica complete when it
+// leaves the ISR.
 func TestKAFKA13091ShrinkWhileProducesWait(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -148,21 +147,20 @@ func TestKAFKA13091ShrinkWhileProducesWait(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-13254: a caller that is notified of the outcome of its record can use the partition
-// immediately, whatever has caused the notification: a follower's fetch, a change of the ISR,
-// or the end of the leadership. In Kafka some of them held a lock that others needed.
+// TestKAFKA13254CompletionsUseThePartition verifies that a completion callback can use the partition without
+// deadlocking, whether it was triggered by a follower's fetch, an ISR change or a loss of leadership.
 func TestKAFKA13254CompletionsUseThePartition(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		p := l.part(1, "t")
-		told := 0
+		recordingCompleter := 0
 		await := func() {
 			var at Staged
 			if err := p.Stage(someBatch("x"), StageOptions{NowMs: testNowMs, AllAcks: true}, &at); err != nil || p.Commit() != nil {
 				t.Fatal(err)
 			}
 			p.Await(at.Required(), at.Epoch, completeFunc(func(code int16) {
-				told++
+				recordingCompleter++
 				p.HighWatermark()
 				p.reviewISR()
 				var next Staged
@@ -171,40 +169,40 @@ func TestKAFKA13254CompletionsUseThePartition(t *testing.T) {
 				}
 			}), 1, testNowMs, testNowMs+1)
 		}
-		await() // committed because of a fetch
+		await() // committed by a follower's fetch
 		time.Sleep(time.Second)
 		l.disconnect(2, 1)
-		await() // committed because the ISR has shrunk
+		await() // committed by an ISR shrink
 		time.Sleep(2 * time.Minute)
 		l.reconnect()
-		await() // while it grows
+		await() // committed during an ISR expansion
 		time.Sleep(time.Minute)
 		l.disconnect(2, 1)
 		await()
-		l.change("t", 2) // never
+		l.change("t", 2) // never committed
 		time.Sleep(time.Second)
-		if told != 4 {
-			t.Errorf("%d of 4 were told", told)
+		if recordingCompleter != 4 {
+			t.Errorf("%d of 4 were told", recordingCompleter)
 		}
 		l.reconnect()
 		l.awaitIdle("t")
 	}, 1, 2)
 }
 
-// KAFKA-12686: while it is unknown whether a replica was added to the ISR, the high watermark
-// waits for it, however long it has been silent.
+// TestKAFKA12686OutcomeOfJoiningUnknown verifies that the high watermark waits for a joining replica, even an
+// unresponsive one, while the outcome of the ISR change is unknown.
 func TestKAFKA12686OutcomeOfJoiningUnknown(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		l.mustProduce(1, "t", "a")
-		asked := make(chan struct{}, 10_000)
+		sent := make(chan struct{}, 10_000)
 		l.onAlter(func(*wire.AlterPartitionRequest) error {
-			asked <- struct{}{}
+			sent <- struct{}{}
 			return errors.New("no answer")
 		})
 		l.change("t", keepLeader, 1) // broker 2 is back and rejoins if it can
 		l.stageOnly(1, "t", "b")
-		<-asked
+		<-sent
 		time.Sleep(time.Second)
 		l.disconnect(2, 1)
 		time.Sleep(2 * time.Minute)
@@ -223,9 +221,9 @@ func TestKAFKA12686OutcomeOfJoiningUnknown(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-12751: an ISR change without a response is retried. The retry is rejected because the
-// change was already made, and the next change works.
-func TestKAFKA12751AnswerLost(t *testing.T) {
+// TestKAFKA12751ResponseLost verifies that an ISR change whose response is lost is retried. The retry is rejected because
+// the change was already applied, and the next change succeeds.
+func TestKAFKA12751ResponseLost(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		l.mu.Lock()
@@ -248,7 +246,7 @@ func TestKAFKA12751AnswerLost(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestManyPartitionsRestart: a broker that restarts is soon in all ISRs again.
+// TestManyPartitionsRestart verifies that a restarted broker quickly rejoins all its ISRs.
 func TestManyPartitionsRestart(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		const topics = 50
@@ -276,9 +274,9 @@ func TestManyPartitionsRestart(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestTwoJoinAtOnce: a replica that is ready while another one is being added to the ISR is
-// added right after it.
-func TestTwoJoinAtOnce(t *testing.T) {
+// TestTwoReplicasJoinConcurrently verifies that a replica that catches up while another is being added to the ISR is added
+// immediately afterwards.
+func TestTwoReplicasJoinConcurrently(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
 		l.mustProduce(1, "t", "a")
@@ -290,7 +288,7 @@ func TestTwoJoinAtOnce(t *testing.T) {
 		l.mu.Unlock()
 		l.restart(2, false)
 		l.restart(3, false)
-		time.Sleep(20 * time.Second) // shortly after a check of the ISR
+		time.Sleep(20 * time.Second) // shortly after a periodic ISR check
 		l.reconnect()
 		time.Sleep(2 * time.Second)
 		if isr := l.state("t").ISR; len(isr) != 3 {
@@ -299,8 +297,8 @@ func TestTwoJoinAtOnce(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestSilentReplicaStaysOut: with fewer than min.insync.replicas the high watermark stops at
-// the position of a silent replica. That alone does not let the replica back into the ISR.
+// TestSilentReplicaStaysOut verifies that an unresponsive replica does not rejoin the ISR just because the high
+// watermark has stalled at its offset below min.insync.replicas.
 func TestSilentReplicaStaysOut(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)

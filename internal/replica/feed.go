@@ -6,17 +6,16 @@ import (
 	"time"
 )
 
-// feed collects the partitions of a follower's fetch session that have news, so that a fetch
-// looks only at those, however many partitions the follower has. Partitions report to it at
-// any time, also between fetches.
+// feed collects the changed partitions of a follower's fetch session, so that a fetch reads only those, regardless of
+// the size of the session. Partitions can be queued at any time, including between fetches.
 type feed struct {
-	heardMs atomic.Int64 // when the follower last fetched, monotonic
+	lastFetchMs atomic.Int64 // monotonic time of the follower's last fetch
 
 	mu     sync.Mutex
 	ready  []*feedEntry
-	urgent bool // one of ready has more than a new high watermark
+	urgent bool // an entry in ready has more than a high watermark update
 
-	// For a waiting fetch: wake signals news, timer ends the wait.
+	// State of a waiting fetch: wake signals an update, and timer ends the wait.
 	wake      chan struct{}
 	timer     *time.Timer
 	waiting   bool
@@ -24,22 +23,22 @@ type feed struct {
 	delay     time.Duration
 }
 
-// watermarkDelay is how long a fetch may still wait when only a high watermark has moved. Each
-// response costs a round trip per follower, which a stream of small appends should not pay
-// every time; the next records carry the watermark anyway.
+// watermarkDelay is how long a fetch may keep waiting if only a high watermark has changed. Each response costs a round
+// trip per follower, which would be too expensive for a stream of small appends. The next records carry the high
+// watermark anyway.
 const watermarkDelay = 10 * time.Millisecond
 
-// feedEntry is an entry in the leader's list of sessions that follow a partition.
+// feedEntry links a partition to the fetch session of one follower.
 type feedEntry struct {
 	feed *feed
 	part *FetchPart
 
-	p          *Partition // the partition whose list it is in, or nil; owned by the fetch's goroutine
+	p          *Partition // the partition whose list contains the entry, or nil; owned by the fetch goroutine
 	prev, next *feedEntry // guarded by p.mu
 
 	queued  bool // guarded by feed.mu
-	dropped bool // guarded by feed.mu: no longer in the session
-	taken   bool // the current fetch has it; owned by the fetch's goroutine
+	dropped bool // removed from the session; guarded by feed.mu
+	taken   bool // part of the current fetch; owned by the fetch goroutine
 }
 
 func newFeed(delay time.Duration) *feed {
@@ -48,8 +47,7 @@ func newFeed(delay time.Duration) *feed {
 	return f
 }
 
-// queue notes that a partition has records or a new role. It may be called under the
-// partition's mutex.
+// queue records that a partition has new records or a new role. It may be called with Partition.mu held.
 func (f *feed) queue(w *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -74,8 +72,7 @@ func (f *feed) signal() {
 	}
 }
 
-// queueWatermark notes that a partition has a new high watermark, which a waiting fetch
-// returns soon.
+// queueWatermark records that a partition has a new high watermark. A waiting fetch returns it after a short delay.
 func (f *feed) queueWatermark(w *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -86,7 +83,7 @@ func (f *feed) queueWatermark(w *feedEntry) {
 	}
 }
 
-// requeue notes that a partition was not read to its end.
+// requeue records that a partition must be read again by the next fetch.
 func (f *feed) requeue(w *feedEntry) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,35 +91,35 @@ func (f *feed) requeue(w *feedEntry) {
 	f.urgent = true
 }
 
-// takeReady moves the partitions with news to the list of a fetch.
-func (f *feed) takeReady(looks []*feedEntry) []*feedEntry {
+// takeReady removes the queued entries and appends them to the given list.
+func (f *feed) takeReady(entries []*feedEntry) []*feedEntry {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, w := range f.ready {
 		w.queued = false
 		if !w.taken && !w.dropped {
 			w.taken = true
-			looks = append(looks, w)
+			entries = append(entries, w)
 		}
 	}
 	clear(f.ready)
 	f.ready, f.urgent = f.ready[:0], false
-	return looks
+	return entries
 }
 
-// park starts a wait of at most d, or of watermarkDelay if there is news. It returns false if
-// there is something to look at.
-func (f *feed) park(d time.Duration, news bool) bool {
+// park starts a wait of at most d, capped at the watermark delay if a high watermark update is pending. It returns
+// false if a partition is ready to be read.
+func (f *feed) park(d time.Duration, updated bool) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.urgent {
 		return false
 	}
 	select {
-	case <-f.wake: // from an earlier wait
+	case <-f.wake: // drain a stale signal
 	default:
 	}
-	f.shortened = news || len(f.ready) > 0
+	f.shortened = updated || len(f.ready) > 0
 	if f.shortened {
 		d = min(d, f.delay)
 	}
@@ -148,8 +145,8 @@ func (f *feed) shortenWait() {
 	}
 }
 
-// enlist adds the watch to the partition's list, unless it is there.
-func (w *feedEntry) enlist(p *Partition) {
+// attach adds the entry to the partition's list, unless it is already in it.
+func (w *feedEntry) attach(p *Partition) {
 	if w.p == p {
 		return
 	}
@@ -163,7 +160,7 @@ func (w *feedEntry) enlist(p *Partition) {
 	p.feedEntries = w
 }
 
-// leave removes the watch from its list, if it is in one.
+// leave removes the entry from its partition's list, if any.
 func (w *feedEntry) leave() {
 	p := w.p
 	if p == nil {
@@ -182,7 +179,7 @@ func (w *feedEntry) leave() {
 	w.p, w.prev, w.next = nil, nil, nil
 }
 
-// drop ends the watch: its partition has left the session.
+// drop deactivates the entry after its partition has been removed from the session.
 func (w *feedEntry) drop() {
 	w.leave()
 	w.feed.mu.Lock()

@@ -7,17 +7,16 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestNothingHidesAnAppend: even if somebody reads the end of the log between an append and
-// its advance, the sessions of all followers are notified. Otherwise a fetch would wait, and
-// acks=all with it.
-func TestNothingHidesAnAppend(t *testing.T) {
+// TestAppendNotifiesAllFollowers verifies that all follower sessions are notified even if the log end offset is read between
+// an append and its advance call. Otherwise a fetch would stall, and acks=all with it.
+func TestAppendNotifiesAllFollowers(t *testing.T) {
 	for name, look := range map[string]func(p *Partition){
 		"nobody":                   func(*Partition) {},
 		"another follower's fetch": func(p *Partition) { p.followerHas(2, 0) },
 		"a review of the ISR":      (*Partition).reviewISR,
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.set.o.Replication.LagTimeMax = time.Hour
 			w.set.o.AlterPartition = func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 				t.Error("nobody lags")
@@ -28,7 +27,7 @@ func TestNothingHidesAnAppend(t *testing.T) {
 			p.followerHas(3, 0)
 			f := newFeed(time.Hour)
 			third := &feedEntry{feed: f}
-			third.enlist(p)
+			third.attach(p)
 			if !f.park(time.Hour, false) {
 				t.Fatal("there is something to fetch from an empty log")
 			}
@@ -45,8 +44,8 @@ func TestNothingHidesAnAppend(t *testing.T) {
 			default:
 				t.Error("the waiting fetch was not woken")
 			}
-			if looks := f.takeReady(nil); len(looks) != 1 {
-				t.Errorf("%d partitions to look at", len(looks))
+			if entries := f.takeReady(nil); len(entries) != 1 {
+				t.Errorf("%d partitions to look at", len(entries))
 			}
 		})
 	}

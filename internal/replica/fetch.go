@@ -7,60 +7,59 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// FetchLimits limits a single fetch, whatever the client asks for.
+// FetchLimits caps the size and wait time of a fetch, regardless of what the client requests.
 type FetchLimits struct {
 	MaxBytes int           // fetch.max.bytes
-	MaxWait  time.Duration // longest wait for data
+	MaxWait  time.Duration // maximum wait for data
 }
 
-// Fetch answers one fetch of a consumer or a follower. It is reused.
+// Fetch serves one fetch request from a consumer or follower. Instances are pooled.
 type Fetch struct {
-	// Results are the partitions to return, in reading order. Finish releases their slices unless
-	// they were taken.
+	// Results holds the partitions to return, in the order they were read. Finish releases any slices that the caller
+	// has not taken over.
 	Results []FetchResult
 
 	set           *Set
 	img           *metadata.Image
-	byID          bool // the request has topic ids instead of names
+	byID          bool // the request uses topic IDs instead of names
 	committedOnly bool
-	fromFollower  bool // followers may answer too
+	fromFollower  bool // a follower replica may serve the request
 	rack          string
-	maybeReplaced bool                    // this broker may have been replaced and serves no clients
-	mayRead       func(topic string) bool // nil: everything
+	maybeFenced   bool                    // this broker may have been fenced, so it rejects clients
+	mayRead       func(topic string) bool // nil allows all topics
 	incremental   bool
 	minBytes      int
 	maxBytes      int
 	maxWait       time.Duration
 
-	replica        int32 // the follower's broker id, negative for others
-	brokerEpoch    int64 // of the follower
-	looks          []*feedEntry
-	held           time.Duration // how long a throttle delays partitions of a follower
-	throttledBytes int           // of the results; the throttle counts them when the response is final
+	replica        int32 // the follower's broker ID; negative for other clients
+	brokerEpoch    int64 // the follower's broker epoch
+	entries        []*feedEntry
+	held           time.Duration // delay imposed by the replication throttle
+	throttledBytes int           // throttled bytes in Results; recorded when the response is final
 
 	session   *Session    // nil without a session
 	requested []FetchPart // the partitions of a fetch without a session
-	list      partList    // of own
+	list      partList    // list of the partitions in requested
 
 	waits  []fetchWait
 	waiter fetchWaiter
 	timer  *time.Timer
-	waited time.Duration // time that the last Run waited
+	waited time.Duration // how long the last Run waited
 }
 
-// firstVersionWithRack is the first version whose clients know about reading from followers
-// (KIP-392).
+// firstVersionWithRack is the first Fetch version that supports fetching from followers (KIP-392).
 const firstVersionWithRack = 11
 
-// debuggingReplica is the replica id of the replica verification tool, which reads like a
-// consumer, but from any replica.
+// debuggingReplica is the replica ID of the replica verification tool, which reads like a consumer, but from any
+// replica.
 const debuggingReplica int32 = -2
 
-// firstVersionWithIDs is the first Fetch version with topic ids instead of names.
+// firstVersionWithIDs is the first Fetch version that uses topic IDs instead of names.
 const firstVersionWithIDs = 13
 
-// BeginFetch prepares the response to a fetch request of a consumer or a follower. An error is
-// the code of the whole response. The request must not change until Finish.
+// BeginFetch prepares to serve a fetch request from a consumer or follower. A returned error is the top-level error
+// code of the response. The request must not be modified until Finish.
 func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequest, nowMs int64) (*Fetch, error) {
 	f, _ := s.fetches.Get().(*Fetch)
 	if f == nil {
@@ -70,7 +69,7 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	f.img, f.byID = img, version >= firstVersionWithIDs
 	f.replica, f.brokerEpoch = replicaOf(req), req.ReplicaState.ReplicaEpoch
 	f.fromFollower = version >= firstVersionWithRack || f.replica == debuggingReplica
-	f.maybeReplaced = f.replica < 0 && !s.alive()
+	f.maybeFenced = f.replica < 0 && !s.alive()
 	f.rack = s.rackOf(req)
 	f.committedOnly = req.IsolationLevel == readCommitted
 	f.maxBytes = min(max(int(req.MaxBytes), 0), s.o.FetchLimits.MaxBytes)
@@ -83,15 +82,15 @@ func (s *Set) BeginFetch(img *metadata.Image, version int16, req *wire.FetchRequ
 	return f, nil
 }
 
-// Restrict makes Run refuse the topics that a client may not read, before it looks into them: what
-// is refused is neither waited for nor counted against the limits of the response.
+// Restrict makes Run reject topics that the client is not authorized to read, before reading them. Rejected partitions
+// are not waited for and do not count toward the response limits.
 func (f *Fetch) Restrict(mayRead func(topic string) bool) { f.mayRead = mayRead }
 
 // readCommitted is the isolation level of consumers that skip aborted transactions.
 const readCommitted = 1
 
-// choosePartitions uses the partitions of the request or of a session, or puts those of the
-// request into a new session.
+// choosePartitions determines the partitions to read from the request and its fetch session, creating a session if the
+// client requests one.
 func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64) error {
 	sessions := f.set.sessions
 	if f.replica >= 0 && !f.byID {
@@ -107,7 +106,7 @@ func (f *Fetch) choosePartitions(req *wire.FetchRequest, nowMs int64) error {
 		sessions.close(req.SessionId)
 	}
 	if f.replica >= 0 {
-		f.chooseFollowers(req, nowMs)
+		f.chooseFollowerPartitions(req, nowMs)
 		return nil
 	}
 	count := 0
@@ -162,7 +161,7 @@ func (f *Fetch) parts() *partList {
 	return &f.list
 }
 
-// SessionID returns the id for the response: 0 without a session.
+// SessionID returns the session ID for the response, or 0 if there is no session.
 func (f *Fetch) SessionID() int32 {
 	if f.session == nil || f.session.list.count == 0 || f.session.id == 0 {
 		return 0
@@ -170,11 +169,10 @@ func (f *Fetch) SessionID() int32 {
 	return f.session.id
 }
 
-// keepParts is the number of partitions whose memory a Fetch keeps for the next request.
+// keepParts is the largest number of partitions for which a pooled Fetch retains its buffers.
 const keepParts = 1024
 
-// Finish ends the fetch: its session becomes available again, and slices that were not taken
-// are released.
+// Finish completes the fetch. It releases the session and any slices that the caller has not taken over.
 func (f *Fetch) Finish(nowMs int64) {
 	f.count()
 	f.releaseSlices()
@@ -186,15 +184,15 @@ func (f *Fetch) Finish(nowMs int64) {
 	clear(f.Results)
 	f.Results = f.Results[:0]
 	f.img, f.list, f.mayRead = nil, partList{}, nil
-	clear(f.looks)
-	f.looks = f.looks[:0]
+	clear(f.entries)
+	f.entries = f.entries[:0]
 	if cap(f.requested) > keepParts || cap(f.Results) > keepParts {
-		f.requested, f.Results, f.waits, f.looks = nil, nil, nil, nil
+		f.requested, f.Results, f.waits, f.entries = nil, nil, nil, nil
 	}
 	f.set.fetches.Put(f)
 }
 
-// count adds what the consumer got to the topics' metrics.
+// count adds a consumer's fetch to the topic metrics.
 func (f *Fetch) count() {
 	if f.replica >= 0 {
 		return // replication is not client traffic

@@ -6,7 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// replicaOf returns the broker id of a follower's fetch; negative for consumers and tools.
+// replicaOf returns the replica ID of a fetch request: a broker ID for followers, and a negative value for consumers
+// and tools.
 func replicaOf(req *wire.FetchRequest) int32 {
 	if req.ReplicaState.ReplicaId != noReplica {
 		return req.ReplicaState.ReplicaId
@@ -14,9 +15,9 @@ func replicaOf(req *wire.FetchRequest) int32 {
 	return req.ReplicaId
 }
 
-// chooseFollowers puts the partitions of a follower's full fetch into a session. The session
-// is not kept if the follower wants none or is not a known broker.
-func (f *Fetch) chooseFollowers(req *wire.FetchRequest, nowMs int64) {
+// chooseFollowerPartitions creates a session for a follower's full fetch. The session is not cached if the follower did not
+// request one or is not a registered broker.
+func (f *Fetch) chooseFollowerPartitions(req *wire.FetchRequest, nowMs int64) {
 	s := f.set
 	delay := watermarkDelay
 	if s.o.Replication.RackAware {
@@ -35,18 +36,19 @@ func (f *Fetch) chooseFollowers(req *wire.FetchRequest, nowMs int64) {
 	}
 }
 
-// runFollower answers a follower: records, errors and divergence at once, new high watermarks
-// soon, and otherwise when the wait is over. It looks only at partitions with news.
+// runFollower serves a follower's fetch, reading only the partitions that have changed. It returns immediately for
+// records, errors and divergence, after a short delay for high watermark updates, and otherwise when the maximum wait
+// expires.
 func (f *Fetch) runFollower(stop <-chan struct{}) {
 	fd := f.session.feed
-	fd.heardMs.Store(f.set.monotonicMs())
+	fd.lastFetchMs.Store(f.set.monotonicMs())
 	begin := time.Now()
 	for expired := false; ; {
-		done, news, left := f.readRound(begin, expired)
+		done, updated, left := f.readRound(begin, expired)
 		if done {
 			break
 		}
-		if fd.park(left, news) {
+		if fd.park(left, updated) {
 			parked := time.Now()
 			select {
 			case <-fd.wake:
@@ -60,28 +62,27 @@ func (f *Fetch) runFollower(stop <-chan struct{}) {
 		}
 		f.releaseSlices()
 	}
-	f.keepNews()
+	f.keepChanged()
 }
 
-// readRound reads the partitions with news. It returns done if the response leaves now, or else
-// whether there are new high watermarks and how long the response may still wait.
-func (f *Fetch) readRound(begin time.Time, expired bool) (done, news bool, left time.Duration) {
-	f.looks, f.held, f.throttledBytes = f.session.feed.takeReady(f.looks), 0, 0
-	bytes, urgent, news := f.readNews()
+// readRound reads the changed partitions. It returns done if the response should be sent now. Otherwise it reports
+// whether there are high watermark updates and how much longer the fetch may wait.
+func (f *Fetch) readRound(begin time.Time, expired bool) (done, updated bool, left time.Duration) {
+	f.entries, f.held, f.throttledBytes = f.session.feed.takeReady(f.entries), 0, 0
+	bytes, urgent, updated := f.readChanged()
 	left = f.set.followerWait(f.maxWait) - time.Since(begin)
 	if f.held > 0 && f.held < left {
 		left = f.held
 	}
 	done = urgent || bytes >= max(f.minBytes, 1) || expired || left <= 0 || !f.incremental && f.session.list.count == 0
-	return done, news, left
+	return done, updated, left
 }
 
-// readNews reads the partitions with news. news is true if one has a new high watermark or
-// log start.
-func (f *Fetch) readNews() (bytes int, urgent, news bool) {
+// readChanged reads the changed partitions. updated is true if any of them has a new high watermark or log start offset.
+func (f *Fetch) readChanged() (bytes int, urgent, updated bool) {
 	clear(f.Results)
 	f.Results = f.Results[:0]
-	for _, w := range f.looks {
+	for _, w := range f.entries {
 		fp := w.part
 		f.Results = append(f.Results, FetchResult{
 			Part: fp, Preferred: noReplica, HighWatermark: unknownOffset, LastStable: unknownOffset, LogStart: unknownOffset,
@@ -89,21 +90,21 @@ func (f *Fetch) readNews() (bytes int, urgent, news bool) {
 		r := &f.Results[len(f.Results)-1]
 		r.Err = f.readForFollower(r, w, f.maxBytes-bytes, bytes == 0)
 		urgent = urgent || r.Err != nil || r.Diverging
-		news = news || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
+		updated = updated || r.HighWatermark != fp.sentWatermark || r.LogStart != fp.sentLogStart
 		bytes += r.Bytes
 	}
-	return bytes, urgent, news
+	return bytes, urgent, updated
 }
 
-// readForFollower reads one partition for a follower, up to the end of the log. Before the first read
-// it records what the follower has.
+// readForFollower reads one partition for a follower, up to the log end offset. Before the first read at a new fetch
+// offset, it records the follower's position.
 func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first bool) error {
 	fp := w.part
 	p, err := f.resolve(fp)
 	if err != nil {
 		return err
 	}
-	w.enlist(p)
+	w.attach(p)
 	l, err := p.leaderFor(fp.leaderEpoch)
 	if err != nil {
 		return err
@@ -130,7 +131,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 			return nil
 		}
 		if f.throttledBytes > f.set.leaderThrottle.limiter.Available() {
-			return nil // this response uses up the rate
+			return nil // this response has used up the throttle quota
 		}
 	}
 	limit = max(min(limit, int(fp.maxBytes)), 0)
@@ -155,7 +156,7 @@ func (f *Fetch) readForFollower(r *FetchResult, w *feedEntry, limit int, first b
 func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadership) error {
 	fp := r.Part
 	if f.brokerEpoch < f.set.brokerEpochOf(f.replica) {
-		return wire.StaleBrokerEpoch // from a replaced process (KIP-903)
+		return wire.StaleBrokerEpoch // the request is from a previous incarnation of the broker (KIP-903)
 	}
 	if !p.hasRemote(f.replica) {
 		// The follower may learn about its assignment before this leader does.
@@ -176,9 +177,8 @@ func (f *Fetch) checkFollowerPosition(r *FetchResult, p *Partition, l *leadershi
 	return nil
 }
 
-// keepNews drops the results without news, and requeues partitions that were not read to
-// their end.
-func (f *Fetch) keepNews() {
+// keepChanged drops unchanged partitions from the results, and requeues those whose records were not read.
+func (f *Fetch) keepChanged() {
 	kept := f.Results[:0]
 	for i := range f.Results {
 		r := &f.Results[i]
@@ -204,9 +204,9 @@ func (p *Partition) hasRemote(id int32) bool {
 	return find(p.remotes, id) != nil
 }
 
-// For a while after this broker became leader of a partition, followers' fetches wait for
-// shortFollowerWait only. A follower whose fetch is held here could not ask for its new partitions,
-// and their records would not be acknowledged in the meantime.
+// For shortWaitPeriod after this broker becomes the leader of a partition, follower fetches wait at most
+// shortFollowerWait. A follower cannot request its new partitions while its fetch is parked here, which would delay the
+// acknowledgment of their records.
 const (
 	shortWaitPeriod   = time.Second
 	shortFollowerWait = 20 * time.Millisecond
@@ -220,7 +220,7 @@ func (s *Set) followerWait(wait time.Duration) time.Duration {
 	return wait
 }
 
-// shortenFollowerWaits answers followers' fetches early for a while.
+// shortenFollowerWaits completes waiting follower fetches and starts a period of short waits.
 func (s *Set) shortenFollowerWaits() {
 	now := s.monotonicMs()
 	if until := now + shortWaitPeriod.Milliseconds(); s.shortWaitsUntilMs.Swap(until) < now+shortFollowerWait.Milliseconds() {

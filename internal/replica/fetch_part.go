@@ -7,35 +7,34 @@ import (
 
 // FetchPart is a partition of a fetch request or of a fetch session.
 type FetchPart struct {
-	Name   string    // "" in requests with topic ids
-	ID     wire.UUID // zero in requests with names
+	Name   string    // empty if the request uses topic IDs
+	ID     wire.UUID // zero if the request uses topic names
 	Number int32
 
 	offset      int64
 	maxBytes    int32
-	leaderEpoch int32 // of the client, -1 for none
-	lastEpoch   int32 // leader epoch of the client's last batch, -1 for none
-	readTo      int64 // offset after the last records that were read for the client; 0 if there were none
-	sequential  bool  // offset continues those records
+	leaderEpoch int32 // the client's current leader epoch, or -1
+	lastEpoch   int32 // leader epoch of the client's last batch, or -1
+	readTo      int64 // offset after the last records read for the client, or 0
+	sequential  bool  // offset equals readTo
 
-	// Of followers only.
+	// The following fields are used only for followers.
 	condition wire.UUID // see reportCorrupt
-	logStart  int64     // of the follower's log
+	logStart  int64     // the follower's log start offset
 	durable   int64     // see Flusher
 	fresh     bool      // offset has not been recorded yet
 	feedEntry *feedEntry
 
-	replica *Partition // the last replica found; checked before each use
+	replica *Partition // cached lookup; validated before each use
 
-	// What the client of a session got last. The partition is returned again when one of them
-	// changes.
+	// The values last sent in the session. The partition is included in a response when either changes.
 	sentWatermark int64
 	sentLogStart  int64
 
 	prev, next *FetchPart
 }
 
-// partKey is the key of a partition in a session. Sessions use either ids or names.
+// partKey identifies a partition in a session. A session uses either topic IDs or topic names.
 type partKey struct {
 	id     wire.UUID
 	name   string
@@ -46,14 +45,15 @@ func (fp *FetchPart) key() partKey {
 	return partKey{id: fp.ID, name: fp.Name, number: fp.Number}
 }
 
-// update stores what the client requests now.
+// update stores the parameters of the client's latest request.
 func (fp *FetchPart) update(p *wire.FetchRequestFetchPartition) {
 	fp.offset, fp.maxBytes, fp.leaderEpoch = p.FetchOffset, p.PartitionMaxBytes, p.CurrentLeaderEpoch
 	fp.lastEpoch, fp.logStart, fp.durable, fp.fresh = p.LastFetchedEpoch, p.LogStartOffset, p.HighWatermark, true
 	fp.sequential, fp.condition = fp.readTo > 0 && fp.offset == fp.readTo, p.ReplicaDirectoryId
 }
 
-// noteRead records a read. A session that retries it does not name the partition again.
+// noteRead records a read. It clears sequential, because an incremental fetch that retries the same offset does not
+// list the partition again.
 func (fp *FetchPart) noteRead(records *commitlog.Slice) {
 	if records.Len() > 0 {
 		fp.readTo, fp.sequential = records.NextOffset, false

@@ -13,7 +13,7 @@ type FetchResult struct {
 	HighWatermark int64
 	LastStable    int64
 	LogStart      int64
-	// Records are the bytes to send, Bytes their number.
+	// Records holds the batches to send, and Bytes is their size.
 	Records commitlog.Slice
 	Bytes   int
 	// Aborted are the transactions that a read_committed consumer has to skip.
@@ -22,13 +22,13 @@ type FetchResult struct {
 	// Preferred is the replica that the consumer should read from instead, or
 	// negative (KIP-392).
 	Preferred int32
-	// Diverging tells a follower or a consumer that its log differs from the leader's: they agree at most up to
-	// EndOffset of Epoch in the leader's log (KIP-595).
+	// Diverging indicates that the client's log diverges from the leader's. The logs match at most up to EndOffset, the
+	// end of Epoch in the leader's log (KIP-595).
 	Diverging bool
 	Epoch     int32
 	EndOffset int64
-	// Purges tells a follower what compaction may have purged; set if HasPurges. It is sent as the
-	// SnapshotId, which otherwise only the metadata quorum uses.
+	// Purges describes the offsets that compaction may have purged; it is valid if HasPurges is set. It is sent to
+	// followers in the SnapshotId field, which is otherwise used only by the metadata quorum.
 	Purges    commitlog.Purges
 	HasPurges bool
 
@@ -36,7 +36,7 @@ type FetchResult struct {
 	follow *followership
 }
 
-// Region implements the server's file slice.
+// Region returns the file descriptor and position of the records, for sendfile.
 func (r *FetchResult) Region() (fd uintptr, pos int64, ok bool) {
 	file, pos, _ := r.Records.File()
 	if file == nil {
@@ -45,10 +45,10 @@ func (r *FetchResult) Region() (fd uintptr, pos int64, ok bool) {
 	return file.Fd(), pos, true
 }
 
-// Len implements the server's file slice.
+// Len returns the size of the records in bytes.
 func (r *FetchResult) Len() int { return r.Bytes }
 
-// ReadAt implements the server's file slice.
+// ReadAt reads from the records. The server uses it when sendfile is unavailable.
 func (r *FetchResult) ReadAt(p []byte, off int64) (int, error) { return r.Records.ReadAt(p, off) }
 
 // readPartitions reads every partition once. urgent means that the response must not wait: there is an
@@ -74,9 +74,9 @@ func (f *Fetch) readPartitions() (bytes int, urgent bool) {
 	return bytes, urgent
 }
 
-// readPart reads one partition, at most limit bytes except for a first batch that has to be
-// returned. more is true if there is more to read although there was room: the read stopped at
-// the end of a segment, another replica is preferred, or the client's log diverges.
+// readPart reads up to limit bytes from one partition, or more if the first batch of the response exceeds the limit.
+// more is true if the client should fetch again immediately: the read stopped at the end of a segment, another replica
+// is preferred, or the client's log diverges.
 func (f *Fetch) readPart(r *FetchResult, limit int, first bool) (more bool, err error) {
 	p, err := f.resolve(r.Part)
 	if f.mayRead != nil {
@@ -146,10 +146,10 @@ func (r *FetchResult) checkDivergence(p *Partition) error {
 	return nil
 }
 
-// checkRole checks whether p may answer, as leader or, for clients that may read from
-// followers, as follower (KIP-392).
+// checkRole checks that p can serve the fetch, either as the leader or, if the client supports it, as a follower
+// (KIP-392).
 func (f *Fetch) checkRole(r *FetchResult, p *Partition) (err error) {
-	if f.maybeReplaced {
+	if f.maybeFenced {
 		return ErrNotLeader
 	}
 	r.lead, err = p.leaderFor(r.Part.leaderEpoch)
@@ -159,7 +159,7 @@ func (f *Fetch) checkRole(r *FetchResult, p *Partition) (err error) {
 	return err
 }
 
-// resolve returns the replica of a partition, which is usually the one found last time.
+// resolve returns the local replica of a partition, using the cached one if it is still valid.
 func (f *Fetch) resolve(fp *FetchPart) (*Partition, error) {
 	if fp.replica != nil && !fp.replica.Gone() {
 		return fp.replica, nil
@@ -173,8 +173,8 @@ func (f *Fetch) resolve(fp *FetchPart) (*Partition, error) {
 	return fp.replica, err
 }
 
-// topicName returns the name of a partition's topic, whether or not it has a replica here; "" for
-// a topic id that nobody knows.
+// topicName returns the name of a partition's topic, even if it has no local replica. It returns "" for an unknown
+// topic ID.
 func (f *Fetch) topicName(fp *FetchPart, p *Partition) string {
 	if p != nil {
 		return p.Topic()
@@ -212,7 +212,8 @@ func (f *Fetch) releaseSlices() {
 	}
 }
 
-// Leader returns who leads a partition according to the fetch's image, or nil if unknown.
+// Leader returns the metadata of a partition, including its leader, from the fetch's image, or nil if the partition is
+// unknown.
 func (f *Fetch) Leader(fp *FetchPart) *metadata.Partition {
 	t := f.img.TopicByName(fp.Name)
 	if f.byID {

@@ -2,8 +2,8 @@ package replica
 
 import "time"
 
-// Run reads the partitions into Results. If there is less than the client's minimum, it waits
-// for more until the client's time-out, or until stop is closed.
+// Run reads the partitions into Results. If fewer than the requested minimum bytes are available, it waits until the
+// request's maximum wait expires or stop is closed.
 func (f *Fetch) Run(stop <-chan struct{}) {
 	f.waited = 0
 	if f.replica >= 0 {
@@ -30,7 +30,7 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 				waiting = false
 			}
 		} else {
-			// Something has changed while the fetch was entering the lists.
+			// A partition changed while the fetch was registering, so read again without blocking.
 			select {
 			case <-timer.C:
 				waiting = false
@@ -45,7 +45,7 @@ func (f *Fetch) Run(stop <-chan struct{}) {
 	f.keepReported()
 }
 
-// WaitingFetches returns how many consumer fetches wait for data now.
+// WaitingFetches returns the number of consumer fetches that are currently waiting for data.
 func (s *Set) WaitingFetches() int { return int(s.waitingFetches.Load()) }
 
 // Waited returns how long Run waited for data.
@@ -60,11 +60,11 @@ func (f *Fetch) startTimer() *time.Timer {
 	return f.timer
 }
 
-// await enters the fetch into the lists of all partitions read. It returns false if one of
-// them has changed since.
+// await registers the fetch with every partition that it read. It returns false if any of them has changed since the
+// read.
 func (f *Fetch) await(bytes int) bool {
 	select {
-	case <-f.waiter.ch: // from an earlier wait
+	case <-f.waiter.ch: // drain a stale signal
 	default:
 	}
 	f.waiter.missing.Store(int64(f.minBytes - bytes))
@@ -83,7 +83,7 @@ func (f *Fetch) await(bytes int) bool {
 	return true
 }
 
-// leave removes the fetch from all lists.
+// leave unregisters the fetch from all partitions.
 func (f *Fetch) leave() {
 	for i := range f.waits {
 		f.waits[i].leave()

@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// fetcher copies its partitions from one leader broker, over one connection and in one fetch
-// session, with one request at a time.
+// fetcher replicates partitions from one leader broker. It uses one connection and one fetch session, with one request
+// in flight.
 type fetcher struct {
 	s    *Set
 	key  fetcherKey
@@ -16,31 +16,31 @@ type fetcher struct {
 	stop chan struct{}
 
 	mu      sync.Mutex
-	inbox   []order
+	inbox   []fetcherCommand
 	stopped bool
 	wake    chan struct{} // capacity 1
 
 	// Owned by the fetcher's goroutine.
-	parts     map[partKey]*followedPartition
-	due       []*followedPartition // the leader does not know their offset or epoch yet
-	paused    []*followedPartition // failed, and wait for their next attempt
-	throttled []*followedPartition // wait for their turn under the follower throttle
-	forget    []*followedPartition // to be removed from the leader's session
-	filled    []*followedPartition // got records with this response
-	shorter   []*followedPartition // whose log start moved with this response
-	session   fetcherSession
-	// reportsDurable is set if the session reports what is on disk.
+	parts         map[partKey]*followedPartition
+	due           []*followedPartition // offset or epoch must be sent in the next request
+	paused        []*followedPartition // backing off after a failure
+	throttled     []*followedPartition // delayed by the follower throttle
+	forget        []*followedPartition // to be removed from the leader's session
+	unsynced      []*followedPartition // appended to by the current response
+	startAdvanced []*followedPartition // log start offset advanced by the current response
+	session       fetcherSession
+	// reportsDurable is set if the session reports synced offsets.
 	reportsDurable bool
-	failed         backoff // backoff of the connection
+	failed         backoff // backoff after failed requests
 	req            wire.FetchRequest
 	resp           wire.FetchResponse
 }
 
-// order makes a fetcher follow a partition in a role, or stop if the role is nil.
-type order struct {
+// fetcherCommand instructs a fetcher to follow a partition in the given role, or to stop following it if role is nil.
+type fetcherCommand struct {
 	p    *Partition
 	role *followership
-	// recheck only makes the fetcher fetch the partition now, because its log was found corrupt.
+	// recheck only triggers an immediate fetch of the partition, because its log was found to be corrupt.
 	recheck bool
 }
 
@@ -51,10 +51,10 @@ func newFetcher(s *Set, key fetcherKey) *fetcher {
 	return f
 }
 
-func (f *fetcher) add(p *Partition, role *followership) { f.send(order{p: p, role: role}) }
-func (f *fetcher) remove(p *Partition)                  { f.send(order{p: p}) }
+func (f *fetcher) add(p *Partition, role *followership) { f.send(fetcherCommand{p: p, role: role}) }
+func (f *fetcher) remove(p *Partition)                  { f.send(fetcherCommand{p: p}) }
 
-func (f *fetcher) send(o order) {
+func (f *fetcher) send(o fetcherCommand) {
 	f.mu.Lock()
 	f.inbox = append(f.inbox, o)
 	f.mu.Unlock()
@@ -64,7 +64,7 @@ func (f *fetcher) send(o order) {
 	}
 }
 
-// close ends the goroutine and a running fetch.
+// close stops the fetcher and aborts any request in flight.
 func (f *fetcher) close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -90,9 +90,9 @@ func (f *fetcher) runFetcher() {
 			return
 		default:
 		}
-		ask, wait := f.prepare()
-		if ask {
-			f.answered(f.conn.Fetch(&f.req, &f.resp))
+		send, wait := f.prepare()
+		if send {
+			f.handleResponse(f.conn.Fetch(&f.req, &f.resp))
 			continue
 		}
 		timer.Reset(wait)
@@ -106,16 +106,16 @@ func (f *fetcher) runFetcher() {
 	}
 }
 
-// prepare builds the next request. If there is nothing to ask now, or the connection backs
-// off, it returns how long to wait instead.
-func (f *fetcher) prepare() (ask bool, wait time.Duration) {
-	f.applyOrders()
+// prepare builds the next request. If there is nothing to fetch or the fetcher is backing off, it returns how long to
+// wait instead.
+func (f *fetcher) prepare() (send bool, wait time.Duration) {
+	f.applyCommands()
 	rest := f.resumePaused()
 	if next := f.admitThrottled(); next > 0 && (rest == 0 || next < rest) {
 		rest = next
 	}
-	f.syncFilled()
-	if f.session.count+len(f.due) > 0 && f.failed.over() {
+	f.syncAppended()
+	if f.session.count+len(f.due) > 0 && f.failed.expired() {
 		f.buildRequest(rest)
 		return true, 0
 	}
@@ -129,13 +129,13 @@ func (f *fetcher) prepare() (ask bool, wait time.Duration) {
 	return false, wait
 }
 
-// applyOrders applies the orders that Apply has sent.
-func (f *fetcher) applyOrders() {
+// applyCommands processes the commands queued by Apply.
+func (f *fetcher) applyCommands() {
 	f.mu.Lock()
-	orders := f.inbox
+	commands := f.inbox
 	f.inbox = nil
 	f.mu.Unlock()
-	for _, o := range orders {
+	for _, o := range commands {
 		key := partKey{id: o.p.topic.ID, number: o.p.number}
 		fp := f.parts[key]
 		if o.recheck {
@@ -145,12 +145,12 @@ func (f *fetcher) applyOrders() {
 			continue
 		}
 		if fp != nil && fp.role != o.role {
-			// Another leader may have purged other tombstones, and may be intact.
+			// A new leader may have purged different tombstones, and its log may be intact.
 			f.cancelRebuild(fp)
 			fp.copiedSince, fp.repairAfterMs = nil, 0
 		}
 		if fp != nil && fp.p != o.p {
-			f.drop(fp) // the topic's directory was created anew
+			f.drop(fp) // the replica was recreated with a new log
 			fp = nil
 		}
 		switch {
@@ -163,8 +163,8 @@ func (f *fetcher) applyOrders() {
 			f.parts[key] = fp
 			f.begin(fp)
 		case o.role != nil:
-			// Data from the leader in the previous role may have been dropped, and the leader does
-			// not repeat it within the session.
+			// A response for the previous role may have been discarded, and the leader does not resend it within the
+			// session.
 			f.drop(fp)
 			fp.role = o.role
 			f.begin(fp)
@@ -172,14 +172,14 @@ func (f *fetcher) applyOrders() {
 	}
 }
 
-// begin fetches the partition from the end of its log.
+// begin starts fetching the partition from its log end offset.
 func (f *fetcher) begin(fp *followedPartition) {
 	fp.backoff.reset()
 	fp.caughtUp = false
 	f.locate(fp)
 }
 
-// locate finds the end of the log. On an error the partition rests.
+// locate determines the log end offset. On error, the partition is paused.
 func (f *fetcher) locate(fp *followedPartition) {
 	end, epoch, err := fp.log().BeginFollowing(fp.role.epoch)
 	if err != nil {
@@ -187,42 +187,42 @@ func (f *fetcher) locate(fp *followedPartition) {
 		return
 	}
 	fp.offset, fp.lastEpoch, fp.located = end, epoch, true
-	f.noteFilled(fp)     // what was recovered may not be on disk
-	fp.p.HighWatermark() // so that it is known from now on
-	f.makeDue(fp)
+	f.markUnsynced(fp)   // recovered records may not be synced yet
+	fp.p.HighWatermark() // initializes the high watermark
+	f.markDue(fp)
 }
 
-// answered ends a round: the response is in f.resp, unless there is an error.
-func (f *fetcher) answered(err error) {
+// handleResponse completes a fetch round trip. Unless err is set, the response is in f.resp.
+func (f *fetcher) handleResponse(err error) {
 	if err == nil && f.resp.ErrorCode != wire.None {
 		err = f.resp.ErrorCode
 	}
 	if err != nil {
 		f.session.reset()
-		f.dueAgain()
+		f.markAllDue()
 		if err == wire.FetchSessionIdNotFound || err == wire.InvalidFetchSessionEpoch {
-			return // the next request opens a new one
+			return // the next request opens a new session
 		}
 		f.failed.fail()
 		f.log(err)
 		return
 	}
 	f.failed.reset()
-	f.session.answered(&f.resp)
+	f.session.update(&f.resp)
 	f.handle()
 	f.saveStarts()
-	f.syncFilled()
+	f.syncAppended()
 }
 
-// log reports an unreachable leader, once until it is reachable again.
+// log logs a failed fetch, only once per series of consecutive failures.
 func (f *fetcher) log(err error) {
 	select {
 	case <-f.stop:
 		return
 	default:
 	}
-	if f.failed.times == 1 {
-		f.s.log.Warn("Fetching from a leader failed and is tried again", "broker", f.key.leader, "err", err)
+	if f.failed.attempts == 1 {
+		f.s.log.Warn("Failed to fetch from leader; retrying", "broker", f.key.leader, "err", err)
 	}
 }
 

@@ -13,14 +13,14 @@ import (
 type fetcherSession struct {
 	id    int32
 	epoch int32
-	count int // partitions the leader has in it
+	count int // number of partitions in the session
 }
 
 func (s *fetcherSession) reset() { *s = fetcherSession{} }
 
-// answered updates the session from the leader's response. A leader without room for a session
-// answers full fetches only.
-func (s *fetcherSession) answered(resp *wire.FetchResponse) {
+// update updates the session from the leader's response. If the leader could not create a session, all fetches are
+// full fetches.
+func (s *fetcherSession) update(resp *wire.FetchResponse) {
 	if s.epoch == initialSessionEpoch {
 		s.id = resp.SessionId
 	}
@@ -30,9 +30,8 @@ func (s *fetcherSession) answered(resp *wire.FetchResponse) {
 	}
 }
 
-// buildRequest builds a request for the due partitions, within the session. The leader may
-// hold the request while there is no news, but not beyond the next attempt of a resting
-// partition.
+// buildRequest builds the next request of the session for the due partitions. Its maximum wait is capped at rest, the
+// time until a paused partition must be retried.
 func (f *fetcher) buildRequest(rest time.Duration) {
 	f.checkDurability()
 	c, req := &f.s.o.Replication, &f.req
@@ -42,7 +41,7 @@ func (f *fetcher) buildRequest(rest time.Duration) {
 	}
 	if f.session.id == 0 && f.session.count > 0 {
 		f.session.reset()
-		f.dueAgain()
+		f.markAllDue()
 	}
 	req.SetDefaults()
 	req.ReplicaState = wire.FetchRequestReplicaState{ReplicaId: f.s.o.BrokerID, ReplicaEpoch: f.s.o.BrokerEpoch()}
@@ -56,14 +55,14 @@ func (f *fetcher) buildRequest(rest time.Duration) {
 	clear(f.forget)
 	f.forget = f.forget[:0]
 	for _, fp := range f.due {
-		f.askFor(fp)
+		f.addToRequest(fp)
 	}
 	clear(f.due)
 	f.due = f.due[:0]
 }
 
-// askFor adds a partition to the request.
-func (f *fetcher) askFor(fp *followedPartition) {
+// addToRequest adds a partition to the request.
+func (f *fetcher) addToRequest(fp *followedPartition) {
 	fp.isDue = false
 	if !fp.inSession {
 		fp.inSession = true
@@ -91,7 +90,7 @@ const noHighWatermark = 1<<63 - 1
 func (f *fetcher) forgetPart(fp *followedPartition) {
 	req := &f.req
 	if req.SessionEpoch == initialSessionEpoch {
-		return // a full request drops everything that it does not name
+		return // a full fetch implicitly drops all partitions that it omits
 	}
 	if n := len(req.ForgottenTopicsData); n == 0 || req.ForgottenTopicsData[n-1].TopicId != fp.p.topic.ID {
 		req.ForgottenTopicsData = extend(req.ForgottenTopicsData)
@@ -111,21 +110,21 @@ func extend[T any](s []T) []T {
 	return append(s, zero)
 }
 
-// makeDue makes the next request report the partition's position.
-func (f *fetcher) makeDue(fp *followedPartition) {
+// markDue makes the next request report the partition's position.
+func (f *fetcher) markDue(fp *followedPartition) {
 	if !fp.isDue {
 		fp.isDue = true
 		f.due = append(f.due, fp)
 	}
 }
 
-// dueAgain makes all partitions due, because the session is lost.
-func (f *fetcher) dueAgain() {
+// markAllDue marks all partitions as due after the session was lost.
+func (f *fetcher) markAllDue() {
 	f.forget = f.forget[:0]
 	for _, fp := range f.parts {
 		fp.inSession = false
 		if fp.located && !fp.paused && !fp.isThrottled {
-			f.makeDue(fp)
+			f.markDue(fp)
 		}
 	}
 	slices.SortFunc(f.due, func(a, b *followedPartition) int { return comparePartitions(a.p, b.p) })
@@ -137,7 +136,7 @@ func comparePartitions(a, b *Partition) int {
 	return cmp.Or(bytes.Compare(a.topic.ID[:], b.topic.ID[:]), cmp.Compare(a.number, b.number))
 }
 
-// drop removes a partition from all lists.
+// drop removes a partition from the fetcher's queues and from the session.
 func (f *fetcher) drop(fp *followedPartition) {
 	if fp.isDue {
 		f.due = without(f.due, fp)

@@ -15,19 +15,19 @@ func (f *fetcher) throttles(fp *followedPartition) bool {
 	return mp == nil || !contains(mp.ISR, f.s.o.BrokerID)
 }
 
-// recordThrottled counts the bytes of a response that a throttled partition has appended.
+// recordThrottled counts the bytes that a throttled partition received against the throttle.
 func (f *fetcher) recordThrottled(fp *followedPartition, bytes int, highWatermark int64) {
 	caughtUp := fp.offset >= highWatermark
-	fp.caughtUp = fp.caughtUp && caughtUp // the response with which it catches up still counts
+	fp.caughtUp = fp.caughtUp && caughtUp // the response that completes the catch-up is still counted
 	if bytes > 0 && f.throttles(fp) {
 		f.s.followerThrottle.record(bytes)
 	}
 	fp.caughtUp = caughtUp
 }
 
-// admitThrottled decides which throttled partitions the next request includes. They take turns, as
-// many at a time as the throttle has full fetches left for. The others wait outside the session, or
-// the leader would send their records anyway. It returns when to call it again; 0 if none waits.
+// admitThrottled selects the throttled partitions for the next request, round-robin, admitting as many as the remaining
+// quota has full-size fetches for. The others are removed from the session, because the leader would otherwise keep
+// sending their records. It returns the delay until it should be called again, or 0 if no partition is waiting.
 func (f *fetcher) admitThrottled() time.Duration {
 	f.due = slices.DeleteFunc(f.due, func(fp *followedPartition) bool {
 		if !f.throttles(fp) {
@@ -52,7 +52,7 @@ func (f *fetcher) admitThrottled() time.Duration {
 		}
 		admitted--
 		fp.isThrottled = false
-		f.makeDue(fp)
+		f.markDue(fp)
 		return true
 	})
 	if len(f.throttled) == 0 {

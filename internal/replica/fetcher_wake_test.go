@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNoFollowerWakeIsLost: appends race with followers' fetches. A fetch that misses an
-// append would wait for its full hour.
+// TestNoFollowerWakeIsLost races appends against follower fetches. A fetch that missed an append would block for its
+// one-hour maximum wait.
 func TestNoFollowerWakeIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, false)
@@ -54,7 +54,8 @@ func TestNoFollowerWakeIsLost(t *testing.T) {
 	})
 }
 
-// Waiting for data is no work: the metrics of Fetch tell them apart.
+// TestFollowersWaitIsMeasured verifies that the time a follower's fetch waits for data is measured separately from its
+// processing time.
 func TestFollowersWaitIsMeasured(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, false)

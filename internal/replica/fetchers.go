@@ -7,19 +7,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Leader is a connection to the leader broker of partitions that are followed here. Except for
-// Close, one goroutine at a time uses it.
+// Leader is a follower's connection to a leader broker. Only Close may be called concurrently with other methods.
 type Leader interface {
 	// Fetch sends a Fetch of the latest version. The records of the response are valid until the
 	// next call.
 	Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error
-	// OffsetForLeaderEpoch asks where leader epochs end.
+	// OffsetForLeaderEpoch requests the end offsets of leader epochs.
 	OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, resp *wire.OffsetForLeaderEpochResponse) error
-	// Close ends the connection and a running call.
+	// Close closes the connection and aborts any call in progress.
 	Close() error
 }
 
-// ReplicationConfig configures replication. Zero values stand for Kafka's defaults.
+// ReplicationConfig configures replication. Zero values select Kafka's defaults.
 type ReplicationConfig struct {
 	Fetchers         int           // num.replica.fetchers, per leader broker
 	FetchMaxBytes    int32         // replica.fetch.max.bytes, per partition
@@ -28,8 +27,8 @@ type ReplicationConfig struct {
 	WaitMax          time.Duration // replica.fetch.wait.max.ms
 	BackoffMax       time.Duration // replica.fetch.backoff.ms; the first retries come sooner
 	LagTimeMax       time.Duration // replica.lag.time.max.ms
-	SessionTimeout   time.Duration // broker.session.timeout.ms; 0 = LagTimeMax
-	ThrottleWindow   time.Duration // replication.quota.window.num times .size.seconds; 0 = 1 s
+	SessionTimeout   time.Duration // broker.session.timeout.ms; 0 means LagTimeMax
+	ThrottleWindow   time.Duration // replication.quota.window.num × replication.quota.window.size.seconds; 0 means 1 s
 	RackAware        bool          // replica.selector.class is RackAwareReplicaSelector
 }
 
@@ -57,16 +56,15 @@ type fetcherKey struct {
 	index  int
 }
 
-// fetchers holds the goroutines that copy partitions from their leaders. Set.applyMu guards
-// it.
+// fetchers holds the goroutines that replicate partitions from their leaders. It is guarded by Set.applyMu.
 type fetchers struct {
 	s     *Set
 	byKey map[fetcherKey]*fetcher
 	of    map[*Partition]*fetcher
 }
 
-// assign gives a partition to a fetcher of its leader, or removes it from its fetcher when
-// this broker leads it, or nobody does.
+// assign assigns a partition to a fetcher for its leader. It removes the partition from its fetcher if this broker is
+// the leader or there is no leader.
 func (x *fetchers) assign(p *Partition) {
 	role := p.follow.Load()
 	had := x.of[p]
@@ -97,7 +95,7 @@ func (x *fetchers) assign(p *Partition) {
 	x.of[p] = f
 }
 
-// index spreads the partitions over the fetchers of a leader.
+// index hashes a partition to one of the fetchers for its leader.
 func (x *fetchers) index(p *Partition) int {
 	const prime = 16777619
 	h := uint32(2166136261)
@@ -120,7 +118,7 @@ func (s *Set) SetFetchers(n int) {
 	s.All(func(p *Partition) {
 		p.mu.Lock()
 		if role := p.follow.Load(); role != nil {
-			same := *role // the previous fetcher ignores further responses for it
+			same := *role // a new role pointer makes the previous fetcher ignore further responses
 			p.follow.Store(&same)
 		}
 		p.mu.Unlock()

@@ -21,8 +21,8 @@ func (s *Set) TopicByID(id wire.UUID) *Topic {
 	return s.byID[id]
 }
 
-// Find returns this broker's replica of a partition, or the error for the client:
-// ErrUnknownPartition, or ErrNotLeader if img has the partition elsewhere.
+// Find returns this broker's replica of a partition. It returns ErrUnknownPartition if the partition does not exist in
+// img, and ErrNotLeader if it has no replica on this broker.
 func (s *Set) Find(img *metadata.Image, topic string, number int32) (*Partition, error) {
 	s.mu.RLock()
 	t := s.byName[topic]
@@ -35,7 +35,7 @@ func (s *Set) Find(img *metadata.Image, topic string, number int32) (*Partition,
 	return nil, missing(img.TopicByName(topic), number)
 }
 
-// FindByID is Find by topic id; an unknown id is ErrUnknownTopicID.
+// FindByID is like Find, but takes a topic ID. It returns ErrUnknownTopicID if the ID is unknown.
 func (s *Set) FindByID(img *metadata.Image, id wire.UUID, number int32) (*Partition, error) {
 	if t := s.TopicByID(id); t != nil {
 		if p := t.Partition(number); p != nil {

@@ -8,15 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// followedPartition is a partition that a fetcher copies. Only the fetcher's goroutine uses it.
+// followedPartition is a fetcher's state for one partition. It is owned by the fetcher's goroutine.
 type followedPartition struct {
 	p    *Partition
 	role *followership
 
 	located       bool  // the end of the log is known
-	offset        int64 // next offset to fetch: the end of the log
+	offset        int64 // next offset to fetch, which is the log end offset
 	lastEpoch     int32 // leader epoch of the last batch, -1 for none
-	reportedStart int64 // log start that the leader was told last
+	reportedStart int64 // log start offset last reported to the leader
 
 	inSession   bool // in the leader's session
 	isDue       bool // in fetcher.due
@@ -25,17 +25,17 @@ type followedPartition struct {
 	caughtUp    bool // the last response brought it up to the high watermark
 	backoff     backoff
 
-	spacePauses int // pauses that are left before the next fetch, while the disk is full
+	spacePauses int // remaining disk-full pauses before the next fetch
 
 	rebuild       *rebuild // nil unless the log is being rebuilt; offset and lastEpoch then describe its replacement
 	repairAfterMs int64    // monotonicMs before which a corrupt log is not rebuilt in this leader epoch
-	// copiedSince is the leader's commitlog.Purges.Version when the log was last empty in this leader
-	// epoch, or nil.
+	// copiedSince is the leader's commitlog.Purges.Version at the last time the log was empty in this leader epoch, or
+	// nil.
 	copiedSince *int32
 }
 
-// handlePart processes the response for one partition: first it truncates what the leader does
-// not have, then it appends, then the high watermark moves.
+// handlePart processes the response for one partition. A follower first truncates any diverging records, then appends,
+// and then advances its high watermark.
 func (f *fetcher) handlePart(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	switch {
 	case d.ErrorCode == wire.OffsetOutOfRange:
@@ -71,7 +71,7 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 		end, epoch, err := log.Replicate(fp.role.epoch, d.Records, fp.gapsAllowedFrom(d))
 		switch {
 		case errors.Is(err, commitlog.ErrStaleEpoch):
-			return // the role has changed, and an order about it is queued
+			return // the role has changed, and a command for the new role is queued
 		case errors.Is(err, commitlog.ErrGap):
 			f.handleGap(fp)
 			return
@@ -79,12 +79,12 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 			f.failPart(fp, fp.p.report(err))
 			return
 		case end == fp.offset:
-			f.failPart(fp, wire.CorruptMessage) // not a whole batch
+			f.failPart(fp, wire.CorruptMessage) // the response contained no complete batch
 			return
 		}
 		fp.offset, fp.lastEpoch = end, epoch
-		f.noteFilled(fp)
-		f.makeDue(fp)
+		f.markUnsynced(fp)
+		f.markDue(fp)
 	}
 	fp.backoff.reset()
 	f.recordThrottled(fp, len(d.Records), d.HighWatermark)
@@ -103,41 +103,39 @@ func (f *fetcher) appendFetched(fp *followedPartition, d *wire.FetchResponsePart
 			return
 		}
 	}
-	// Retention here may have been faster than the leader's.
+	// Local retention may also have advanced the start offset beyond the leader's.
 	if log.StartOffset() > fp.reportedStart {
-		f.shorter = append(f.shorter, fp)
+		f.startAdvanced = append(f.startAdvanced, fp)
 		if !fp.paused {
-			f.makeDue(fp)
+			f.markDue(fp)
 		}
 	}
 }
 
-// saveStarts makes the log starts that one response moved durable before the next request
-// reports them. The leader relies on it when it answers DeleteRecords, because this replica
-// may lead next.
+// saveStarts persists the log start offsets advanced by a response before the next request reports them. The leader
+// relies on this to complete DeleteRecords, because this replica may become the next leader.
 func (f *fetcher) saveStarts() {
-	if len(f.shorter) == 0 {
+	if len(f.startAdvanced) == 0 {
 		return
 	}
-	logs := make([]*commitlog.Log, len(f.shorter))
-	for i, fp := range f.shorter {
+	logs := make([]*commitlog.Log, len(f.startAdvanced))
+	for i, fp := range f.startAdvanced {
 		logs[i] = fp.p.log
 	}
 	if err := f.s.o.Logs.SaveStarts(logs); err != nil {
-		for _, fp := range f.shorter {
+		for _, fp := range f.startAdvanced {
 			if !fp.paused {
 				f.failPart(fp, err)
 			}
 		}
 	}
-	clear(f.shorter)
-	f.shorter = f.shorter[:0]
+	clear(f.startAdvanced)
+	f.startAdvanced = f.startAdvanced[:0]
 }
 
-// truncate cuts the log back to what it can have in common with the leader's, which has no
-// batches of epoch at or beyond endOffset, and none of the epochs between that one and the
-// last one here (KIP-279, KIP-595). If this log lacks that epoch too, it may take several
-// rounds.
+// truncate truncates the log to the longest prefix that it may share with the leader. The leader's log has no batches
+// of epoch at or beyond endOffset, and no epochs between that one and this log's last epoch (KIP-279, KIP-595). If this
+// log does not contain epoch either, several rounds may be needed.
 func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) {
 	to := min(endOffset, fp.offset)
 	if mine, end := fp.log().EndOffsetForEpoch(epoch); end != unknownOffset {
@@ -147,11 +145,11 @@ func (f *fetcher) truncate(fp *followedPartition, epoch int32, endOffset int64) 
 			to = min(end, fp.offset)
 		}
 	}
-	f.cut(fp, to, fp.log().TruncateForLeader)
+	f.truncateTo(fp, to, fp.log().TruncateForLeader)
 }
 
-// cut truncates the log to an offset and continues from there.
-func (f *fetcher) cut(fp *followedPartition, to int64, how func(epoch int32, offset int64) (int64, int32, error)) {
+// truncateTo truncates the log to offset to and resumes fetching from there.
+func (f *fetcher) truncateTo(fp *followedPartition, to int64, how func(epoch int32, offset int64) (int64, int32, error)) {
 	p := fp.p
 	from := fp.offset
 	end, epoch, err := how(fp.role.epoch, to)
@@ -168,22 +166,22 @@ func (f *fetcher) cut(fp *followedPartition, to int64, how func(epoch int32, off
 		return
 	}
 	level := f.s.log.Info
-	lost := p.cutWatermark(end)
+	lost := p.lowerWatermark(end)
 	if lost {
 		level = f.s.log.Error
 		f.s.o.ReplicaMetrics.CommittedTruncations.Inc()
 	}
-	level("Cut the log of a follower to what its leader has", "topic", p.topic.Name, "partition", p.number,
+	level("Truncated follower log to match the leader", "topic", p.topic.Name, "partition", p.number,
 		"epoch", fp.role.epoch, "from", from, "to", end, "committedRecordsLost", lost)
-	f.makeDue(fp)
+	f.markDue(fp)
 }
 
-// outOfRange continues at the start of the leader's log if that is beyond the end of this one:
-// retention was faster. Otherwise this log, which has no epochs, is longer than the leader's
-// and is truncated to the leader's end.
+// outOfRange handles OFFSET_OUT_OF_RANGE. If retention has moved the leader's log start offset beyond this log's end,
+// the log restarts at that offset. Otherwise this log has no epochs and is longer than the leader's, so it is truncated
+// to the leader's end offset.
 func (f *fetcher) outOfRange(fp *followedPartition, leaderStart int64) {
 	if leaderStart > fp.offset {
-		f.cut(fp, leaderStart, fp.log().RestartForLeader)
+		f.truncateTo(fp, leaderStart, fp.log().RestartForLeader)
 		return
 	}
 	end, err := f.leaderEnd(fp)
@@ -191,15 +189,15 @@ func (f *fetcher) outOfRange(fp *followedPartition, leaderStart int64) {
 	case err != nil:
 		f.failPart(fp, err)
 	case end >= fp.offset:
-		f.failPart(fp, wire.OffsetOutOfRange) // it has moved in the meantime: ask again
+		f.failPart(fp, wire.OffsetOutOfRange) // the leader's log has grown since, so retry
 	case end < fp.log().StartOffset():
-		f.cut(fp, max(leaderStart, 0), fp.log().RestartForLeader)
+		f.truncateTo(fp, max(leaderStart, 0), fp.log().RestartForLeader)
 	default:
-		f.cut(fp, end, fp.log().TruncateForLeader)
+		f.truncateTo(fp, end, fp.log().TruncateForLeader)
 	}
 }
 
-// leaderEnd asks the leader for the end offset of its log.
+// leaderEnd requests the leader's log end offset.
 func (f *fetcher) leaderEnd(fp *followedPartition) (int64, error) {
 	var req wire.OffsetForLeaderEpochRequest
 	var resp wire.OffsetForLeaderEpochResponse
@@ -215,48 +213,48 @@ func (f *fetcher) leaderEnd(fp *followedPartition) (int64, error) {
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return unknownOffset, wire.UnknownTopicOrPartition
 	}
-	answer := &resp.Topics[0].Partitions[0]
-	if answer.ErrorCode != wire.None {
-		return unknownOffset, answer.ErrorCode
+	result := &resp.Topics[0].Partitions[0]
+	if result.ErrorCode != wire.None {
+		return unknownOffset, result.ErrorCode
 	}
-	return answer.EndOffset, nil
+	return result.EndOffset, nil
 }
 
-// failPart pauses a failed partition. The others continue without it.
+// failPart pauses a failed partition. The other partitions are unaffected.
 func (f *fetcher) failPart(fp *followedPartition, err error) {
 	switch {
 	case !errors.Is(err, commitlog.ErrCorrupt):
 	case fp.rebuild != nil:
 		f.cancelRebuild(fp) // the replacement is corrupt too
-	case fp.backoff.times >= quietFailures && f.rebuildUnusable(fp):
+	case fp.backoff.attempts >= quietFailures && f.rebuildUnusable(fp):
 		return
 	}
 	f.backOff(fp, err)
 }
 
-// backOff pauses a partition after a failure, and logs one that persists.
+// backOff pauses a partition after a failure, and logs the failure if it persists.
 func (f *fetcher) backOff(fp *followedPartition, err error) {
-	if fp.backoff.times == quietFailures {
-		f.s.log.Warn("Replicating a partition fails and is tried again", "topic", fp.p.topic.Name,
+	if fp.backoff.attempts == quietFailures {
+		f.s.log.Warn("Failed to replicate partition; retrying", "topic", fp.p.topic.Name,
 			"partition", fp.p.number, "epoch", fp.role.epoch, "broker", f.key.leader, "err", err)
 	}
 	fp.backoff.fail()
 	f.pause(fp)
 }
 
-// pause removes a partition from the session until its backoff is over.
+// pause removes a partition from the session until its backoff expires.
 func (f *fetcher) pause(fp *followedPartition) {
 	f.drop(fp)
 	fp.paused = true
 	f.paused = append(f.paused, fp)
 }
 
-// quietFailures is how often replicating a partition may fail before it is logged: during an
-// election brokers disagree for a moment.
+// quietFailures is the number of consecutive failures of a partition that are not logged, because brokers briefly
+// disagree about leadership during an election.
 const quietFailures = 4
 
-// resumePaused retries the partitions whose backoff is over, and returns the time until the
-// next one, or 0 if none is paused.
+// resumePaused resumes the partitions whose backoff has expired. It returns the time until the next backoff expires, or
+// 0 if no partition is paused.
 func (f *fetcher) resumePaused() (next time.Duration) {
 	rest := f.paused[:0]
 	var ready []*followedPartition
@@ -276,7 +274,7 @@ func (f *fetcher) resumePaused() (next time.Duration) {
 	f.paused = rest
 	for _, fp := range ready {
 		if fp.p.follow.Load() == fp.role {
-			f.locate(fp) // also notices an append that was interrupted
+			f.locate(fp) // also picks up a partially completed append
 		}
 	}
 	return next

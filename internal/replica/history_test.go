@@ -38,10 +38,10 @@ func steps(fsync bool) *rapid.Generator[step] {
 	})
 }
 
-// history runs steps and checks the rules after each of them and at the end.
+// history runs a sequence of steps and checks the invariants after each one and at the end.
 type history struct {
 	l         *lab
-	lost      map[int32]bool // the machine is off, not just the process dead
+	lost      map[int32]bool // the machine lost power, rather than just the process being killed
 	committed []string       // everything that any broker has reported as committed, by offset
 	marks     map[markKey]int64
 	n         int
@@ -51,8 +51,7 @@ type history struct {
 	fault string
 }
 
-// markKey identifies a range in which the high watermark must not go back: a leader epoch of a
-// broker process.
+// markKey identifies a scope in which the high watermark must not regress: one leader epoch in one broker incarnation.
 type markKey struct {
 	set   *Set
 	epoch int32
@@ -151,7 +150,7 @@ func (h *history) check() {
 		p := h.l.part(id, "t")
 		hw := p.watermark.Load()
 		if hw == unknownOffset {
-			continue // nobody has requested it yet
+			continue // the high watermark has not been initialized yet
 		}
 		epoch := int32(-1)
 		if l := p.lead.Load(); l != nil {
@@ -182,7 +181,7 @@ func (h *history) check() {
 	}
 }
 
-// finish repairs everything and checks all acknowledged records.
+// finish heals all faults and checks all acknowledged records.
 func (h *history) finish() {
 	l := h.l
 	l.reconnect()
@@ -224,7 +223,7 @@ func (h *history) finish() {
 	}
 }
 
-// runHistory returns a violation, or "".
+// runHistory runs a script and returns a description of the first violation, or "".
 func runHistory(t *testing.T, fsync bool, script []step) (fault string) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, fsync, 1, 2, 3)
@@ -243,9 +242,9 @@ func runHistory(t *testing.T, fsync bool, script []step) (fault string) {
 	return fault
 }
 
-// TestHistories: processes are killed, disconnected and suspended and, with fsync, lose power.
-// No acknowledged record is lost, no committed one changes, high watermarks do not go back
-// within an epoch, and in the end all replicas are identical.
+// TestHistories kills, disconnects and freezes brokers at random and, with fsync, cuts their power. No acknowledged
+// record may be lost, no committed record may change, high watermarks must not regress within an epoch, and all
+// replicas must converge.
 func TestHistories(t *testing.T) {
 	for _, fsync := range []bool{false, true} {
 		t.Run(fmt.Sprint("fsync=", fsync), func(t *testing.T) {

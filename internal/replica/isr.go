@@ -2,20 +2,20 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// isrChange is an ISR change that was requested from the controller. A partition has at most
-// one at a time. It ends with metadata of a higher partition epoch, or with a response that
-// rules out that it will ever be applied (KIP-497).
+// isrChange is an ISR change proposed to the controller. A partition has at most one pending change. It remains pending
+// until metadata with a higher partition epoch arrives, or until a response guarantees that it will never be applied
+// (KIP-497).
 type isrChange struct {
-	leaderEpoch, partitionEpoch int32 // the epochs that it changes
+	leaderEpoch, partitionEpoch int32 // the epochs that the change is based on
 	isr                         []wire.AlterPartitionRequestBrokerState
-	// joining is the replica that joins, or noReplica: the high watermark waits for it from now
-	// on. For one that leaves, it waits until the metadata confirms it.
+	// joining is the replica being added, or noReplica. The high watermark waits for it as soon as the change is
+	// proposed. A replica being removed is waited for until the metadata confirms the change.
 	joining int32
 	shrinks bool
-	// resigns is set if the leader itself leaves, because its log is corrupt.
+	// resigns is set if the leader removes itself because its log is corrupt.
 	resigns bool
-	// answered is set when the request need not be repeated: the metadata will show the result.
-	answered bool
+	// settled is set once the request needs no retry. The outcome will appear in the metadata.
+	settled bool
 }
 
 const noReplica int32 = -1
@@ -31,8 +31,8 @@ func (s *Set) eligible(r *remoteReplica) bool {
 	return b != nil && b.Active() && b.Epoch == r.brokerEpoch
 }
 
-// proposeJoinLocked proposes to add r to the ISR if it may join: it has everything below the
-// high watermark and everything from before this leader epoch.
+// proposeJoinLocked proposes adding r to the ISR if it is eligible and has reached both the high watermark and the
+// start offset of this leader epoch.
 func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed bool) {
 	s := p.topic.set
 	switch {
@@ -41,7 +41,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	case r.ackedOffset < p.watermark.Load() || r.ackedOffset < l.epochStart || !s.eligible(r):
 		return false
 	case r.logStart != unknownOffset && r.logStart < p.log.StartOffset():
-		return false // as a leader it would restore records that were deleted without it
+		return false // as leader, it would restore records that were deleted while it was out of sync
 	}
 	c := p.newChangeLocked(l, func(int32) bool { return true })
 	c.isr = append(c.isr, wire.AlterPartitionRequestBrokerState{BrokerId: r.id, BrokerEpoch: r.brokerEpoch})
@@ -50,7 +50,7 @@ func (p *Partition) proposeJoinLocked(l *leadership, r *remoteReplica) (proposed
 	return true
 }
 
-// newChangeLocked starts a change with the members of the ISR that stay.
+// newChangeLocked returns a change that keeps the ISR members for which stays returns true.
 func (p *Partition) newChangeLocked(l *leadership, stays func(id int32) bool) *isrChange {
 	s := p.topic.set
 	c := &isrChange{leaderEpoch: l.epoch, partitionEpoch: l.partitionEpoch, joining: noReplica}
@@ -70,23 +70,23 @@ func (p *Partition) newChangeLocked(l *leadership, stays func(id int32) bool) *i
 	return c
 }
 
-// reviewISR proposes to remove replicas that have lagged for longer than
-// replica.lag.time.max.ms, or are being rebuilt, or else to add one that may join. A leader with a
-// corrupt log proposes to resign.
+// reviewISR proposes removing replicas that are being rebuilt or have lagged for longer than replica.lag.time.max.ms.
+// If there are none, it proposes adding a replica that has caught up. A leader with a corrupt log proposes to resign
+// instead.
 func (p *Partition) reviewISR() {
 	s := p.topic.set
 	nowMs, lagMs := s.monotonicMs(), s.lagMs()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.lead.Load()
-	if l == nil || l.alone || p.pending != nil || s.o.AlterPartition == nil {
+	if l == nil || l.unreplicated || p.pending != nil || s.o.AlterPartition == nil {
 		return
 	}
 	if p.proposeResignationLocked(l) {
-		s.isr.ask(p)
+		s.isr.enqueue(p)
 		return
 	}
-	p.feedLocked() // an append may have happened whose advance has not run yet
+	p.notifyFeedsLocked() // advance may not have run yet for the latest append
 	end := p.seenEnd
 	stays := func(id int32) bool {
 		r := find(p.remotes, id)
@@ -96,29 +96,29 @@ func (p *Partition) reviewISR() {
 		case r.rebuilding:
 			return false
 		case r.endOffset == unknownOffset:
-			return r.caughtUp(end, nowMs, s.silentMs())
+			return r.caughtUp(end, nowMs, s.firstFetchTimeoutMs())
 		}
 		return r.caughtUp(end, nowMs, lagMs)
 	}
 	for _, id := range l.isr {
 		if !stays(id) {
 			p.pending = p.newChangeLocked(l, stays)
-			s.isr.ask(p)
+			s.isr.enqueue(p)
 			return
 		}
 	}
 	for i := range p.remotes {
-		// A replica that does not fetch would only have to leave again.
+		// Skip replicas that have stopped fetching; they would be removed again.
 		if r := &p.remotes[i]; r.ackedOffset != unknownOffset && r.caughtUp(end, nowMs, lagMs) && p.proposeJoinLocked(l, r) {
-			s.isr.ask(p)
+			s.isr.enqueue(p)
 			return
 		}
 	}
 }
 
-// recovered tells the controller that the leader of an unclean election continues with what it
-// has (KIP-704). Followers truncate by epoch, so there is nothing to repair first.
-func (p *Partition) recovered() {
+// proposeRecovered notifies the controller that an uncleanly elected leader has completed recovery (KIP-704). Followers
+// truncate by epoch, so no repair is needed first.
+func (p *Partition) proposeRecovered() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l := p.lead.Load()
@@ -126,15 +126,14 @@ func (p *Partition) recovered() {
 		return
 	}
 	p.pending = p.newChangeLocked(l, func(int32) bool { return true })
-	p.topic.set.isr.ask(p)
+	p.topic.set.isr.enqueue(p)
 }
 
-// handleChangeResult handles the controller's response to a change. It returns true if the request
-// has to be repeated.
+// handleChangeResult handles the controller's response to a change. It returns true if the request must be retried.
 func (p *Partition) handleChangeResult(c *isrChange, code wire.ErrorCode) (again bool) {
 	again, dropped := p.classifyResult(c, code)
 	if dropped {
-		p.advance() // no longer waits for the replica that was about to join
+		p.advance() // the high watermark no longer waits for the joining replica
 	}
 	return again
 }
@@ -164,17 +163,17 @@ func (p *Partition) classifyResult(c *isrChange, code wire.ErrorCode) (again, dr
 	}
 	switch code {
 	case wire.None:
-		c.answered = true
+		c.settled = true
 		return false, false
 	case wire.IneligibleReplica, wire.OperationNotAttempted:
-		// The controller knows the partition epoch and has not applied the change.
+		// The partition epoch is still current, and the controller has not applied the change.
 		p.pending = nil
 		return false, true
 	case wire.UnknownTopicOrPartition, wire.UnknownTopicId, wire.FencedLeaderEpoch, wire.InvalidUpdateVersion,
 		wire.InvalidRequest, wire.NewLeaderElected:
-		// This broker's view of the partition is stale, perhaps because an earlier request was
-		// applied: new metadata is on its way.
-		c.answered = true
+		// This broker's view of the partition is stale, possibly because an earlier attempt was applied. Wait for the
+		// metadata update.
+		c.settled = true
 		return false, false
 	}
 	return true, false

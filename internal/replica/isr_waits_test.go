@@ -8,26 +8,25 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A replica that is to leave the ISR stays in it until the controller confirms the change. If
-// the leader did not wait for it any more and failed, the replica could be elected and lack
-// acknowledged records (KIP-497).
-func TestLeaverIsAwaited(t *testing.T) {
+// TestWatermarkWaitsForLeavingReplica verifies that the high watermark waits for a replica being removed from the ISR until the
+// controller confirms the change. Otherwise the replica could be elected without some acknowledged records (KIP-497).
+func TestWatermarkWaitsForLeavingReplica(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
 		l.mustProduce(1, "t", "a")
 		time.Sleep(time.Second)
-		var asked atomic.Int64
+		var sent atomic.Int64
 		l.onAlter(func(*wire.AlterPartitionRequest) error {
-			asked.Add(1)
+			sent.Add(1)
 			return errNoConnection
 		})
 		l.disconnect(3, 1)
 		l.stageOnly(1, "t", "b")
 		time.Sleep(2 * time.Minute)
-		l.stageOnly(1, "t", "c") // 2 has it soon
+		l.stageOnly(1, "t", "c") // broker 2 replicates it shortly
 		time.Sleep(2 * time.Second)
-		if hw := l.part(1, "t").HighWatermark(); hw != 1 || asked.Load() == 0 {
-			t.Errorf("asked %d times without an answer, and the watermark is %d", asked.Load(), hw)
+		if hw := l.part(1, "t").HighWatermark(); hw != 1 || sent.Load() == 0 {
+			t.Errorf("asked %d times without an answer, and the watermark is %d", sent.Load(), hw)
 		}
 		l.onAlter(nil)
 		time.Sleep(time.Minute)
@@ -37,10 +36,9 @@ func TestLeaverIsAwaited(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// When the leader epoch changes, a follower keeps its records above the high watermark until
-// the leader has told it where their logs diverge. Acknowledged records may be among them
-// (KIP-101).
-func TestFollowerKeepsWhatIsAboveItsWatermark(t *testing.T) {
+// TestFollowerKeepsRecordsAboveWatermark verifies that after a leader epoch change, a follower keeps the records
+// above its high watermark until the leader reports a divergence. They may have been acknowledged (KIP-101).
+func TestFollowerKeepsRecordsAboveWatermark(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
 		l.mustProduce(1, "t", "a")

@@ -28,7 +28,7 @@ func (l *lab) values(broker int32, topic string) (all []string) {
 // awaitIdle waits until all replicas of a topic are identical and in the ISR.
 func (l *lab) awaitIdle(topic string) {
 	l.t.Helper()
-	time.Sleep(60 * time.Second) // of the bubble
+	time.Sleep(60 * time.Second) // simulated time
 	p := l.state(topic)
 	if len(p.ISR) != len(p.Replicas) {
 		l.t.Errorf("the ISR of %s is %v of %v", topic, p.ISR, p.Replicas)

@@ -22,7 +22,7 @@ const fetchVersion = 18
 
 var errNoConnection = errors.New("no connection")
 
-// peer returns the other end if both are running and connected.
+// peer returns the leader's Set if both brokers are running and connected.
 func (c *labConn) peer() (*Set, error) {
 	c.lab.mu.Lock()
 	defer c.lab.mu.Unlock()
@@ -53,40 +53,40 @@ func (c *labConn) Fetch(req *wire.FetchRequest, resp *wire.FetchResponse) error 
 			t.Partitions[i].ReplicaDirectoryId = wire.UUID{}
 		}
 	}
-	var answer wire.FetchResponse
-	answer.SetDefaults()
+	var result wire.FetchResponse
+	result.SetDefaults()
 	f, err := set.BeginFetch(set.image.Load(), fetchVersion, &c.req, testNowMs)
 	if err != nil {
-		if !errors.As(err, &answer.ErrorCode) {
+		if !errors.As(err, &result.ErrorCode) {
 			return err
 		}
 	} else {
 		f.Run(c.stop)
 		c.lab.waited.Add(int64(f.Waited()))
-		answer.SessionId = f.SessionID()
+		result.SessionId = f.SessionID()
 		for i := range f.Results {
 			f.Results[i].HasPurges = f.Results[i].HasPurges && !c.lab.oldLeaders
-			fillAnswer(&answer, &f.Results[i])
+			fillResponse(&result, &f.Results[i])
 		}
 		f.Finish(testNowMs)
 	}
 	if _, err := c.peer(); err != nil {
-		return err // the answer is lost
+		return err // the response is lost
 	}
 	if c.lab.fetched != nil {
-		c.lab.fetched(&answer)
+		c.lab.fetched(&result)
 	}
 	for i := range c.buf {
 		c.buf[i] = 0xee
 	}
-	c.buf = answer.Append(c.buf[:0], fetchVersion)
+	c.buf = result.Append(c.buf[:0], fetchVersion)
 	r = wire.NewReader(c.buf)
 	resp.Decode(r, fetchVersion)
 	return r.Err()
 }
 
-// fillAnswer converts a result to a response like the Fetch API.
-func fillAnswer(answer *wire.FetchResponse, r *FetchResult) {
+// fillResponse converts a result to a response, as the Fetch handler does.
+func fillResponse(result *wire.FetchResponse, r *FetchResult) {
 	p := wire.FetchResponsePartitionData{}
 	p.SetDefaults()
 	p.PartitionIndex, p.HighWatermark, p.LogStartOffset, p.LastStableOffset = r.Part.Number, r.HighWatermark, r.LogStart, r.LastStable
@@ -107,7 +107,7 @@ func fillAnswer(answer *wire.FetchResponse, r *FetchResult) {
 	if r.Bytes > 0 {
 		p.Records, _ = r.Records.Bytes()
 	}
-	answer.Responses = append(answer.Responses, wire.FetchResponseFetchableTopicResponse{
+	result.Responses = append(result.Responses, wire.FetchResponseFetchableTopicResponse{
 		TopicId: r.Part.ID, Partitions: []wire.FetchResponsePartitionData{p}})
 }
 
@@ -118,15 +118,15 @@ func (c *labConn) OffsetForLeaderEpoch(req *wire.OffsetForLeaderEpochRequest, re
 	}
 	t := &req.Topics[0]
 	q := &t.Partitions[0]
-	answer := wire.OffsetForLeaderEpochResponseEpochEndOffset{Partition: q.Partition, EndOffset: -1, LeaderEpoch: -1}
+	result := wire.OffsetForLeaderEpochResponseEpochEndOffset{Partition: q.Partition, EndOffset: -1, LeaderEpoch: -1}
 	p, err := set.Find(set.image.Load(), t.Topic, q.Partition)
 	if err == nil {
-		answer.LeaderEpoch, answer.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
+		result.LeaderEpoch, result.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
 	}
-	errors.As(err, &answer.ErrorCode)
+	errors.As(err, &result.ErrorCode)
 	resp.SetDefaults()
 	resp.Topics = []wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{{Topic: t.Topic,
-		Partitions: []wire.OffsetForLeaderEpochResponseEpochEndOffset{answer}}}
+		Partitions: []wire.OffsetForLeaderEpochResponseEpochEndOffset{result}}}
 	return nil
 }
 

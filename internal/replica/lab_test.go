@@ -25,8 +25,8 @@ type lab struct {
 	t             testing.TB
 	unclean       bool // unclean.leader.election.enable
 	fsync         bool // log.durability=fsync
-	oldController bool // it rejects resignations
-	oldLeaders    bool // they neither see the condition of a follower nor report purges
+	oldController bool // the controller rejects resignations
+	oldLeaders    bool // leaders ignore follower conditions and do not report purges
 
 	mu      sync.Mutex
 	image   *metadata.Image
@@ -35,11 +35,11 @@ type lab struct {
 	cut     map[[2]int32]bool // broken connections, by source and destination
 	refuse  func(req *wire.AlterPartitionRequest) error
 	lost    func(resp *wire.AlterPartitionResponse) error
-	fetched func(resp *wire.FetchResponse) // called with every response before the follower gets it
+	fetched func(resp *wire.FetchResponse) // called with every response before the follower receives it
 	waited  atomic.Int64                   // how long followers' fetches have waited for data, in nanoseconds
 }
 
-// labBroker is a broker. A restart creates a new set with what its files contain.
+// labBroker is a broker in a lab. A restart creates a new Set from its files.
 type labBroker struct {
 	lab     *lab
 	id      int32
@@ -47,8 +47,8 @@ type labBroker struct {
 	logs    *labLogs
 	epoch   int64
 	metrics metrics.Replica
-	alive   bool // the process runs
-	frozen  bool // it receives no metadata
+	alive   bool // the process is running
+	frozen  bool // the broker receives no metadata updates
 	cfg     ReplicationConfig
 	starts  map[commitlog.TopicPartition]int64
 	flushed int64 // see labLogs
@@ -291,8 +291,8 @@ func (l *lab) thaw(broker int32) {
 	l.brokers[broker].catchUp()
 }
 
-// onAlter calls fn before every AlterPartition, while the lab's mutex is held. If fn returns
-// an error, the broker only gets that.
+// onAlter registers fn to be called, with the lab's mutex held, before every AlterPartition request. If fn returns an
+// error, the broker receives that error instead of a response.
 func (l *lab) onAlter(fn func(*wire.AlterPartitionRequest) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -385,7 +385,7 @@ func (l *lab) state(topic string) *metadata.Partition {
 	return l.image.TopicByName(topic).Partition(0)
 }
 
-// change changes the leader, unless it is keepLeader, and the ISR, unless it is nil.
+// change sets the leader, unless it is keepLeader, and the ISR, unless it is nil.
 func (l *lab) change(topic string, leader int32, isr ...int32) {
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()
@@ -393,8 +393,7 @@ func (l *lab) change(topic string, leader int32, isr ...int32) {
 	l.apply(r)
 }
 
-// fence fences a broker. It leaves all ISRs in which it is not alone, and other brokers are
-// elected as leaders.
+// fence fences a broker. It is removed from every ISR of which it is not the last member, and new leaders are elected.
 func (l *lab) fence(broker int32) {
 	f := &wire.BrokerRegistrationChangeRecord{}
 	f.SetDefaults()
@@ -412,7 +411,7 @@ func (l *lab) fence(broker int32) {
 	l.apply(recs...)
 }
 
-// without returns the change of a partition that a broker has left.
+// without returns the record that removes a broker from a partition's ISR.
 func (l *lab) without(topic wire.UUID, p *metadata.Partition, broker int32) wire.Record {
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()
@@ -482,7 +481,7 @@ func (l *lab) kill(broker int32) {
 	l.fence(broker)
 }
 
-// restart starts a killed broker with its files. With power, it has lost its unsynced data.
+// restart restarts a killed broker from its files. If power is set, its unsynced data is lost.
 func (l *lab) restart(broker int32, power bool) {
 	b := l.brokers[broker]
 	marks := map[commitlog.TopicPartition]int64{}
@@ -511,7 +510,7 @@ func (l *lab) part(broker int32, topic string) *Partition {
 	return p
 }
 
-// produce appends a batch through a broker and waits for acks=all, but not forever.
+// produce appends a batch on a broker and waits, with a timeout, for acks=all.
 func (l *lab) produce(broker int32, topic string, values ...string) (Staged, error) {
 	p := l.part(broker, topic)
 	var s Staged

@@ -5,13 +5,13 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// StageOptions says how to append a client's batch.
+// StageOptions controls how a client's batch is appended.
 type StageOptions struct {
 	NowMs      int64
-	AllAcks    bool // acks=all: refuse if fewer than min.insync.replicas are in sync
-	RefuseZstd bool // Produce before version 7
-	// Guarded requires Guard and Verified before a batch may begin a transaction; FromZero
-	// requires a new producer to start with sequence 0 (KIP-890).
+	AllAcks    bool // acks=all: reject the batch if the ISR is smaller than min.insync.replicas
+	RefuseZstd bool // set for Produce versions below 7
+	// Guarded requires calls to Guard and Verified before a batch can start a transaction. FromZero requires a new
+	// producer to start at sequence 0 (KIP-890).
 	Guarded, FromZero bool
 }
 
@@ -27,13 +27,12 @@ type Staged struct {
 // Required returns the exclusive offset that has to be committed for acks=all.
 func (s *Staged) Required() int64 { return s.LastOffset + 1 }
 
-// Stage checks a client's batch and assigns its offsets in the bytes of b, which must not
-// change until Commit has returned. The result is stored in at. Errors are those of this
-// package, *batch.Error or ErrStorage; then nothing was staged.
+// Stage validates a client's batch, assigns its offsets in place, and stores the result in at. b must not be modified
+// until Commit returns. Stage returns one of this package's errors or a *batch.Error; on error, nothing is staged.
 func (p *Partition) Stage(b []byte, o StageOptions, at *Staged) error {
 	err := p.stage(b, o, at)
 	if err != nil {
-		p.refused.note(b, o.NowMs, err)
+		p.rejected.note(b, o.NowMs, err)
 		n := p.topic.counts
 		n.ProduceRequests.Inc()
 		n.FailedProduce.Inc()
@@ -42,13 +41,12 @@ func (p *Partition) Stage(b []byte, o StageOptions, at *Staged) error {
 	return err
 }
 
-// Traffic is what was staged for a partition, to be counted at once.
+// Traffic accumulates the batches staged for a partition, so that the metrics can be updated in one call.
 type Traffic struct {
 	Batches, Records, Bytes int64
 }
 
-// Count adds staged batches to the topic's metrics. Counting many at once costs
-// as much as counting one.
+// Count adds staged batches to the topic's metrics. Its cost is independent of the number of batches.
 func (p *Partition) Count(t Traffic) {
 	n := p.topic.counts
 	n.ProduceRequests.Add(t.Batches)
@@ -56,7 +54,7 @@ func (p *Partition) Count(t Traffic) {
 	n.BytesIn.Add(t.Bytes)
 }
 
-// stage is Stage without the metrics.
+// stage implements Stage, without updating metrics.
 func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	l, err := p.leaderFor(-1)
 	if err != nil {
@@ -77,7 +75,7 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 		MaxBytes:       int(cfg.MaxMessageBytes),
 		RequireKeys:    cfg.Compact,
 		RefuseZstd:     o.RefuseZstd,
-		Deep:           l.compression != nil && l.compression.claims(b),
+		Deep:           l.compression != nil && l.compression.needsRecompression(b),
 		MaxRecordBytes: int(cfg.MaxRecordBytes),
 		LogAppendTime:  cfg.LogAppendTime,
 		NowMs:          o.NowMs,
@@ -92,16 +90,16 @@ func (p *Partition) stage(b []byte, o StageOptions, at *Staged) error {
 	}
 	at.Epoch = l.epoch
 	at.AppendInfo, err = p.log.Stage(l.epoch, b, commitlog.AppendCheck{Origin: commitlog.Client, Header: &info.Header,
-		NotFirst: p.refused.before(&info.Header, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
+		NotFirst: p.rejected.blocks(&info.Header, o.NowMs), Guarded: o.Guarded, FromZero: o.FromZero})
 	if err == nil {
-		p.refused.forget(&info.Header)
+		p.rejected.forget(&info.Header)
 	}
 	return p.report(err)
 }
 
-// Guard reports whether a transactional batch would begin a transaction here, which the
-// coordinator has to know first; then call Verified. A batch that will be refused anyway needs
-// no guard.
+// Guard reports whether a transactional batch would start a transaction in this partition. If so, the caller must
+// verify the transaction with the coordinator and then call Verified. A batch that will be rejected anyway needs no
+// guard.
 func (p *Partition) Guard(b []byte) (producerID int64, producerEpoch int16, needed bool) {
 	l, err := p.leaderFor(-1)
 	if err != nil {
@@ -120,8 +118,8 @@ func (p *Partition) Verified(producerID int64, producerEpoch int16) {
 	p.log.Verified(producerID, producerEpoch)
 }
 
-// Commit writes everything staged, by any caller, to the log at once, and advances the high
-// watermark. After an error nothing that was staged may be acknowledged.
+// Commit writes all staged batches, from any caller, with a single write and advances the high watermark. After an
+// error, no staged batch may be acknowledged.
 func (p *Partition) Commit() error {
 	if err := p.log.Commit(); err != nil {
 		return p.report(err)

@@ -2,8 +2,8 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// LogEnd returns the leader epoch of the last batch of this broker's replica, -1 if there is none, and the end offset of
-// its log, -1 if there is no usable log.
+// LogEnd returns the leader epoch of the last batch in the local replica (-1 if the log is empty) and its log end
+// offset (-1 if there is no usable log).
 func (s *Set) LogEnd(topicID wire.UUID, number int32) (lastEpoch int32, end int64) {
 	var p *Partition
 	if t := s.TopicByID(topicID); t != nil {

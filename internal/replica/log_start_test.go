@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFollowersHearOfRetention: followers learn the start of their leader's log even if only
-// retention has changed it and nothing is being written. One of them may be the next leader.
-func TestFollowersHearOfRetention(t *testing.T) {
+// TestRetentionPropagatesToFollowers verifies that followers receive a log start offset advanced by retention, even on an
+// idle partition, because one of them may become the leader.
+func TestRetentionPropagatesToFollowers(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		for i := range 4 {
@@ -31,9 +31,9 @@ func TestFollowersHearOfRetention(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestLeaderHearsOfItsFollowersRetention: the leader learns the follower's start offset even
-// if the follower's retention was faster. Before that it could not join the ISR.
-func TestLeaderHearsOfItsFollowersRetention(t *testing.T) {
+// TestFollowerReportsRetention verifies that a follower reports its log start offset even if its own
+// retention advanced it first. Without the report, it could not join the ISR.
+func TestFollowerReportsRetention(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		for i := range 4 {
@@ -53,8 +53,8 @@ func TestLeaderHearsOfItsFollowersRetention(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestFollowerSavesItsStart: once the leader knows that all replicas have a new start offset,
-// killing both brokers does not bring the records back, whoever leads then.
+// TestFollowerSavesItsStart verifies that once all replicas have reported a new start offset, killing both brokers does
+// not restore the deleted records, whichever becomes the leader.
 func TestFollowerSavesItsStart(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -86,8 +86,8 @@ func TestFollowerSavesItsStart(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestDeletionAwaitsLiveReplicas: DeleteRecords waits for a replica that is alive but
-// disconnected, and not for one whose broker is fenced.
+// TestDeletionAwaitsLiveReplicas verifies that DeleteRecords waits for a live but disconnected replica, and not for a
+// fenced one.
 func TestDeletionAwaitsLiveReplicas(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -110,9 +110,9 @@ func TestDeletionAwaitsLiveReplicas(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestJoinerBeginsWhereItsLeaderDoes: if records were deleted while a replica was down, it
-// only joins the ISR after learning of that, because it may be the next leader.
-func TestJoinerBeginsWhereItsLeaderDoes(t *testing.T) {
+// TestJoiningReplicaAdoptsLeaderStartOffset verifies that a replica that missed a DeleteRecords joins the ISR only after
+// adopting the new start offset, because it may become the leader.
+func TestJoiningReplicaAdoptsLeaderStartOffset(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		for i := range 4 {

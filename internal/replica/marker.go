@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// Marker ends a producer's transaction.
+// Marker describes a transaction marker, which commits or aborts a producer's transaction.
 type Marker struct {
 	ProducerID       int64
 	ProducerEpoch    int16
@@ -17,10 +17,10 @@ type Marker struct {
 	Bumped bool
 }
 
-// AppendMarker ends the producer's transaction in this partition. It has ended when everything
-// below required is committed; use Await. A marker that is already in the log is not appended
-// again, and is awaited like the first. Below min.insync.replicas nothing is committed, so the marker
-// is appended and the result is ErrNotEnoughReplicasAfterAppend: the coordinator retries, and does not wait.
+// AppendMarker appends a transaction marker. The transaction is complete once all offsets below required are committed;
+// use Await to wait for that. A duplicate marker is not appended again, but is awaited like the original. If the ISR is
+// smaller than min.insync.replicas, nothing can be committed, so AppendMarker appends the marker and returns
+// ErrNotEnoughReplicasAfterAppend, which makes the coordinator retry instead of waiting.
 func (p *Partition) AppendMarker(m Marker, nowMs int64) (required int64, epoch int32, err error) {
 	l, err := p.leaderFor(-1)
 	if err != nil {

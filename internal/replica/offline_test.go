@@ -7,14 +7,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestPartitionOfAnOfflineDirectory: everything that needs the log returns a storage error,
-// and other partitions are not affected.
+// TestPartitionOfAnOfflineDirectory verifies that every operation that needs the log returns a storage error, and that
+// other partitions are unaffected.
 func TestPartitionOfAnOfflineDirectory(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p, other := w.topic("t", 1), w.topic("u", 1)
 	w.append(p, "a")
 	w.append(other, "a")
-	p.Log().Fail(errors.New("input/output error")) // like the data directories
+	p.Log().Fail(errors.New("input/output error")) // as logdir does when a directory fails
 	if err := p.Stage(someBatch("b"), StageOptions{NowMs: testNowMs}, &Staged{}); !errors.Is(err, ErrStorage) {
 		t.Errorf("produce: %v", err)
 	}
@@ -37,10 +37,10 @@ func TestPartitionOfAnOfflineDirectory(t *testing.T) {
 	w.append(other, "b")
 }
 
-// TestTopicCreatedAnew: a topic that is deleted and created again starts empty. Clients that
-// use the old topic id or partition get an error.
-func TestTopicCreatedAnew(t *testing.T) {
-	w := newWorld(t)
+// TestTopicRecreated verifies that a recreated topic starts empty, and that clients that use the old topic ID or
+// partition get an error.
+func TestTopicRecreated(t *testing.T) {
+	w := newTestEnv(t)
 	old := w.topic("t", 1)
 	w.append(old, "a", "b")
 	w.apply(&wire.RemoveTopicRecord{TopicId: id("t")})

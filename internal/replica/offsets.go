@@ -12,15 +12,15 @@ const (
 	EarliestPendingUploadTimestamp int64 = -6 // KIP-1023
 )
 
-// OffsetQuery asks for an offset by timestamp.
+// OffsetQuery is a request to look up an offset by timestamp.
 type OffsetQuery struct {
 	Timestamp     int64 // milliseconds, or one of the constants above
-	LeaderEpoch   int32 // of the client, -1 for none
+	LeaderEpoch   int32 // the client's current leader epoch, or -1
 	CommittedOnly bool  // up to the last stable offset
 	ToLogEnd      bool  // up to the end of the log, for other brokers
 }
 
-// FoundOffset is the result; all fields are -1 if no record is late enough.
+// FoundOffset is the result of an OffsetQuery. All fields are -1 if no record matches.
 type FoundOffset struct {
 	Offset      int64
 	Timestamp   int64
@@ -29,7 +29,7 @@ type FoundOffset struct {
 
 var nothingFound = FoundOffset{Offset: unknownOffset, Timestamp: batch.NoTimestamp, LeaderEpoch: -1}
 
-// OffsetFor answers one partition of a ListOffsets.
+// OffsetFor handles one partition of a ListOffsets request.
 func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 	l, err := p.leaderFor(q.LeaderEpoch)
 	if err == nil && !q.ToLogEnd && !p.topic.set.alive() {
@@ -41,12 +41,12 @@ func (p *Partition) OffsetFor(q OffsetQuery) (FoundOffset, error) {
 	if err := p.load(); err != nil {
 		return nothingFound, err
 	}
-	watermark := p.HighWatermark() // read once, because it moves
+	watermark := p.HighWatermark() // read once, because it can change concurrently
 	end, err := p.fetchableEnd(q, watermark)
 	if err != nil {
 		return nothingFound, err
 	}
-	// A new leader does not know yet how far consumers have read.
+	// A new leader's high watermark may be lower than one that consumers have already seen.
 	behind := !q.ToLogEnd && l.epochStart > watermark
 	switch q.Timestamp {
 	case LatestTimestamp:
@@ -93,9 +93,9 @@ func (p *Partition) lookUp(timestamp int64) (FoundOffset, bool, error) {
 	return FoundOffset(f), ok, err
 }
 
-// EndOfEpoch answers one partition of an OffsetForLeaderEpoch: the largest leader epoch up to
-// epoch that is in the log, and its end offset; both -1 if unknown. clientEpoch is the
-// client's current leader epoch, -1 for none.
+// EndOfEpoch handles one partition of an OffsetForLeaderEpoch request. It returns the largest leader epoch in the log
+// that is at most epoch, and its end offset, or -1 for both if there is none. clientEpoch is the client's current
+// leader epoch, or -1.
 func (p *Partition) EndOfEpoch(clientEpoch, epoch int32) (found int32, endOffset int64, err error) {
 	l, err := p.leaderFor(clientEpoch)
 	if err != nil {

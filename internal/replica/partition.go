@@ -8,38 +8,38 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// unknownOffset stands for an offset that is not known.
+// unknownOffset represents an unknown offset.
 const unknownOffset int64 = -1
 
 // Partition is this broker's replica of a partition.
 type Partition struct {
 	topic  *Topic
 	number int32
-	log    *commitlog.Log // nil if it could not be opened; then there is no leader role
+	log    *commitlog.Log // nil if the log could not be opened; such a replica never leads
 	// unopenable is set if log is nil because it is corrupt and may be the only copy.
 	unopenable bool
 
 	// At most one of lead and follow is set.
-	lead   atomic.Pointer[leadership]   // nil while another broker leads
+	lead   atomic.Pointer[leadership]   // nil unless this broker is the leader
 	follow atomic.Pointer[followership] // nil while this broker leads
-	// watermark is the high watermark, the exclusive offset up to which records are committed. It
-	// is unknownOffset until it is needed.
+	// watermark is the high watermark, the exclusive offset up to which records are committed. It is unknownOffset
+	// until first use.
 	watermark atomic.Int64
 	throttled atomic.Uint32
-	gone      atomic.Bool // deleted, moved away or rebuilt: look it up again
-	refused   refused
-	fetcher   atomic.Pointer[fetcher] // nil unless it follows a leader
-	// The times from which the next spot checks are due, in monotonicMs.
+	gone      atomic.Bool // deleted, reassigned or rebuilt; callers must look up the partition again
+	rejected  rejectedBatches
+	fetcher   atomic.Pointer[fetcher] // nil unless the replica is following a leader
+	// The times at which the next spot checks are due, in monotonicMs.
 	consumerCheckMs, followerCheckMs atomic.Int64
 
 	mu          sync.Mutex
-	remotes     []remoteReplica // leader only: what the other replicas have
-	seenEnd     int64           // leader only: end of the log when remotes were last compared with it
+	remotes     []remoteReplica // leader only: replication state of the followers
+	seenEnd     int64           // leader only: log end offset when remotes was last compared with it
 	pending     *isrChange      // leader only: requested from the controller, not yet in the metadata
-	fetches     *fetchWait      // waiting fetches of consumers
+	fetches     *fetchWait      // waiting consumer fetches
 	feedEntries *feedEntry      // fetch sessions of followers
-	produces    produceWaits    // waiting produces
-	// startMoved is closed when a replica's log start moves; nil if nobody waits.
+	produces    produceWaits    // waiting produce requests
+	// startMoved is closed when a replica's log start offset changes. It is nil if there are no waiters.
 	startMoved chan struct{}
 	onCommit   func() // called without mu when the high watermark has moved
 	watchers   []*watcher
@@ -54,17 +54,16 @@ type leadership struct {
 	partitionEpoch int32
 	isr            []int32      // from the metadata
 	minISR         int          // effective min.insync.replicas (KIP-966)
-	compression    *compression // nil for the producer's
-	alone          bool         // there is no other replica
-	// epochStart is the end of the log when the epoch began. It is only known, and needed, if
-	// there are other replicas.
+	compression    *compression // nil for compression.type=producer
+	unreplicated   bool         // there is no other replica
+	// epochStart is the log end offset at the start of the epoch. It is set only if there are other replicas.
 	epochStart int64
 }
 
 // followership is the follower role in one epoch. It is immutable.
 type followership struct {
 	epoch  int32
-	leader int32 // metadata.NoLeader without a leader
+	leader int32 // metadata.NoLeader if there is no leader
 }
 
 // id returns the partition's name in the data directories.
@@ -72,8 +71,8 @@ func (p *Partition) id() commitlog.TopicPartition {
 	return commitlog.TopicPartition{Topic: p.topic.Name, Partition: p.number}
 }
 
-// report passes a log's error on to the data directories: a failed disk affects more than this
-// partition. Corruption starts a repair.
+// report forwards a log error to the log directory layer, because a disk failure affects other partitions too. It also
+// starts a repair if the log is corrupt.
 func (p *Partition) report(err error) error {
 	if err != nil {
 		p.noteCorrupt(err)
@@ -85,13 +84,13 @@ func (p *Partition) report(err error) error {
 // Topic returns the name of the partition's topic.
 func (p *Partition) Topic() string { return p.topic.Name }
 
-// TopicID returns the id of the partition's topic.
+// TopicID returns the ID of the partition's topic.
 func (p *Partition) TopicID() wire.UUID { return p.topic.ID }
 
-// Number is the partition's number within its topic.
+// Number returns the partition's index within its topic.
 func (p *Partition) Number() int32 { return p.number }
 
-// Log is the partition's log.
+// Log returns the partition's log.
 func (p *Partition) Log() *commitlog.Log { return p.log }
 
 // Leads reports whether this broker leads the partition, and in which epoch.
@@ -102,11 +101,10 @@ func (p *Partition) Leads() (epoch int32, ok bool) {
 	return -1, false
 }
 
-// Gone reports whether the partition has left this broker.
+// Gone reports whether this replica has been removed or replaced.
 func (p *Partition) Gone() bool { return p.gone.Load() }
 
-// leaderFor returns the leader role if the client's leader epoch is the current one; clients
-// without one send -1.
+// leaderFor returns the leader role, after validating the client's leader epoch. An epoch of -1 skips the validation.
 func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	l := p.lead.Load()
 	switch {
@@ -122,7 +120,7 @@ func (p *Partition) leaderFor(clientEpoch int32) (*leadership, error) {
 	return l, checkEpoch(clientEpoch, l.epoch)
 }
 
-// followerFor is leaderFor for clients that may read from a follower.
+// followerFor is like leaderFor, for clients that fetch from a follower.
 func (p *Partition) followerFor(clientEpoch int32) (*followership, error) {
 	f := p.follow.Load()
 	switch {

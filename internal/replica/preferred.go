@@ -2,10 +2,9 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// preferredReplica returns the replica that a consumer in a rack should read from, starting at
-// offset: the leader if it is in that rack, else the replica there with the most complete log,
-// else the leader (Kafka's RackAwareReplicaSelector, KIP-392). Only ISR members that have the
-// offset count. It returns noReplica for the leader.
+// preferredReplica returns the replica from which a consumer in the given rack should read offset, or noReplica for the
+// leader. It prefers the leader if it is in that rack, then the most up-to-date replica in the rack, and falls back to
+// the leader (Kafka's RackAwareReplicaSelector, KIP-392). Only ISR members that have the offset are considered.
 func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	s := p.topic.set
 	if s.inRack(s.o.BrokerID, rack) {
@@ -29,7 +28,7 @@ func (p *Partition) preferredReplica(rack string, offset int64) int32 {
 	return best.id
 }
 
-// inRack reports whether a broker is in a rack and serves clients.
+// inRack reports whether a broker is unfenced and in the given rack.
 func (s *Set) inRack(id int32, rack string) bool {
 	img := s.image.Load()
 	if img == nil {
@@ -39,8 +38,7 @@ func (s *Set) inRack(id int32, rack string) bool {
 	return b != nil && !b.Fenced && b.Rack != nil && *b.Rack == rack
 }
 
-// rackOf returns the rack whose replicas the consumer should read from, "" to serve it here in
-// any case.
+// rackOf returns the consumer's rack for replica selection, or "" if this broker should always serve the request.
 func (s *Set) rackOf(req *wire.FetchRequest) string {
 	if !s.o.Replication.RackAware || replicaOf(req) != noReplica {
 		return ""

@@ -41,7 +41,7 @@ func (l *lab) put(producer int64, key, value string) {
 	time.Sleep(2 * time.Second)
 }
 
-// compact does what the cleaner does for topic t, at a time in seconds.
+// compact runs the equivalent of the cleaner on topic t at the given time, in seconds.
 func (l *lab) compact(broker int32, second int64) {
 	l.t.Helper()
 	p, nowMs := l.part(broker, "t"), testNowMs+1000*second
@@ -86,7 +86,8 @@ func (l *lab) missPurge() {
 	}
 }
 
-// TestReplicaThatMissedAPurgeIsRebuilt, whatever has happened to the leader in the meantime.
+// TestReplicaThatMissedAPurgeIsRebuilt verifies that a replica that missed a purge is rebuilt, regardless of what has
+// happened to the leader since.
 func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 	for name, meanwhile := range map[string]func(l *lab){
 		"same leader":    func(*lab) {},
@@ -128,7 +129,7 @@ func TestReplicaThatMissedAPurgeIsRebuilt(t *testing.T) {
 	}
 }
 
-// TestShortOutageNeedsNoRebuild: the replica has missed compaction, but no purge.
+// TestShortOutageNeedsNoRebuild verifies that a replica that missed a compaction, but no purge, is not rebuilt.
 func TestShortOutageNeedsNoRebuild(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.compactedTopic(1, 2)
@@ -149,8 +150,8 @@ func TestShortOutageNeedsNoRebuild(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestPurgeDuringCatchUp: a replica has copied a record but not yet its tombstone. While it runs, the
-// leader keeps the tombstone. If the tombstone is purged anyway, the replica starts again.
+// TestPurgeDuringCatchUp covers a replica that has fetched a record but not yet its tombstone. The leader keeps the
+// tombstone while the replica is live. If the tombstone is purged anyway, the replica starts over.
 func TestPurgeDuringCatchUp(t *testing.T) {
 	for _, event := range []string{"none", "stall", "leader change"} {
 		t.Run(event, func(t *testing.T) {

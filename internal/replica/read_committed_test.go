@@ -33,7 +33,7 @@ func consume(t testing.TB, s *Set, topic string, offset int64, isolation int8, c
 
 // TestRetentionDuringReadCommittedFetch starts retention while a fetch is reading the segment.
 func TestRetentionDuringReadCommittedFetch(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var during atomic.Pointer[func()]
 	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, name string) error {
 		if op == vfs.OpRead && strings.HasSuffix(name, ".log") {
@@ -58,7 +58,7 @@ func TestRetentionDuringReadCommittedFetch(t *testing.T) {
 	done := make(chan error, 1)
 	retain := func() {
 		go func() { _, err := p.log.EnforceRetention(testNowMs, 2); done <- err }()
-		for i := 0; i < 200_000 && len(done) == 0; i++ { // it finishes unless the fetch blocks it
+		for i := 0; i < 200_000 && len(done) == 0; i++ { // retention completes unless the fetch blocks it
 			runtime.Gosched()
 		}
 	}

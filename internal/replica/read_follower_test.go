@@ -108,7 +108,7 @@ func TestClosestReplica(t *testing.T) {
 		if c := l.consume(2, "t", 12, "rack 3", -1, 0, 0); c.preferred != noReplica || len(c.values) != 1 {
 			t.Errorf("a follower sends nobody away: %+v", c)
 		}
-		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection }) // or it joins again
+		l.onAlter(func(*wire.AlterPartitionRequest) error { return errNoConnection }) // keeps the replica from rejoining
 		l.change("t", keepLeader, 1, 2)
 		if c := l.consume(1, "t", 12, "rack 3", -1, 0, 0); c.preferred != noReplica {
 			t.Errorf("out of the ISR: %+v", c)
@@ -116,9 +116,9 @@ func TestClosestReplica(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestBrokerThatHearsNothing: a broker that is disconnected from the controller may have been
-// replaced. It does not serve clients, but it serves followers.
-func TestBrokerThatHearsNothing(t *testing.T) {
+// TestBrokerWithoutControllerContact verifies that a broker that has lost contact with the controller, and may have been
+// fenced, rejects clients but still serves followers.
+func TestBrokerWithoutControllerContact(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		l.mustProduce(1, "t", "a")
@@ -142,8 +142,8 @@ func TestBrokerThatHearsNothing(t *testing.T) {
 	}, 1, 2)
 }
 
-// TestDeletedRecordsOnFollowers: followers learn of deleted records even without other
-// traffic. The low watermark only considers live replicas.
+// TestDeletedRecordsOnFollowers verifies that DeleteRecords reaches followers on an idle partition, and that the low
+// watermark considers only live replicas.
 func TestDeletedRecordsOnFollowers(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)

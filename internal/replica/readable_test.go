@@ -7,9 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestReadableOfABrokenLog: only a leader without a controller returns its epoch with an error.
+// TestReadableOfABrokenLog verifies that Readable returns an epoch along with an error only if the leader has lost
+// contact with the controller.
 func TestReadableOfABrokenLog(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	broken := false
 	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, _ string) error {
 		if broken && op != vfs.OpClose {

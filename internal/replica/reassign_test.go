@@ -19,8 +19,8 @@ func (l *lab) moveTo(topic string, leader int32, isr []int32, replicas ...int32)
 	l.apply(r)
 }
 
-// TestReassignment: an added replica copies the log and joins the ISR. The log of a removed
-// replica is deleted when the metadata says so, and not earlier.
+// TestReassignment verifies that an added replica catches up and joins the ISR, and that a removed replica's log is
+// deleted only after the metadata removes it.
 func TestReassignment(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -48,8 +48,8 @@ func TestReassignment(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestThrottledReplica: a throttled replica copies the log at the configured rate without
-// delaying producers. Once in sync, it is not throttled.
+// TestThrottledReplica verifies that a throttled replica catches up at the configured rate without delaying producers,
+// and is not throttled once it is in sync.
 func TestThrottledReplica(t *testing.T) {
 	for _, side := range []string{"leader", "follower"} {
 		t.Run(side, func(t *testing.T) {

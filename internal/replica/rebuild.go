@@ -11,30 +11,29 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rebuilder replaces the log of a replica by a new copy; *logdir.Dirs implements it and documents the
-// methods.
+// Rebuilder replaces the log of a replica with a new copy. See *logdir.Dirs, which implements it, for the method
+// documentation.
 type Rebuilder interface {
 	BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
 	FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error
 	CancelRebuild(replacement *commitlog.Log)
 }
 
-// rebuild is a follower's second log, which is fetched from the start and then replaces the first. Until
-// then the first log remains the replica: it is what an election or a restart finds. A rebuild belongs to
-// one leader epoch.
+// rebuild is a replacement log that a follower fetches from scratch. The old log remains the replica, for elections and
+// restarts, until the replacement has caught up. A rebuild is limited to one leader epoch.
 type rebuild struct {
 	log *commitlog.Log
-	// target is the offset that log must reach, besides the high watermark. A new leader's high watermark
-	// can be below committed records that the old log has.
+	// target is the offset that the replacement must reach, in addition to the high watermark. A new leader's high
+	// watermark can be below committed records in the old log.
 	target int64
 	// matched is set if the leader has confirmed that the old log is a prefix of its own.
 	matched bool
-	// optional is set if the old log can still follow this leader, should the rebuild fail.
+	// optional is set if the old log can keep following this leader if the rebuild fails.
 	optional bool
 }
 
-// Followers report their condition in the ReplicaDirectoryId of a fetch, which otherwise only the
-// metadata quorum uses. Leaders of earlier releases ignore it.
+// Followers report their condition in the ReplicaDirectoryId field of a fetch request, which is otherwise used only by
+// the metadata quorum. Leaders running earlier releases ignore it.
 var (
 	reportCorrupt    = metadata.LostDir       // the log is complete, but has a corrupt batch
 	reportRebuilding = metadata.UnassignedDir // the fetch offset is that of a replacement log
@@ -59,20 +58,21 @@ func (fp *followedPartition) condition() wire.UUID {
 	return wire.UUID{}
 }
 
-// startRebuild begins to copy the partition again.
+// startRebuild starts replicating the partition from scratch into a replacement log.
 func (f *fetcher) startRebuild(fp *followedPartition, r rebuild, reason string) {
 	var err error
 	if r.log, err = f.s.o.Rebuilder.BeginRebuild(fp.p.id()); err != nil {
 		f.backOff(fp, err)
 		return
 	}
-	f.s.log.Warn("Rebuilding a replica from its leader; the old log is kept until the new one has caught up",
+	f.s.log.Warn("Rebuilding replica from the leader; the old log is kept until the new one has caught up",
 		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "reason", reason)
 	fp.rebuild = &r
 	f.restart(fp)
 }
 
-// restart adds the partition to the session again, so that the leader responds even without news.
+// restart re-adds the partition to the session, so that the leader includes it in a response even if nothing has
+// changed.
 func (f *fetcher) restart(fp *followedPartition) {
 	f.drop(fp)
 	f.begin(fp)
@@ -86,14 +86,14 @@ func (f *fetcher) cancelRebuild(fp *followedPartition) {
 	}
 }
 
-// noSpaceRetry is the pause after a rebuild has run out of disk space.
+// noSpaceRetry is the delay before retrying a rebuild that ran out of disk space.
 const noSpaceRetry = 10 * time.Minute
 
 // postponeRebuild discards a replacement that does not fit on the disk. It would otherwise keep the disk
 // full, and block the writes of all other partitions.
 func (f *fetcher) postponeRebuild(fp *followedPartition) {
-	f.s.log.Error("The disk has no space for a second copy of a replica, so its rebuild is postponed. Free some space, "+
-		"or reassign the partition", "topic", fp.p.topic.Name, "partition", fp.p.number, "oldLogBytes", fp.p.log.Size())
+	f.s.log.Error("Replica rebuild postponed: not enough disk space for a second copy. Free up space or reassign the "+
+		"partition", "topic", fp.p.topic.Name, "partition", fp.p.number, "oldLogBytes", fp.p.log.Size())
 	optional := fp.rebuild.optional
 	f.cancelRebuild(fp)
 	if optional {
@@ -121,8 +121,8 @@ func (f *fetcher) rebuildUnusable(fp *followedPartition) (started bool) {
 	return true
 }
 
-// gapsAllowedFrom returns the offset from which the batches of a response may have gaps. Below it a gap
-// may be a purged tombstone or marker, whose records this log has.
+// gapsAllowedFrom returns the lowest offset at which the batches of a response may have a gap. A gap below it may be a
+// purged tombstone or marker for records in this log.
 func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData) int64 {
 	leader := commitlog.Purges{End: d.SnapshotId.EndOffset, Version: d.SnapshotId.Epoch}
 	if fp.log().StartOffset() == fp.offset {
@@ -130,17 +130,17 @@ func (fp *followedPartition) gapsAllowedFrom(d *wire.FetchResponsePartitionData)
 	}
 	switch {
 	case fp.copiedSince != nil && *fp.copiedSince == leader.Version:
-		return 0 // everything here was fetched from this leader after its last purge
+		return 0 // the whole log was fetched from this leader after its last purge
 	case leader.End < 0:
 		return math.MaxInt64 // the leader does not report its purges
 	}
 	return leader.End
 }
 
-// handleGap handles a response that does not safely continue the log.
+// handleGap handles a response with a gap that may hide a purged tombstone or marker.
 func (f *fetcher) handleGap(fp *followedPartition) {
 	if fp.rebuild != nil {
-		f.cut(fp, 0, fp.rebuild.log.RestartForLeader)
+		f.truncateTo(fp, 0, fp.rebuild.log.RestartForLeader)
 		return
 	}
 	f.startRebuild(fp, rebuild{target: fp.offset, matched: true},
@@ -150,8 +150,8 @@ func (f *fetcher) handleGap(fp *followedPartition) {
 // bridgeBytes is how much of the old log is copied before the leader is tried again.
 const bridgeBytes = 64 << 10
 
-// handleCorruptLeader handles a leader that cannot read the batch that a rebuild needs, and has no
-// intact replica to hand over to.
+// handleCorruptLeader handles a leader that cannot read a batch needed for a rebuild and cannot transfer leadership to
+// an intact replica.
 func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 	r := fp.rebuild
 	if r.matched && f.bridge(fp) {
@@ -161,7 +161,8 @@ func (f *fetcher) handleCorruptLeader(fp *followedPartition) {
 		f.backOff(fp, wire.CorruptMessage)
 		return
 	}
-	f.s.log.Error("A corrupt replica cannot be rebuilt because its leader is corrupt too; it keeps its log and continues to replicate",
+	f.s.log.Error("Cannot rebuild corrupt replica because the leader's log is also corrupt; keeping the existing log and continuing to "+
+		"replicate",
 		"topic", fp.p.topic.Name, "partition", fp.p.number, "broker", f.key.leader, "offset", fp.offset)
 	f.cancelRebuild(fp)
 	fp.repairAfterMs = math.MaxInt64
@@ -193,8 +194,8 @@ func (f *fetcher) bridge(fp *followedPartition) bool {
 	return true
 }
 
-// continueRebuild handles a successful response during a rebuild. The logs are exchanged before the next
-// fetch can report an offset that the old log does not cover.
+// continueRebuild handles a successful response during a rebuild. Once the replacement has caught up, the logs are
+// swapped, before the next fetch can report an offset that the old log does not contain.
 func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePartitionData) {
 	r := fp.rebuild
 	err := r.log.AdvanceStartOffset(min(d.LogStartOffset, fp.offset))
@@ -202,7 +203,7 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 		return
 	}
 	if err == nil {
-		err = r.log.Sync() // before the metadata has to wait
+		err = r.log.Sync() // sync before finishRebuild blocks metadata updates
 	}
 	if err != nil {
 		f.backOff(fp, fp.p.report(err))
@@ -213,10 +214,10 @@ func (f *fetcher) continueRebuild(fp *followedPartition, d *wire.FetchResponsePa
 		f.backOff(fp, err)
 		return
 	}
-	f.drop(fp) // the new Partition has its own order
+	f.drop(fp) // the new Partition is added by its own command
 }
 
-// errRoleChanged ends a rebuild that new metadata has overtaken.
+// errRoleChanged aborts a rebuild after a metadata update has changed the replica's role.
 var errRoleChanged = errors.New("the replica's role has changed")
 
 // finishRebuild replaces p by a new Partition with the replacement log, unless its role has changed.
@@ -238,16 +239,16 @@ func (s *Set) finishRebuild(p *Partition, role *followership, replacement *commi
 		next.followWatermark(next.follow.Load(), watermark, end)
 	}
 	s.o.ReplicaMetrics.Rebuilds.Inc()
-	s.log.Info("Rebuilt a replica", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
+	s.log.Info("Replica rebuild completed", "topic", p.topic.Name, "partition", p.number, "endOffset", end)
 	return nil
 }
 
-// catchUpStallMs is how long a follower that makes no progress delays purges.
+// catchUpStallMs is how long a stalled follower can delay purges.
 const catchUpStallMs = 10 * 60 * 1000
 
-// CatchingUp reports whether this broker leads the partition and a running follower is still fetching
-// below offset. Compaction then purges no tombstones and markers, or the follower would have to start
-// again. A fenced or stalled follower does not count.
+// CatchingUp reports whether this broker leads the partition and a live follower is still fetching below offset. If so,
+// compaction must not purge tombstones or markers, or the follower would have to start over. Fenced and stalled
+// followers are ignored.
 func (s *Set) CatchingUp(tp commitlog.TopicPartition, offset int64) bool {
 	p := s.partitionOf(tp)
 	if p == nil {

@@ -6,37 +6,37 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// remoteReplica is what the leader knows about another replica in its epoch.
+// remoteReplica is the leader's view of a follower in the current leader epoch.
 type remoteReplica struct {
 	id int32
 	// endOffset is the exclusive end offset of the replica's log, or unknownOffset until it has
 	// fetched from this leader.
 	endOffset int64
-	// ackedOffset is how much of it counts: all of it, or with log.durability=fsync what is on
-	// disk.
+	// ackedOffset is the offset up to which the replica counts as replicated: endOffset, or the synced offset with
+	// log.durability=fsync.
 	ackedOffset int64
-	// durable is what it last reported to be on its disk; noHighWatermark if it does not report it.
+	// durable is the replica's last reported synced offset, or noHighWatermark if it does not report one.
 	durable int64
-	// logStart is the start offset of its log, or unknownOffset.
+	// logStart is the replica's log start offset, or unknownOffset.
 	logStart int64
-	// brokerEpoch is the epoch of the process that fetched last (KIP-903).
+	// brokerEpoch is the broker epoch in the replica's last fetch (KIP-903).
 	brokerEpoch int64
-	// corrupt and rebuilding are what its last fetch reported. During a rebuild endOffset is that of the
-	// replacement log, which a crash discards, so nothing counts.
+	// corrupt and rebuilding hold the condition reported in the last fetch. During a rebuild, endOffset refers to the
+	// replacement log, which a crash would discard, so it does not count as replicated.
 	corrupt, rebuilding bool
 	// movedMs is when endOffset last changed.
 	movedMs int64
 
-	// caughtUpMs is the last time at which the replica is known to have had everything.
+	// caughtUpMs is the last time at which the replica is known to have been fully caught up.
 	caughtUpMs int64
-	// fetchMs and fetchEnd are the time of its last fetch and the end of the leader's log then:
-	// what it has with its next fetch, it had requested at that time.
+	// fetchMs and fetchEnd are the time of the last fetch and the leader's log end offset at that time. If the next
+	// fetch reaches fetchEnd, the replica was caught up as of fetchMs.
 	fetchMs  int64
 	fetchEnd int64
-	feed     *feed // the feed of its last fetch
+	feed     *feed // feed of the session used by the last fetch
 }
 
-// never is a time before all others.
+// never is a sentinel time that precedes all others.
 const never = math.MinInt64
 
 func newRemote(id int32) remoteReplica {
@@ -54,9 +54,8 @@ func find(remotes []remoteReplica, id int32) *remoteReplica {
 	return nil
 }
 
-// note records a fetch from offset while the leader's log ends at end (Kafka's
-// Replica.updateFetchStateOrThrow).
-func (r *remoteReplica) note(offset, end, nowMs int64) {
+// recordFetch records a fetch at offset, given the leader's log end offset end (Kafka's Replica.updateFetchStateOrThrow).
+func (r *remoteReplica) recordFetch(offset, end, nowMs int64) {
 	switch {
 	case offset >= end:
 		r.caughtUpMs = nowMs
@@ -69,9 +68,9 @@ func (r *remoteReplica) note(offset, end, nowMs int64) {
 	r.endOffset, r.fetchMs, r.fetchEnd = offset, nowMs, end
 }
 
-// count decides how much of the replica's log counts. With fsync that is what it has on disk, and
-// nothing if it does not report that.
-func (r *remoteReplica) count(fsync bool) {
+// updateAckedOffset updates ackedOffset. With fsync, it is the replica's synced offset, or unknown if the replica does not report
+// one.
+func (r *remoteReplica) updateAckedOffset(fsync bool) {
 	switch {
 	case r.rebuilding:
 		r.ackedOffset = unknownOffset
@@ -87,39 +86,38 @@ func (r *remoteReplica) count(fsync bool) {
 // intact reports whether the replica has reported no problem with its log.
 func (r *remoteReplica) intact() bool { return !r.corrupt && !r.rebuilding }
 
-// caughtUp reports whether the replica has everything up to end, or had everything at most
-// lagMs ago.
+// caughtUp reports whether the replica has reached offset end or was caught up within the last lagMs.
 func (r *remoteReplica) caughtUp(end, nowMs, lagMs int64) bool {
 	return r.endOffset >= end || r.caughtUpMs != never && nowMs-r.caughtUpMs <= lagMs
 }
 
-// noteEndLocked records the end of the leader's log. A replica that had everything before, and
-// whose session has had no news since, was caught up when it last fetched.
+// noteEndLocked records a new log end offset on the leader. A replica that had reached the previous end offset was
+// caught up as of its session's last fetch, even if that fetch did not list the partition.
 func (p *Partition) noteEndLocked(end int64) {
 	if end == p.seenEnd {
 		return
 	}
 	for i := range p.remotes {
 		if r := &p.remotes[i]; r.feed != nil && r.endOffset >= p.seenEnd {
-			r.caughtUpMs = max(r.caughtUpMs, r.feed.heardMs.Load())
+			r.caughtUpMs = max(r.caughtUpMs, r.feed.lastFetchMs.Load())
 		}
 	}
 	p.seenEnd = end
 }
 
-// fetchReport is what a replica's fetch reports about itself.
+// fetchReport is the state that a follower reports in a fetch.
 type fetchReport struct {
 	replica     int32
 	brokerEpoch int64
-	endOffset   int64 // exclusive end of its log
-	durable     int64 // what is on its disk; noHighWatermark if it does not report it
+	endOffset   int64 // log end offset
+	durable     int64 // synced offset, or noHighWatermark if not reported
 	logStart    int64
 	condition   wire.UUID // see reportCorrupt
 	feed        *feed
 }
 
-// noteFetch records a replica's fetch, which may let it join the ISR and advance the high
-// watermark. Fetches of another leader epoch or an older process are ignored (KIP-903).
+// noteFetch records a follower's fetch, which may add it to the ISR and advance the high watermark. Fetches from
+// another leader epoch or with a stale broker epoch are ignored (KIP-903).
 func (p *Partition) noteFetch(lead *leadership, n *fetchReport) {
 	nowMs := p.topic.set.monotonicMs()
 	p.mu.Lock()
@@ -129,13 +127,13 @@ func (p *Partition) noteFetch(lead *leadership, n *fetchReport) {
 		p.mu.Unlock()
 		return
 	}
-	// An append may have happened whose advance has not run yet and will find nothing new: notify
-	// the other followers now.
-	p.feedLocked()
+	// If advance has not run yet for the latest append, it will see no change after this call, so notify the other
+	// followers now.
+	p.notifyFeedsLocked()
 	end := p.seenEnd
-	r.note(n.endOffset, end, nowMs)
+	r.recordFetch(n.endOffset, end, nowMs)
 	r.durable, r.corrupt, r.rebuilding = n.durable, n.condition == reportCorrupt, n.condition == reportRebuilding
-	r.count(p.topic.set.flusher() != nil)
+	r.updateAckedOffset(p.topic.set.flusher() != nil)
 	if r.logStart != n.logStart {
 		p.notifyStartMovedLocked()
 	}
@@ -144,7 +142,7 @@ func (p *Partition) noteFetch(lead *leadership, n *fetchReport) {
 	review := r.rebuilding && contains(l.isr, r.id) || p.log.Corrupt()
 	p.mu.Unlock()
 	if joins {
-		p.topic.set.isr.ask(p)
+		p.topic.set.isr.enqueue(p)
 	} else if review {
 		p.reviewISR()
 	}

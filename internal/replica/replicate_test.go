@@ -45,7 +45,7 @@ func TestKillOfALeader(t *testing.T) {
 		for i := range 10 {
 			l.mustProduce(1, "t", fmt.Sprint(i))
 		}
-		time.Sleep(10 * time.Second) // fetches wait now
+		time.Sleep(10 * time.Second) // the fetches are now parked
 		l.kill(1)
 		if leader := l.state("t").Leader; leader != 2 {
 			t.Fatalf("led by %d", leader)
@@ -63,9 +63,8 @@ func TestKillOfALeader(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestUncommittedTailIsCut: records that only the old leader has are removed when it becomes a
-// follower.
-func TestUncommittedTailIsCut(t *testing.T) {
+// TestUncommittedTailIsTruncated verifies that an old leader truncates its unreplicated records when it becomes a follower.
+func TestUncommittedTailIsTruncated(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
 		l.mustProduce(1, "t", "a")
@@ -88,8 +87,8 @@ func TestUncommittedTailIsCut(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestLaggingFollower leaves the ISR, does not delay produce requests any more, and comes
-// back.
+// TestLaggingFollower verifies that a lagging follower leaves the ISR, stops delaying produce requests, and later
+// rejoins.
 func TestLaggingFollower(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -121,10 +120,10 @@ func TestLaggingFollower(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// TestLeaderBeforeIsAwaitedForASession: an old leader that does not know its successor
-// continues to serve clients for the length of a session. It stays in the ISR for as long, and
-// the high watermark waits for it, even if replica.lag.time.max.ms is shorter.
-func TestLeaderBeforeIsAwaitedForASession(t *testing.T) {
+// TestPreviousLeaderIsAwaitedForSessionTimeout verifies that a previous leader stays in the ISR and holds back the high
+// watermark for a session timeout, even if replica.lag.time.max.ms is shorter, because it may serve clients for that
+// long.
+func TestPreviousLeaderIsAwaitedForSessionTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, false)
 		for _, id := range []int32{1, 2} {
@@ -164,8 +163,8 @@ func TestLeaderBeforeIsAwaitedForASession(t *testing.T) {
 	})
 }
 
-// TestFetchersChangeAtRunTime: num.replica.fetchers is increased and decreased under load, and
-// the partitions are distributed over that many connections.
+// TestFetchersChangeAtRunTime changes num.replica.fetchers under load and verifies that the partitions are spread over
+// that many connections.
 func TestFetchersChangeAtRunTime(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		const topics = 12

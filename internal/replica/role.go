@@ -27,33 +27,33 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		isr:            mp.ISR,
 		minISR:         minISR(&settings.TopicSettings, len(mp.Replicas)),
 		compression:    compressionOf(&settings.TopicSettings),
-		alone:          len(mp.Replicas) == 1,
+		unreplicated:   len(mp.Replicas) == 1,
 	}
 	old := p.lead.Load()
 	sameEpoch := old != nil && old.epoch == next.epoch
 	switch {
 	case sameEpoch:
 		next.epochStart = old.epochStart
-		if next.epochStart == unknownOffset && !next.alone {
+		if next.epochStart == unknownOffset && !next.unreplicated {
 			next.epochStart = p.log.EndOffset() // it was the only replica when the epoch began
 		}
-	case next.alone:
-		// With a single replica the log is not loaded: there may be many idle partitions.
+	case next.unreplicated:
+		// Avoid loading the log of an unreplicated partition, because there may be many idle ones.
 		next.epochStart = unknownOffset
 		p.log.FenceEpoch(next.epoch)
 	default:
 		var err error
 		if next.epochStart, err = p.log.BeginLeading(next.epoch); err != nil {
-			p.topic.set.log.Error("Beginning to lead failed", "topic", p.topic.Name, "partition", p.number,
+			p.topic.set.log.Error("Failed to become leader", "topic", p.topic.Name, "partition", p.number,
 				"epoch", next.epoch, "err", p.report(err))
 		}
 	}
-	if !next.alone {
+	if !next.unreplicated {
 		p.initWatermark()
 	}
 	p.releaseSalvaged()
 	p.becomeLeader(next, sameEpoch, mp.Replicas)
-	if !next.alone {
+	if !next.unreplicated {
 		p.topic.set.isr.start()
 		if !sameEpoch {
 			p.topic.set.shortenFollowerWaits()
@@ -62,15 +62,14 @@ func (p *Partition) applyLeadership(mp *metadata.Partition, settings *topicConfi
 		p.syncSoon()
 		switch {
 		case mp.LeaderRecoveryState == metadata.Recovering:
-			p.recovered()
+			p.proposeRecovered()
 		case len(mp.ISR) < len(mp.Replicas) || p.log.Corrupt():
-			p.reviewISR() // another replica may join now: only one can join at a time
+			p.reviewISR() // replicas join one at a time, so the next one may be ready
 		}
 	}
 }
 
-// becomeLeader makes next the partition's role. What the leader knows about the other replicas
-// is kept within an epoch only.
+// becomeLeader installs next as the partition's role. Follower state is preserved only within the same leader epoch.
 func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []int32) {
 	me, nowMs := p.topic.set.o.BrokerID, p.topic.set.monotonicMs()
 	p.mu.Lock()
@@ -78,7 +77,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 		watchers := p.watchers
 		p.mu.Unlock()
 		if !sameEpoch {
-			tell(watchers)
+			notifyWatchers(watchers)
 		}
 	}()
 	known := p.remotes
@@ -89,7 +88,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 		}
 		r := newRemote(id)
 		if contains(next.isr, id) {
-			r.caughtUpMs = nowMs // so that it has time to show that it is alive
+			r.caughtUpMs = nowMs // grace period for the first fetch
 		}
 		if sameEpoch {
 			if k := find(known, id); k != nil {
@@ -109,7 +108,7 @@ func (p *Partition) becomeLeader(next *leadership, sameEpoch bool, replicas []in
 	}
 }
 
-// becomeFollower makes this broker follow the leader, or nobody while there is none.
+// becomeFollower makes this broker a follower of the partition's leader, if there is one.
 func (p *Partition) becomeFollower(mp *metadata.Partition) {
 	next := &followership{epoch: mp.LeaderEpoch, leader: mp.Leader}
 	if old := p.follow.Load(); old != nil && *old == *next {
@@ -119,9 +118,8 @@ func (p *Partition) becomeFollower(mp *metadata.Partition) {
 	p.endRole(ErrNotLeader, next)
 }
 
-// endRole ends the leader role, if this broker has it, and starts the follower role next,
-// unless that is nil. Waiting fetches look again. Waiting produces get code, because this
-// broker can no longer guarantee their records.
+// endRole ends the current role and starts the follower role next, unless it is nil. It wakes waiting fetches, and
+// fails waiting produce requests with code, because this broker can no longer guarantee their records.
 func (p *Partition) endRole(code wire.ErrorCode, next *followership) {
 	p.mu.Lock()
 	p.lead.Store(nil)
@@ -132,7 +130,7 @@ func (p *Partition) endRole(code wire.ErrorCode, next *followership) {
 	watchers := p.watchers
 	p.mu.Unlock()
 	p.finishProduces(1<<63-1, code)
-	tell(watchers)
+	notifyWatchers(watchers)
 }
 
 // wakeAllLocked wakes all waiting fetches, because the partition's role has changed.

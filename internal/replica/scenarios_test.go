@@ -39,18 +39,17 @@ func TestScenarios(t *testing.T) {
 // connections and the controller are simulated.
 type scenario struct{ *lab }
 
-// command executes a line of a scenario and lets a second pass, so that its consequences are
-// visible.
+// command executes one line of a scenario and then advances time by a second, so that its effects are visible.
 //
-//	cluster 1 2 3 [min.insync.replicas=2] [unclean=true]   brokers, each with a replica; the first one leads
-//	produce a b [acks=1] [to=2]                       one batch, by default with acks=all and to the leader
-//	consume 2                                         what a consumer reads from a broker
-//	disconnect 3 1                                    3 cannot fetch from 1, until: reconnect
-//	kill 1, restart 1 [power-loss]                    kill -9; after a power loss, unsynced data is gone
-//	freeze 1, thaw 1                                  disconnects it from the controller, which fences it
-//	elect 2                                           makes it the leader
-//	wait 45s                                          lets time pass
-//	logs                                              shows every replica's log and high watermark
+//	cluster 1 2 3 [min.insync.replicas=2] [unclean=true]   start brokers with one replica each; the first leads
+//	produce a b [acks=1] [to=2]                            produce one batch (default: acks=all, to the leader)
+//	consume 2                                              consume from a broker
+//	disconnect 3 1                                         block fetches from 3 to 1 until "reconnect"
+//	kill 1, restart 1 [power-loss]                         kill -9 and restart; power-loss drops unsynced data
+//	freeze 1, thaw 1                                       disconnect from the controller, which fences the broker
+//	elect 2                                                make a broker the leader
+//	wait 45s                                               advance time
+//	logs                                                   print each replica's log and high watermark
 func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	t.Helper()
 	defer func() {

@@ -13,28 +13,28 @@ const (
 	finalSessionEpoch   int32 = -1 // a full fetch without a session
 )
 
-// Session is the state that a consumer or follower need not repeat in each fetch. It belongs
-// to one Fetch at a time; between fetches only the cache uses it.
+// Session is a fetch session (KIP-227): the state that a client need not repeat in each request. It is owned by one
+// Fetch at a time, and by the cache between fetches.
 type Session struct {
 	id    int32
-	byID  bool  // partitions are named by topic id (Fetch 13 and later)
-	epoch int32 // the next fetch must carry it
+	byID  bool  // partitions are identified by topic ID (Fetch version 13 and later)
+	epoch int32 // expected in the next request
 	parts map[partKey]*FetchPart
 	list  partList
-	// feed is set for a follower's session, which belongs to one process of one broker.
+	// feed is set only for a follower's session, which belongs to one incarnation of one broker.
 	feed        *feed
 	replica     int32
 	brokerEpoch int64
 
 	// Guarded by Sessions.mu.
-	busy       bool // a fetch is being answered
+	busy       bool // a fetch is in progress
 	removed    bool
-	counted    int // its share of Sessions.partitions
+	counted    int // contribution to Sessions.partitions
 	createdMs  int64
 	lastUsedMs int64
 }
 
-// nextSessionEpoch counts from 1 to 2³¹-1 and starts again.
+// nextSessionEpoch returns the next session epoch, which wraps around from 2³¹-1 to 1.
 func nextSessionEpoch(epoch int32) int32 {
 	if epoch < 0 {
 		return finalSessionEpoch
@@ -54,7 +54,7 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 		}
 		return
 	}
-	fp := &FetchPart{Name: lastingName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
+	fp := &FetchPart{Name: stableName(img, t.Topic), ID: t.TopicId, Number: p.Partition,
 		sentWatermark: unknownOffset, sentLogStart: unknownOffset}
 	fp.update(p)
 	s.parts[fp.key()] = fp
@@ -65,15 +65,15 @@ func (s *Session) put(img *metadata.Image, t *wire.FetchRequestFetchTopic, p *wi
 	}
 }
 
-// lastingName returns a topic name that does not alias the request.
-func lastingName(img *metadata.Image, name string) string {
+// stableName returns a copy of name that does not alias the request buffer.
+func stableName(img *metadata.Image, name string) string {
 	if t := img.TopicByName(name); t != nil {
 		return t.Name
 	}
 	return strings.Clone(name)
 }
 
-// forget removes partitions that the client no longer wants.
+// forget removes the partitions listed in the request's forgotten topics.
 func (s *Session) forget(t *wire.FetchRequestForgottenTopic) {
 	for _, number := range t.Partitions {
 		key := partKey{id: t.TopicId, name: t.Topic, number: number}
@@ -97,13 +97,12 @@ func (s *Session) end() {
 	}
 }
 
-// report reports whether an incremental response has to contain the partition, and then
-// records what the client gets. Partitions with records move to the end, so that with a small
-// limit all of them have their turn.
+// report reports whether an incremental response must include the partition, and records the values sent. Partitions
+// that return records move to the end of the list, so that a small response limit does not starve the others.
 func (s *Session) report(r *FetchResult) bool {
 	fp := r.Part
 	if r.Err != nil {
-		fp.sentWatermark = unknownOffset // the state is sent again after the error
+		fp.sentWatermark = unknownOffset // forces the offsets to be resent after the error
 		return true
 	}
 	changed := fp.sentWatermark != r.HighWatermark || fp.sentLogStart != r.LogStart

@@ -9,15 +9,16 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// sessionEvictionMs is how long a session is safe from eviction after its last use or, by a
-// larger one, after its creation (Kafka's min.incremental.fetch.session.eviction.ms).
+// sessionEvictionMs is the idle time after which a session can be evicted, and the age after which a larger session can
+// evict it (Kafka's min.incremental.fetch.session.eviction.ms).
 const sessionEvictionMs = 120_000
 
-// maxCachedPartitions limits the partitions in the sessions of all consumers together, which take about 100 MiB then.
-// Further consumers fetch without a session.
+// maxCachedPartitions limits the total number of partitions in consumer sessions, which corresponds to about 100 MiB.
+// Additional consumers fetch without a session.
 const maxCachedPartitions = 250_000
 
-// cacheable reports whether a session may keep the topics of a request. No topic has a longer name than maxTopicName.
+// cacheable reports whether the topics of a request may be stored in a session. Names longer than any valid topic name
+// are not cached.
 func cacheable(req *wire.FetchRequest) bool {
 	const maxTopicName = 249
 	return !slices.ContainsFunc(req.Topics, func(t wire.FetchRequestFetchTopic) bool { return len(t.Topic) > maxTopicName })
@@ -26,12 +27,12 @@ func cacheable(req *wire.FetchRequest) bool {
 // Sessions is the cache of fetch sessions (KIP-227).
 type Sessions struct {
 	max    int          // max.incremental.fetch.session.cache.slots
-	random func() int32 // generates session ids
+	random func() int32 // generates session IDs
 
 	mu          sync.Mutex
 	byID        map[int32]*Session
 	ofFollowers int
-	partitions  int // in the sessions of consumers, at the largest size of each
+	partitions  int // sum of the peak sizes of all consumer sessions
 }
 
 func newSessions(max int, random func() int32) *Sessions {
@@ -45,8 +46,8 @@ func (c *Sessions) Len() int {
 	return len(c.byID)
 }
 
-// continueSession finds the session of an incremental fetch, updates it and marks it busy. An
-// error is the code of the whole response.
+// continueSession looks up the session of an incremental fetch, updates it and marks it busy. A returned error is the
+// top-level error code of the response.
 func (c *Sessions) continueSession(img *metadata.Image, byID bool, req *wire.FetchRequest, nowMs int64) (*Session, error) {
 	c.mu.Lock()
 	s := c.byID[req.SessionId]
@@ -102,9 +103,8 @@ func (c *Sessions) create(byID bool, size int, nowMs int64) *Session {
 // maxFollowerSessions limits the sessions of one follower, which needs one per fetcher.
 const maxFollowerSessions = 64
 
-// createFollower returns a new session for a follower, which no other session can evict. It
-// ends the sessions of the follower's earlier processes and, if there are too many, the least
-// recently used one.
+// createFollower returns a new session for a follower, which other clients cannot evict. It closes the sessions of the
+// follower's previous incarnations and, if the follower has too many, its least recently used one.
 func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.Duration, nowMs int64) *Session {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,7 +132,7 @@ func (c *Sessions) createFollower(replica int32, brokerEpoch int64, delay time.D
 	return s
 }
 
-// newFollowerSession returns a session outside the cache.
+// newFollowerSession returns a follower session that is not in the cache.
 func newFollowerSession(replica int32, brokerEpoch int64, delay time.Duration) *Session {
 	return &Session{byID: true, epoch: nextSessionEpoch(initialSessionEpoch), parts: make(map[partKey]*FetchPart),
 		feed: newFeed(delay), replica: replica, brokerEpoch: brokerEpoch, busy: true}
@@ -149,9 +149,9 @@ func (c *Sessions) newIDLocked() int32 {
 	}
 }
 
-// evictLocked makes room for a session of size partitions. It evicts the least recently used
-// session if that was idle for sessionEvictionMs, else the smallest one that is that old and
-// smaller than the new one.
+// evictLocked evicts one session to make space for a new one with size partitions, and reports whether it did. It picks
+// the least recently used session if that has been idle for sessionEvictionMs. Otherwise it picks the smallest session
+// older than sessionEvictionMs, if that is smaller than the new one.
 func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 	var oldest, smallest *Session
 	for _, s := range c.byID {
@@ -176,7 +176,7 @@ func (c *Sessions) evictLocked(size int, nowMs int64) bool {
 	return true
 }
 
-// close ends a session that the client has given up.
+// close removes a session at the client's request.
 func (c *Sessions) close(id int32) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -208,12 +208,12 @@ func (c *Sessions) followers(fn func(*Session)) {
 	}
 }
 
-// finish returns a session to the cache after its fetch was answered. An empty session ends.
+// finish returns a session to the cache after a fetch. An empty session is closed.
 func (c *Sessions) finish(s *Session, nowMs int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s.busy, s.lastUsedMs = false, nowMs
-	peak := max(s.counted, s.list.count) // a map does not shrink
+	peak := max(s.counted, s.list.count) // Go maps do not shrink
 	switch {
 	case s.removed || c.byID[s.id] != s:
 		s.end()

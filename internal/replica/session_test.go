@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestSessionEpochsGoRound(t *testing.T) {
+func TestSessionEpochWrapsAround(t *testing.T) {
 	for epoch, want := range map[int32]int32{0: 1, 1: 2, 1<<31 - 1: 1, -1: -1, -7: -1} {
 		if got := nextSessionEpoch(epoch); got != want {
 			t.Errorf("after %d comes %d, want %d", epoch, got, want)

@@ -18,19 +18,19 @@ import (
 // Logs is the log directory layer of this broker; *logdir.Dirs implements it. Only Apply calls
 // Create and Delete, one at a time.
 type Logs interface {
-	// Create returns the log of a replica and creates it if needed. home says where the metadata
-	// places it.
+	// Create returns the log of a replica, creating it if necessary. home is the replica's directory assignment in the
+	// metadata.
 	Create(tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config) (*commitlog.Log, error)
-	// Delete removes a replica from this broker, because committed metadata says so. Its files are
-	// deleted later.
+	// Delete removes a replica that the committed metadata no longer assigns to this broker. Its files are deleted
+	// asynchronously.
 	Delete(tp commitlog.TopicPartition, topicID [16]byte) error
-	// HighWatermark returns the value of the last checkpoint before the start.
+	// HighWatermark returns the high watermark that was checkpointed before the broker started.
 	HighWatermark(tp commitlog.TopicPartition) (int64, bool)
-	// Salvage opens what is left of a log that Create found damaged.
+	// Salvage opens the intact prefix of a log that Create reported as corrupt.
 	Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error)
-	// Report reports an error that a log returned. It is called without a lock.
+	// Report handles an error returned by a log. It is called without locks held.
 	Report(l *commitlog.Log, err error)
-	// SaveStarts makes the logs' start offsets durable. The error is ErrStorage.
+	// SaveStarts persists the start offsets of the logs. It returns ErrStorage on failure.
 	SaveStarts(logs []*commitlog.Log) error
 }
 
@@ -40,42 +40,43 @@ type Options struct {
 	Logs     Logs
 	// Settings returns the effective settings of a topic in an image.
 	Settings func(img *metadata.Image, topic string) config.TopicSettings
-	// RandomInt32 generates ids of fetch sessions.
+	// RandomInt32 generates fetch session IDs.
 	RandomInt32 func() int32
 	// MaxSessions is max.incremental.fetch.session.cache.slots.
 	MaxSessions int
 	FetchLimits FetchLimits
-	// Connect returns a connection to a leader broker, which is dialled on first use. nil for a
-	// broker that never follows.
+	// Connect returns a connection to a leader broker, which is dialed on first use. It may be nil if the broker never
+	// follows.
 	Connect func(brokerID int32) Leader
 	// Rebuilder is required with Connect.
 	Rebuilder Rebuilder
-	// AlterPartition sends a request to the active controller and blocks; after an error the
-	// outcome is unknown. nil for a broker that never changes an ISR.
+	// AlterPartition sends a request to the active controller and waits for the response. After an error, the outcome
+	// is unknown. It may be nil if the broker never changes an ISR.
 	AlterPartition func(*wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error)
-	// BrokerEpoch returns the epoch of this process's registration; nil for -1.
+	// BrokerEpoch returns the epoch of this broker's registration. If it is nil, the epoch is -1.
 	BrokerEpoch func() int64
-	// Alive returns false if this broker has not heard from the controller for a session: it may
-	// have been replaced, and serves no clients. nil for always true.
+	// Alive returns false if this broker has had no contact with the controller for a session timeout. The broker may
+	// then have been fenced, so it stops serving clients. If Alive is nil, the broker is always alive.
 	Alive       func() bool
 	Replication ReplicationConfig
-	// Flusher is set for log.durability=fsync, nil for os; see SetFlusher.
+	// Flusher is set for log.durability=fsync and nil for log.durability=os. See SetFlusher.
 	Flusher Flusher
 	// Stepper, if not nil, replaces the goroutines of a Set, for simulations.
 	Stepper Stepper
-	// ThrottledRates returns leader. and follower.replication.throttled.rate, in bytes per second;
-	// nil for no limit.
+	// ThrottledRates returns leader.replication.throttled.rate and follower.replication.throttled.rate, in bytes per
+	// second. If it is nil, there is no limit.
 	ThrottledRates func() (leader, follower int64)
-	// Admit reports whether the disk of a log's directory has space for bytes of client data; nil for always.
+	// Admit reports whether the disk that holds a log directory has space for bytes of client data. If it is nil, all
+	// writes are admitted.
 	Admit func(dir string, bytes int) bool
 	// ReplicaMetrics may be nil.
 	ReplicaMetrics *metrics.Replica
-	// Metrics of the topics' traffic; may be nil.
+	// Metrics receives per-topic traffic metrics. It may be nil.
 	Metrics *metrics.Topics
 	Log     *slog.Logger
 }
 
-// Defaults of FetchLimits.
+// Default values for FetchLimits.
 const (
 	DefaultFetchMaxBytes = 55 << 20
 	DefaultFetchMaxWait  = 5 * time.Minute
@@ -88,14 +89,14 @@ type Set struct {
 	sessions *Sessions
 	// waitingFetches counts consumer fetches that wait for data.
 	waitingFetches atomic.Int64
-	fetches        sync.Pool // of *Fetch
+	fetches        sync.Pool // pool of *Fetch
 
-	began             time.Time // start of monotonicMs
+	began             time.Time // origin of monotonicMs
 	stop              chan struct{}
 	running           sync.WaitGroup
 	isr               *isrManager
-	image             atomic.Pointer[metadata.Image] // the last image of Apply
-	shortWaitsUntilMs atomic.Int64                   // until when followers' fetches wait less
+	image             atomic.Pointer[metadata.Image] // the latest image passed to Apply
+	shortWaitsUntilMs atomic.Int64                   // end of the current shortWaitPeriod
 
 	leaderThrottle, followerThrottle throttle
 
@@ -154,8 +155,8 @@ func NewSet(o Options) *Set {
 	return s
 }
 
-// Close stops replication from and to other brokers and waits for it. Clients are still
-// served, but new metadata is ignored.
+// Close stops the fetchers and the ISR manager and waits for them to exit. Clients are still served, but metadata
+// updates are ignored.
 func (s *Set) Close() {
 	s.applyMu.Lock()
 	if !s.closed {
@@ -169,7 +170,7 @@ func (s *Set) Close() {
 
 func unlimited() int64 { return math.MaxInt64 }
 
-// monotonicMs is a clock for comparing times within this process.
+// monotonicMs returns the milliseconds since the set was created, on a monotonic clock.
 func (s *Set) monotonicMs() int64 { return time.Since(s.began).Milliseconds() }
 
 // alive reports whether this broker may serve clients.
@@ -178,14 +179,14 @@ func (s *Set) alive() bool { return s.o.Alive == nil || s.o.Alive() }
 // lagMs returns replica.lag.time.max.ms.
 func (s *Set) lagMs() int64 { return s.o.Replication.LagTimeMax.Milliseconds() }
 
-// silentMs is how long a leader waits for an ISR member that has not fetched from it yet. It
-// may be the previous leader, which does not know about this one and serves clients until its
-// session ends. Until then the high watermark must not pass what it knows (KIP-207).
-func (s *Set) silentMs() int64 {
+// firstFetchTimeoutMs is how long a leader waits for an ISR member that has not fetched from it yet. That member may be the
+// previous leader, which is unaware of the election and serves clients until its session expires. Until then, the high
+// watermark must not advance beyond that member's log (KIP-207).
+func (s *Set) firstFetchTimeoutMs() int64 {
 	return max(s.lagMs(), s.o.Replication.SessionTimeout.Milliseconds())
 }
 
-// brokerEpochOf returns the epoch of a broker's newest process, -1 if unknown.
+// brokerEpochOf returns the epoch of a broker's latest registration, or -1 if it is unknown.
 func (s *Set) brokerEpochOf(id int32) int64 {
 	if img := s.image.Load(); img != nil {
 		if b := img.Broker(id); b != nil {

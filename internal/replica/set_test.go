@@ -23,7 +23,7 @@ type testLogs struct {
 	mu      sync.Mutex
 	deleted []string
 	reports []error
-	unsaved error // of SaveStarts
+	unsaved error // error returned by SaveStarts
 }
 
 func (l *testLogs) Salvage(commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
@@ -61,8 +61,8 @@ func (l *testLogs) Report(_ *commitlog.Log, err error) {
 
 func (l *testLogs) SaveStarts([]*commitlog.Log) error { return l.unsaved }
 
-// world is the set of broker 1, with metadata created by the test.
-type world struct {
+// testEnv is the Set of broker 1, with metadata created by the test.
+type testEnv struct {
 	t     testing.TB
 	set   *Set
 	logs  *testLogs
@@ -71,8 +71,8 @@ type world struct {
 
 const testNowMs = 1_000_000
 
-func newWorld(t testing.TB) *world {
-	w := &world{t: t, image: metadata.Empty()}
+func newTestEnv(t testing.TB) *testEnv {
+	w := &testEnv{t: t, image: metadata.Empty()}
 	w.logs = &testLogs{
 		env:    &commitlog.Env{FS: vfs.NewMem(), Now: func() int64 { return testNowMs }, FDs: commitlog.NewFDCache(64)},
 		broken: map[string]bool{}, watermarks: map[commitlog.TopicPartition]int64{},
@@ -82,7 +82,7 @@ func newWorld(t testing.TB) *world {
 }
 
 // restart discards everything except the logs, and applies the image again.
-func (w *world) restart() {
+func (w *testEnv) restart() {
 	unset := func(string) (string, bool) { return "", false }
 	session := int32(0)
 	w.set = NewSet(Options{
@@ -103,7 +103,7 @@ func collectTopics(img *metadata.Image) (all []*metadata.Topic) {
 	return all
 }
 
-func (w *world) apply(recs ...wire.Record) {
+func (w *testEnv) apply(recs ...wire.Record) {
 	w.t.Helper()
 	img, delta, err := w.image.Apply(recs, w.image.EndOffset()+int64(len(recs)), 1)
 	if err != nil {
@@ -120,7 +120,7 @@ func id(name string) (u wire.UUID) {
 }
 
 // topic creates a topic with one partition, led by broker 1.
-func (w *world) topic(name string, replicas ...int32) *Partition {
+func (w *testEnv) topic(name string, replicas ...int32) *Partition {
 	w.t.Helper()
 	p := &wire.PartitionRecord{}
 	p.SetDefaults()
@@ -130,7 +130,7 @@ func (w *world) topic(name string, replicas ...int32) *Partition {
 	return w.partition(name)
 }
 
-func (w *world) partition(name string) *Partition {
+func (w *testEnv) partition(name string) *Partition {
 	w.t.Helper()
 	p, err := w.set.Find(w.image, name, 0)
 	if err != nil {
@@ -139,8 +139,8 @@ func (w *world) partition(name string) *Partition {
 	return p
 }
 
-// change changes partition 0 of a topic. With leader -2 the leader stays.
-func (w *world) change(name string, leader int32, isr ...int32) {
+// change updates the leader and ISR of partition 0 of a topic. keepLeader leaves the leader unchanged.
+func (w *testEnv) change(name string, leader int32, isr ...int32) {
 	w.t.Helper()
 	r := &wire.PartitionChangeRecord{}
 	r.SetDefaults()
@@ -148,7 +148,7 @@ func (w *world) change(name string, leader int32, isr ...int32) {
 	w.apply(r)
 }
 
-func (w *world) config(topic, key, value string) {
+func (w *testEnv) config(topic, key, value string) {
 	w.t.Helper()
 	w.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: topic, Name: key, Value: &value})
 }
@@ -164,7 +164,7 @@ func someBatch(values ...string) []byte {
 }
 
 // append stages and commits a batch.
-func (w *world) append(p *Partition, values ...string) Staged {
+func (w *testEnv) append(p *Partition, values ...string) Staged {
 	w.t.Helper()
 	var s Staged
 	if err := p.Stage(someBatch(values...), StageOptions{NowMs: testNowMs}, &s); err != nil {
@@ -176,8 +176,8 @@ func (w *world) append(p *Partition, values ...string) Staged {
 	return s
 }
 
-func TestPartitionsComeAndGo(t *testing.T) {
-	w := newWorld(t)
+func TestPartitionsAreAddedAndRemoved(t *testing.T) {
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.append(p, "a")
 	if _, err := w.set.Find(w.image, "nope", 0); err != ErrUnknownPartition {
@@ -214,7 +214,7 @@ func TestPartitionsComeAndGo(t *testing.T) {
 }
 
 func TestLogThatCannotBeOpened(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.logs.broken["t"] = true
 	p := w.topic("t", 1)
 	if err := p.Stage(someBatch("a"), StageOptions{}, &Staged{}); !errors.Is(err, ErrStorage) {
@@ -223,12 +223,12 @@ func TestLogThatCannotBeOpened(t *testing.T) {
 	if _, err := p.OffsetFor(OffsetQuery{Timestamp: LatestTimestamp, LeaderEpoch: -1}); !errors.Is(err, ErrStorage) {
 		t.Errorf("offsets: %v", err)
 	}
-	w.change("t", keepLeader, 1) // does not disturb
+	w.change("t", keepLeader, 1) // has no effect on the replica
 	w.config("t", "segment.bytes", "2000000")
 }
 
 func TestSettingsReachTheLogs(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	a, b := w.topic("a", 1), w.topic("b", 1)
 	if a.Log().Config() != b.Log().Config() {
 		t.Error("topics without settings of their own do not share one value")
@@ -240,7 +240,7 @@ func TestSettingsReachTheLogs(t *testing.T) {
 	if got := b.Log().Config().MaxMessageBytes; got == 100 {
 		t.Error("b got the settings of a")
 	}
-	w.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "a", Name: "max.message.bytes"}) // unset
+	w.apply(&wire.ConfigRecord{ResourceType: 2, ResourceName: "a", Name: "max.message.bytes"}) // removes the override
 	if got := a.Log().Config().MaxMessageBytes; got != b.Log().Config().MaxMessageBytes {
 		t.Errorf("max.message.bytes of a is still %d", got)
 	}
@@ -252,7 +252,7 @@ func TestSettingsReachTheLogs(t *testing.T) {
 }
 
 func TestRoleFollowsTheMetadata(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2)
 	w.append(p, "a", "b")
 	if epoch, ok := p.Leads(); epoch != 0 || !ok {
@@ -274,14 +274,14 @@ func TestRoleFollowsTheMetadata(t *testing.T) {
 			t.Errorf("client epoch %d: %v, want %v", client, err, want)
 		}
 	}
-	// The log rejects requests of a leader that does not know about its replacement yet.
+	// The log rejects appends from a leader that has been replaced.
 	if _, err := p.log.Stage(1, someBatch("late"), commitlog.AppendCheck{Origin: commitlog.Client}); !errors.Is(err, ErrStaleEpoch) {
 		t.Errorf("append of an old epoch: %v", err)
 	}
 }
 
 func TestDeleteRecords(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	w.append(p, "a", "b", "c")
 	for _, tc := range []struct {

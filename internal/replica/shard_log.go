@@ -9,20 +9,19 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// ShardLogOptions are those of a ShardLog; only NowMs is required.
+// ShardLogOptions configures a shard log. Only NowMs is required.
 type ShardLogOptions struct {
 	NowMs func() int64 // the clock for the records' timestamps
-	Codec batch.Codec  // what records are compressed with
-	// LoadBytes is how much is read at once on load; 0 = 1 MiB.
+	Codec batch.Codec  // compression codec for appended batches
+	// LoadBytes is the size of each read during loading; 0 means 1 MiB.
 	LoadBytes int
-	// KeptBytes is the largest buffer that stays from one append to the next
-	// (group.coordinator.cached.buffer.max.bytes); nil = 1 MiB.
+	// KeptBytes returns the size of the largest buffer retained between appends
+	// (group.coordinator.cached.buffer.max.bytes); nil means 1 MiB.
 	KeptBytes func() int
 }
 
-// ShardLog returns the partition as the log of a coordinator's shard. A
-// partition has one shard at most: the last one that registered is told when
-// records are committed.
+// ShardLog adapts the partition for use as the log of a coordinator shard. A partition has at most one shard: only the
+// most recently registered one is notified of commits.
 func (p *Partition) ShardLog(o ShardLogOptions) shard.Log {
 	if o.LoadBytes == 0 {
 		o.LoadBytes = 1 << 20
@@ -38,7 +37,7 @@ type shardLog struct {
 	ShardLogOptions
 	p *Partition
 
-	// Of the shard's loop, which alone appends.
+	// Owned by the shard's event loop, which is the only appender.
 	builder *batch.Builder
 	buf     []byte
 
@@ -62,7 +61,7 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 	b := s.build(recs)
 	if len(b) > shard.MaxBatchBytes {
 		s.builder, s.buf = nil, nil
-		return 0, fmt.Errorf("%w: %d bytes, at most %d", shard.ErrTooLarge, len(b), shard.MaxBatchBytes)
+		return 0, fmt.Errorf("%w: %d bytes exceeds the limit of %d", shard.ErrTooLarge, len(b), shard.MaxBatchBytes)
 	}
 	info, err := s.p.log.Append(epoch, b, check)
 	if kept := s.KeptBytes(); cap(s.buf) > kept || s.builder != nil && s.builder.Size() > kept {
@@ -76,8 +75,8 @@ func (s *shardLog) Append(epoch int32, recs []shard.Record) (endOffset int64, er
 	return info.LastOffset + 1, nil
 }
 
-// build makes the one batch of an Append, in a buffer that the next one uses again: the
-// log has written it when it returns.
+// build encodes the records of an Append as one batch. The buffer is reused, which is safe because the log has written
+// it by the time Append returns.
 func (s *shardLog) build(recs []shard.Record) []byte {
 	t, nowMs := &recs[0].Txn, s.NowMs()
 	if t.Ends() {
@@ -133,8 +132,8 @@ func (s *shardLog) Committed(epoch int32) int64 {
 	return s.committed
 }
 
-// DeleteBefore implements shard.Shortener. The new start need not be on disk at once: records that a
-// crash restores are replayed again.
+// DeleteBefore implements shard.Shortener. The new start offset need not be persisted immediately, because records
+// restored by a crash are simply replayed again.
 func (s *shardLog) DeleteBefore(epoch int32, offset int64) error {
 	if l := s.p.lead.Load(); l == nil || l.epoch != epoch {
 		return shard.ErrStaleEpoch
@@ -197,8 +196,8 @@ func (s *shardLog) Read(from int64, fn func(offset int64, r shard.Record) error)
 	return next, nil
 }
 
-// eachRecord calls fn for the records from offset on that do not belong to an aborted
-// transaction. b holds whole batches.
+// eachRecord calls fn for each record at or after offset from that is not part of an aborted transaction. b must
+// contain whole batches.
 func eachRecord(b []byte, from int64, txns *transactions, fn func(offset int64, r shard.Record) error) error {
 	return batch.ForEach(b, func(h batch.Header, raw []byte) error {
 		if h.IsControl() {

@@ -35,7 +35,7 @@ func readAll(t *testing.T, l shard.Log, from int64) (got []string, next int64) {
 }
 
 func TestShardLog(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("__consumer_offsets", 1)
 	w.config("__consumer_offsets", "internal.segment.bytes", "200")
 	l := p.ShardLog(ShardLogOptions{NowMs: shardNow})
@@ -75,7 +75,7 @@ func TestShardLog(t *testing.T) {
 }
 
 func TestShardLogAndLeadership(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("__consumer_offsets", 1, 2)
 	l := p.ShardLog(ShardLogOptions{NowMs: shardNow})
 	if _, err := l.Append(0, []shard.Record{record("a", "1")}); err != nil {
@@ -116,9 +116,9 @@ func TestShardLogAndLeadership(t *testing.T) {
 	}
 }
 
-// A decision of a coordinator may be larger than what clients may produce, up to a limit of its own.
-func TestLargeDecision(t *testing.T) {
-	w := newWorld(t)
+// TestLargeCoordinatorBatch verifies that a coordinator's batch may exceed max.message.bytes, up to a separate limit.
+func TestLargeCoordinatorBatch(t *testing.T) {
+	w := newTestEnv(t)
 	l := w.topic("__consumer_offsets", 1).ShardLog(ShardLogOptions{NowMs: shardNow})
 	w.config("__consumer_offsets", "max.message.bytes", "1000")
 	large := record("large", strings.Repeat("x", 3<<20))
@@ -137,7 +137,7 @@ func TestLargeDecision(t *testing.T) {
 }
 
 func TestShardLogOnAFailingDisk(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	fail := false
 	w.logs.env.FS = vfs.NewErrorFS(vfs.NewMem(), func(op vfs.Op, _ string) error {
 		if fail && op == vfs.OpWrite {

@@ -6,10 +6,10 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// transactions knows the outcome of the transactions in a log that is being replayed.
+// transactions holds the aborted and open transactions of a log that is being replayed.
 type transactions struct {
 	aborted []commitlog.AbortedTxn
-	open    map[int64]int64 // first offset by producer id
+	open    map[int64]int64 // first offset, keyed by producer ID
 }
 
 func transactionsOf(log *commitlog.Log, from, to int64) (*transactions, error) {
@@ -21,9 +21,9 @@ func transactionsOf(log *commitlog.Log, from, to int64) (*transactions, error) {
 	return &transactions{aborted, open}, err
 }
 
-// of returns the transaction of a batch. Records of a committed one are like any others: of
-// two records with the same key the later one wins, whichever transaction ended later, because
-// that is the one that compaction keeps.
+// of returns the transaction that a batch belongs to. Records of a committed transaction are treated as
+// non-transactional: for each key, the record with the higher offset wins regardless of commit order, because that is
+// the one that compaction keeps.
 func (t *transactions) of(h *batch.Header) (txn shard.Txn, aborted bool) {
 	if !h.IsTransactional() {
 		return shard.Txn{}, false

@@ -7,49 +7,47 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Stepper replaces the goroutines of a Set, so that a single goroutine can do everything in a
-// known order. Only simulations that replay from a seed need it.
+// Stepper replaces the goroutines of a Set, so that a single goroutine can drive it in a deterministic order. It is
+// needed only for simulations that replay from a seed.
 type Stepper interface {
-	// Follow hands over a new fetcher, which has to be stepped until it is Stopped.
+	// Follow receives a new fetcher, which the caller must step until Stopped returns true.
 	Follow(f Fetcher)
 }
 
-// Fetcher is a fetcher that is stepped: call Prepare, then Answered if there was a request,
-// and so on.
+// Fetcher is a manually stepped fetcher. Call Prepare, then Answered if it returned a request, and repeat.
 type Fetcher struct{ f *fetcher }
 
-// Leader returns the broker that the fetcher copies from.
+// Leader returns the ID of the broker that the fetcher replicates from.
 func (f Fetcher) Leader() int32 { return f.f.key.leader }
 
-// Stopped reports whether nothing is left to copy from that broker.
+// Stopped reports whether the fetcher has been closed.
 func (f Fetcher) Stopped() bool {
 	f.f.mu.Lock()
 	defer f.f.mu.Unlock()
 	return f.f.stopped
 }
 
-// Prepare returns the next request and where to store its response. If there is nothing to
-// ask, it returns nil and how long to wait unless Apply sends orders.
+// Prepare returns the next request and a buffer for its response. If there is nothing to fetch, it returns a nil
+// request and how long to wait, unless Apply changes the partitions earlier.
 func (f Fetcher) Prepare() (req *wire.FetchRequest, resp *wire.FetchResponse, wait time.Duration) {
-	ask, wait := f.f.prepare()
-	if !ask {
+	send, wait := f.f.prepare()
+	if !send {
 		return nil, nil, wait
 	}
 	return &f.f.req, &f.f.resp, 0
 }
 
-// Answered handles the response, or the error.
-func (f Fetcher) Answered(err error) { f.f.answered(err) }
+// Answered processes the response to the prepared request, or its error.
+func (f Fetcher) Answered(err error) { f.f.handleResponse(err) }
 
-// ISRRequest returns the next request to the controller, nil if there is none. handle takes
-// the response or the error, and reports whether all outcomes are known; the others are
-// requested again.
+// ISRRequest returns the next AlterPartition request, or nil if there is none. handle processes the response or error
+// and reports whether all outcomes are known. Changes with an unknown outcome are requested again.
 func (s *Set) ISRRequest() (req *wire.AlterPartitionRequest, handle func(*wire.AlterPartitionResponse, error) (done bool)) {
-	req, asked := s.isr.buildQueuedRequest()
-	if len(asked) == 0 {
+	req, sent := s.isr.buildQueuedRequest()
+	if len(sent) == 0 {
 		return nil, nil
 	}
-	return req, func(resp *wire.AlterPartitionResponse, err error) bool { return s.isr.handleResponse(asked, resp, err) }
+	return req, func(resp *wire.AlterPartitionResponse, err error) bool { return s.isr.handleResponse(sent, resp, err) }
 }
 
 // ReviewISR checks for replicas that lag or have caught up.
@@ -67,13 +65,13 @@ func (s *Set) Sorted() []*Partition {
 	return all
 }
 
-// Look is one round of Run for a follower's fetch, and replaces Run. It returns true when
-// Results are to be returned; otherwise call it again when something may have changed. begin
-// is the time at which the fetch arrived, expired is true when its wait is over.
+// Look performs one non-blocking iteration of Run for a follower's fetch. It returns true when Results is ready;
+// otherwise call it again when the state may have changed. begin is the arrival time of the fetch, and expired
+// indicates that its wait has ended.
 func (f *Fetch) Look(begin time.Time, expired bool) (done bool) {
-	f.session.feed.heardMs.Store(begin.Sub(f.set.began).Milliseconds())
+	f.session.feed.lastFetchMs.Store(begin.Sub(f.set.began).Milliseconds())
 	if done, _, _ = f.readRound(begin, expired); done {
-		f.keepNews()
+		f.keepChanged()
 		return true
 	}
 	f.releaseSlices()

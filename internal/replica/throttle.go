@@ -15,7 +15,7 @@ type throttle struct {
 	limiter *ratelimit.Limiter
 }
 
-// newThrottle returns a throttle whose burst is what the rate allows within window; 0 for a second.
+// newThrottle returns a throttle that allows a burst of one window's worth of bytes. A zero window means one second.
 func newThrottle(rate func() int64, window time.Duration) throttle {
 	return throttle{rate: rate, limiter: ratelimit.New(time.Now, ratelimit.Unlimited, cmp.Or(window, time.Second))}
 }
@@ -26,7 +26,7 @@ func (t *throttle) record(bytes int) {
 	t.limiter.Take(bytes)
 }
 
-// delay returns how long to pause before asking again; 0 if the rate is not exceeded.
+// delay returns how long to wait before checking again, or 0 if the rate is not exceeded.
 func (t *throttle) delay() time.Duration {
 	t.limiter.SetRate(float64(t.rate()))
 	if delay := t.limiter.Delay(); delay > 0 {
@@ -40,25 +40,25 @@ const maxThrottleDelay = time.Second
 
 // Bits of Partition.throttled.
 const (
-	throttledLeader   = 1 << iota // this broker's leader role in it is throttled
-	throttledFollower             // its follower role is
+	throttledLeader   = 1 << iota // the replica is throttled as a leader
+	throttledFollower             // the replica is throttled as a follower
 )
 
-// applyThrottles checks whether the topic's settings name this replica.
+// applyThrottles updates p.throttled from the topic's lists of throttled replicas.
 func (p *Partition) applyThrottles(settings *topicConfig) {
 	me := strconv.Itoa(int(p.number)) + ":" + strconv.Itoa(int(p.topic.set.o.BrokerID))
 	bits := uint32(0)
-	if names(settings.LeaderThrottledReplicas, me) {
+	if matchesReplica(settings.LeaderThrottledReplicas, me) {
 		bits |= throttledLeader
 	}
-	if names(settings.FollowerThrottledReplicas, me) {
+	if matchesReplica(settings.FollowerThrottledReplicas, me) {
 		bits |= throttledFollower
 	}
 	p.throttled.Store(bits)
 }
 
-// names reports whether a list of replicas contains one, or all.
-func names(list []string, replica string) bool {
+// matchesReplica reports whether a list of throttled replicas contains replica or the wildcard.
+func matchesReplica(list []string, replica string) bool {
 	for _, s := range list {
 		if s == replica || s == "*" {
 			return true
@@ -67,8 +67,8 @@ func names(list []string, replica string) bool {
 	return false
 }
 
-// throttles reports whether the leader limits what it sends to a replica. It never limits
-// replicas in sync, because producers wait for them, nor does their traffic count.
+// throttles reports whether the leader throttle applies to a replica. In-sync replicas are neither throttled nor
+// counted, because producers wait for them.
 func (p *Partition) throttles(replica int32) bool {
 	if p.throttled.Load()&throttledLeader == 0 {
 		return false

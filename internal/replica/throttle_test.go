@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestThrottleWindow: a burst may be as large as the rate allows for the whole window.
+// TestThrottleWindow verifies that a burst can use the quota of the whole window.
 func TestThrottleWindow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for window, atOnce := range map[time.Duration]int{0: 100, 7 * time.Second: 700} {
@@ -27,8 +27,8 @@ func TestThrottleWindow(t *testing.T) {
 	})
 }
 
-// The rate holds for any number and size of partitions, and from the first fetch on. Removing the
-// throttle releases them.
+// TestReplicationThrottleHoldsAcrossPartitions verifies that the rate is enforced from the first fetch, for any number
+// and size of partitions, until the throttle is removed.
 func TestReplicationThrottleHoldsAcrossPartitions(t *testing.T) {
 	const rate, fetchBytes, seconds = 2000, 8000, 30
 	for _, side := range []string{"leader", "follower"} {

@@ -16,8 +16,8 @@ type Topic struct {
 
 	set    *Set
 	counts *metrics.Topic
-	// parts is indexed by partition number; nil for partitions on other brokers. A published slice
-	// never changes.
+	// parts is indexed by partition number, with nil entries for partitions on other brokers. A published slice is
+	// immutable.
 	parts atomic.Pointer[[]*Partition]
 }
 

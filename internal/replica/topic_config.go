@@ -8,21 +8,20 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// topicConfig holds the effective settings of a topic. Its logs share the log part.
+// topicConfig holds the effective settings of a topic. All of the topic's logs share the log field.
 type topicConfig struct {
 	config.TopicSettings
 	log commitlog.Config
 }
 
-// configCache shares one value among the many topics without settings of their own.
+// configCache shares one topicConfig among all topics that have no config overrides.
 type configCache struct {
 	plain *topicConfig
 }
 
 func (c *configCache) reset() { c.plain = nil }
 
-// outdated reports whether a change affects the settings of all topics: those of this broker
-// or the cluster's defaults.
+// outdated reports whether d changes broker configs or cluster-wide defaults, which can affect all topics.
 func (c *configCache) outdated(d *metadata.Delta) bool {
 	return slices.ContainsFunc(d.Configs, func(r metadata.Resource) bool { return r.Type == brokerResource })
 }
@@ -64,8 +63,8 @@ func newTopicConfig(t config.TopicSettings) *topicConfig {
 	}}
 }
 
-// maxRecordBytes returns 0 for no limit, the default of max.decompressed.message.bytes: then
-// batches that need no other change are not decompressed.
+// maxRecordBytes converts max.decompressed.message.bytes, mapping its default to 0 (unlimited). Without a limit,
+// batches need not be decompressed for this check.
 func maxRecordBytes(limit int32) int64 {
 	const none = 2147483639
 	if limit >= none {

@@ -6,10 +6,10 @@ import "sync/atomic"
 // allocates nothing.
 type fetchWaiter struct {
 	ch      chan struct{} // capacity 1
-	missing atomic.Int64  // bytes until the fetch may be answered
+	missing atomic.Int64  // bytes still needed to complete the fetch
 }
 
-// wake makes the fetch look again, perhaps in vain.
+// wake makes the fetch read its partitions again. Spurious wakeups are harmless.
 func (w *fetchWaiter) wake() {
 	select {
 	case w.ch <- struct{}{}:
@@ -17,21 +17,21 @@ func (w *fetchWaiter) wake() {
 	}
 }
 
-// fetchWait is a fetchWaiter's entry in the list of a partition.
+// fetchWait is a fetchWaiter's entry in a partition's wait list.
 type fetchWait struct {
 	w          *fetchWaiter
 	p          *Partition // nil while not in a list
 	prev, next *fetchWait
 
-	seenEnd   int64 // high watermark at the fetch's last look
-	seenBytes int64 // size of the log then
-	// stable is the last stable offset if an open transaction holds up a read_committed fetch
-	// there, else unknownOffset.
+	seenEnd   int64 // high watermark at the last read
+	seenBytes int64 // log size at the last read
+	// stable is the last stable offset if an open transaction is blocking a read_committed fetch, and unknownOffset
+	// otherwise.
 	stable int64
 }
 
-// await adds n to the partition's list. If something has changed since the fetch looked, it
-// returns false without adding n, and the fetch looks again.
+// await adds n to the partition's wait list. If the partition has changed since the read, it returns false without
+// adding n, and the caller must read again.
 func (p *Partition) await(n *fetchWait, r *FetchResult) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,10 +66,9 @@ func (n *fetchWait) leave() {
 	n.p, n.prev, n.next = nil, nil, nil
 }
 
-// wakeFetchesLocked wakes the waiting fetches that have enough to read now that the high
-// watermark has moved. The number of new readable bytes is estimated from the growth of the
-// log; a fetch that is woken too early waits again. A fetch held up by an open transaction is
-// woken when that ends: the marker is small, but what it makes readable is not.
+// wakeFetchesLocked wakes the waiting fetches that have enough data after a high watermark change. The number of newly
+// readable bytes is estimated from the growth of the log; a fetch that is woken too early waits again. A fetch blocked
+// by an open transaction is woken when the transaction ends, because a small marker can make many bytes readable.
 func (p *Partition) wakeFetchesLocked() {
 	if p.fetches == nil {
 		return
@@ -80,7 +79,7 @@ func (p *Partition) wakeFetchesLocked() {
 	for n := p.fetches; n != nil; n = n.next {
 		if n.stable != unknownOffset {
 			if stable == unknownOffset {
-				stable, _ = p.log.LastStableOffset(end) // whoever reads gets the error
+				stable, _ = p.log.LastStableOffset(end) // the next read reports any error
 			}
 			if stable > n.stable {
 				n.w.wake()

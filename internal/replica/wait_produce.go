@@ -2,8 +2,8 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// Completer is notified of the outcome of a waiting produce, for example a connection of the
-// server. Complete is called without a lock of this package.
+// Completer is notified of the outcome of a waiting produce request. It is typically a server connection. Complete is
+// called without any of this package's locks held.
 type Completer interface {
 	Complete(ticket uint64, code int16)
 }
@@ -11,18 +11,18 @@ type Completer interface {
 // produceWait is an append that waits for the high watermark to reach required.
 type produceWait struct {
 	required int64
-	untilMs  int64 // when its client stops waiting
+	untilMs  int64 // the request's deadline
 	to       Completer
 	ticket   uint64
 }
 
-// produceWaits are the waiting produces of one partition, sorted by required offset.
+// produceWaits holds the waiting produce requests of one partition, sorted by required offset.
 type produceWaits struct {
 	list []produceWait
 }
 
-// add inserts w. Except for races between connections, appends come in offset order, so that
-// is nearly always at the end.
+// add inserts w in order. It nearly always goes at the end, because appends arrive in offset order unless connections
+// race.
 func (q *produceWaits) add(w produceWait, nowMs int64) {
 	if len(q.list) == cap(q.list) {
 		q.dropExpired(nowMs)
@@ -33,8 +33,7 @@ func (q *produceWaits) add(w produceWait, nowMs int64) {
 	}
 }
 
-// dropExpired drops waits whose clients have timed out, so that they do not pile up while the
-// high watermark stands still.
+// dropExpired drops the waits that have timed out, so that they do not accumulate while the high watermark is stalled.
 func (q *produceWaits) dropExpired(nowMs int64) {
 	kept := q.list[:0]
 	for _, w := range q.list {
@@ -46,10 +45,10 @@ func (q *produceWaits) dropExpired(nowMs int64) {
 	q.list = kept
 }
 
-// waitBatch is how many produces are notified at a time, without the lock.
+// waitBatch is the number of produce requests completed per release of the lock.
 const waitBatch = 32
 
-// removeUpTo moves the waits whose offset is reached to dst and returns their number.
+// removeUpTo moves waits whose offset has been reached into dst, and returns how many it moved.
 func (q *produceWaits) removeUpTo(watermark int64, dst *[waitBatch]produceWait) int {
 	n := 0
 	for n < len(q.list) && n < len(dst) && q.list[n].required <= watermark {
@@ -62,7 +61,7 @@ func (q *produceWaits) removeUpTo(watermark int64, dst *[waitBatch]produceWait) 
 	return n
 }
 
-// finishProduces notifies the waiting produces up to an offset.
+// finishProduces completes the produce requests that are waiting for offsets up to upTo.
 func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 	var done [waitBatch]produceWait
 	for n := waitBatch; n == waitBatch; {
@@ -75,10 +74,9 @@ func (p *Partition) finishProduces(upTo int64, code wire.ErrorCode) {
 	}
 }
 
-// Await notifies to when everything below required is committed, or when that can no longer
-// happen under this leadership. If the outcome is already known, it notifies before it
-// returns. epoch is the leader epoch of the append. The client waits until untilMs, wall clock
-// in milliseconds.
+// Await notifies to when all offsets below required are committed, or when this broker loses leadership. If the outcome
+// is already known, it notifies to before returning. epoch is the leader epoch of the append, and untilMs is the
+// request's deadline in Unix milliseconds.
 func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint64, nowMs, untilMs int64) {
 	p.mu.Lock()
 	l := p.lead.Load()
@@ -91,7 +89,7 @@ func (p *Partition) Await(required int64, epoch int32, to Completer, ticket uint
 		p.mu.Unlock()
 		return
 	default:
-		code = l.afterAppend()
+		code = l.commitErrorCode()
 	}
 	p.mu.Unlock()
 	to.Complete(ticket, int16(code))

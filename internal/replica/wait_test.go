@@ -12,42 +12,44 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// told collects the notifications of a Completer.
-type told struct {
-	mu    sync.Mutex
-	codes map[uint64]wire.ErrorCode
-	order []uint64
+// recordingCompleter is a Completer that records its notifications.
+type recordingCompleter struct {
+	mu             sync.Mutex
+	codes          map[uint64]wire.ErrorCode
+	fetcherCommand []uint64
 }
 
-func newTold() *told { return &told{codes: map[uint64]wire.ErrorCode{}} }
+func newRecordingCompleter() *recordingCompleter {
+	return &recordingCompleter{codes: map[uint64]wire.ErrorCode{}}
+}
 
-func (c *told) Complete(ticket uint64, code int16) {
+func (c *recordingCompleter) Complete(ticket uint64, code int16) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.codes[ticket] = wire.ErrorCode(code)
-	c.order = append(c.order, ticket)
+	c.fetcherCommand = append(c.fetcherCommand, ticket)
 }
 
 func TestAwait(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2)
-	c := newTold()
+	c := newRecordingCompleter()
 	for i := range 100 {
 		s := w.append(p, fmt.Sprint(i))
 		p.Await(s.Required(), s.Epoch, c, uint64(i), testNowMs, testNowMs+1000)
 	}
 	p.followerHas(2, 10)
-	if len(c.order) != 10 {
-		t.Fatalf("%d told at watermark 10", len(c.order))
+	if len(c.fetcherCommand) != 10 {
+		t.Fatalf("%d told at watermark 10", len(c.fetcherCommand))
 	}
-	p.Await(5, 0, c, 1000, testNowMs, testNowMs+1000) // committed already
+	p.Await(5, 0, c, 1000, testNowMs, testNowMs+1000) // already committed
 	p.Await(100, 7, c, 1001, testNowMs, testNowMs+1000)
 	if c.codes[1000] != 0 || c.codes[1001] != ErrNotLeader {
 		t.Errorf("told %v and %v, want nothing wrong and another epoch", c.codes[1000], c.codes[1001])
 	}
-	p.followerHas(2, 90) // more than fit in one group of waiting requests
-	if len(c.order) != 92 {
-		t.Fatalf("%d told at watermark 90", len(c.order))
+	p.followerHas(2, 90) // completes more than waitBatch requests
+	if len(c.fetcherCommand) != 92 {
+		t.Fatalf("%d told at watermark 90", len(c.fetcherCommand))
 	}
 	if _, ok := p.Committed(91, 0); ok {
 		t.Error("91 is not committed")
@@ -59,8 +61,8 @@ func TestAwait(t *testing.T) {
 		t.Error("what was appended in another epoch is not known to be committed")
 	}
 	w.change("t", 2, 1, 2)
-	if len(c.order) != 102 || c.codes[99] != ErrNotLeader || c.codes[50] != 0 {
-		t.Errorf("%d told, the last one %v", len(c.order), c.codes[99])
+	if len(c.fetcherCommand) != 102 || c.codes[99] != ErrNotLeader || c.codes[50] != 0 {
+		t.Errorf("%d told, the last one %v", len(c.fetcherCommand), c.codes[99])
 	}
 	if n := len(p.produces.list); n != 0 {
 		t.Errorf("%d still wait", n)
@@ -68,43 +70,43 @@ func TestAwait(t *testing.T) {
 }
 
 func TestAwaitOutOfOrder(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2)
 	w.append(p, "a", "b", "c", "d", "e")
-	c := newTold()
+	c := newRecordingCompleter()
 	for _, required := range []int64{3, 1, 5, 2, 4} {
 		p.Await(required, 0, c, uint64(required), testNowMs, testNowMs+1000)
 	}
 	for hw := range int64(6) {
 		p.followerHas(2, hw)
-		if len(c.order) != int(hw) {
-			t.Errorf("watermark %d: told %v", hw, c.order)
+		if len(c.fetcherCommand) != int(hw) {
+			t.Errorf("watermark %d: told %v", hw, c.fetcherCommand)
 		}
 	}
-	if !slices.IsSorted(c.order) {
-		t.Errorf("told in the order %v", c.order)
+	if !slices.IsSorted(c.fetcherCommand) {
+		t.Errorf("told in the order %v", c.fetcherCommand)
 	}
 }
 
-func TestExpiredWaitsAreForgotten(t *testing.T) {
-	w := newWorld(t)
+func TestExpiredWaitsAreDropped(t *testing.T) {
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2)
 	w.append(p, "a")
 	for i := range int64(10_000) {
-		p.Await(1, 0, newTold(), 1, testNowMs+i, testNowMs+i+5)
+		p.Await(1, 0, newRecordingCompleter(), 1, testNowMs+i, testNowMs+i+5)
 	}
 	if n := len(p.produces.list); n > 100 {
 		t.Errorf("%d waits are kept, of which 5 matter", n)
 	}
 }
 
-// TestNoWakeIsLost: many fetches race with produce requests. A fetch that misses new data
-// would wait for its full hour.
+// TestNoWakeIsLost races many fetches against produce requests. A fetch that missed new data would block for its
+// one-hour maximum wait.
 func TestNoWakeIsLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		parts := []*Partition{w.topic("a", 1), w.topic("b", 1), w.topic("c", 1)}
-		names := []string{"a", "b", "c"}
+		matchesReplica := []string{"a", "b", "c"}
 		const perPartition = 100
 		var wg sync.WaitGroup
 		begin := time.Now()
@@ -112,7 +114,7 @@ func TestNoWakeIsLost(t *testing.T) {
 			wg.Go(func() {
 				next := map[string]int64{}
 				for next["a"] < perPartition || next["b"] < perPartition || next["c"] < perPartition {
-					w.fetchAll(t, names, next)
+					w.fetchAll(t, matchesReplica, next)
 				}
 			})
 		}
@@ -136,18 +138,18 @@ func TestNoWakeIsLost(t *testing.T) {
 		}
 		for i, p := range parts {
 			if p.fetches != nil {
-				t.Errorf("a fetch is still in the list of %s", names[i])
+				t.Errorf("a fetch is still in the list of %s", matchesReplica[i])
 			}
 		}
 	})
 }
 
 // fetchAll fetches several topics at the caller's position and advances it.
-func (w *world) fetchAll(t *testing.T, names []string, next map[string]int64) {
+func (w *testEnv) fetchAll(t *testing.T, matchesReplica []string, next map[string]int64) {
 	req := &wire.FetchRequest{}
 	req.SetDefaults()
 	req.MinBytes, req.MaxBytes, req.MaxWaitMs = 1, 1<<20, 3_600_000
-	for _, name := range names {
+	for _, name := range matchesReplica {
 		p := wire.FetchRequestFetchPartition{}
 		p.SetDefaults()
 		p.FetchOffset, p.PartitionMaxBytes = next[name], 1<<20
@@ -178,7 +180,7 @@ func (w *world) fetchAll(t *testing.T, names []string, next map[string]int64) {
 
 func TestFetchStopsWithTheServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.topic("a", 1)
 		req := &wire.FetchRequest{}
 		req.SetDefaults()

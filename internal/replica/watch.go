@@ -2,16 +2,16 @@ package replica
 
 import "slices"
 
-// watcher is told when there may be more to read in a partition, or when its role ends.
+// watcher is notified when a partition may have more data to read, or when its role changes.
 type watcher struct{ moved func() }
 
-// Watch calls moved, on any goroutine and without a lock, whenever the high watermark has moved or the
-// partition's role has changed. It must not block. Partitions that nobody watches pay nothing.
+// Watch calls moved whenever the high watermark advances or the partition's role changes. moved is called on an
+// arbitrary goroutine, without locks held, and must not block. Unwatched partitions incur no overhead.
 func (p *Partition) Watch(moved func()) (stop func()) {
 	w := &watcher{moved}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.watchers = append(slices.Clip(p.watchers), w) // whoever calls them has the old list
+	p.watchers = append(slices.Clip(p.watchers), w) // copy on write, because notifiers may hold the old slice
 	return func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -22,19 +22,19 @@ func (p *Partition) Watch(moved func()) (stop func()) {
 	}
 }
 
-// tell calls the watchers that the partition had while mu was held.
-func tell(watchers []*watcher) {
+// notifyWatchers notifies a snapshot of a partition's watchers. Partition.mu must not be held.
+func notifyWatchers(watchers []*watcher) {
 	for _, w := range watchers {
 		w.moved()
 	}
 }
 
-// Sent counts bytes that a client gets beside Fetch.
+// Sent adds bytes sent to a client by an API other than Fetch to the topic's metrics.
 func (p *Partition) Sent(bytes int) { p.topic.counts.BytesOut.Add(int64(bytes)) }
 
-// Readable returns the offsets that clients may read from this leader, [start, end), and its leader
-// epoch. With committedOnly they end at the last stable offset. With an error the epoch is -1, unless it is only
-// unknown whether this broker still leads, because no controller answers.
+// Readable returns the leader epoch and the offset range [start, end) that clients may read. If committedOnly is set,
+// the range ends at the last stable offset. On error, the epoch is -1, unless the error is only that this broker has
+// lost contact with the controller and may still be the leader.
 func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64, err error) {
 	l, err := p.leaderFor(-1)
 	if err != nil {
@@ -55,7 +55,7 @@ func (p *Partition) Readable(committedOnly bool) (epoch int32, start, end int64,
 	return l.epoch, p.log.StartOffset(), end, nil
 }
 
-// OffsetAt returns the offset of a ListOffsets timestamp; the end of the log if no record is as late.
+// OffsetAt returns the offset for a ListOffsets timestamp, or the latest offset if no record matches.
 func (p *Partition) OffsetAt(timestamp int64, committedOnly bool) (int64, error) {
 	found, err := p.OffsetFor(OffsetQuery{Timestamp: timestamp, LeaderEpoch: -1, CommittedOnly: committedOnly})
 	if err == nil && found.Offset == unknownOffset {

@@ -2,8 +2,8 @@ package replica
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// HighWatermark returns the exclusive offset up to which records are committed, as far as this
-// replica knows.
+// HighWatermark returns this replica's high watermark, the exclusive offset up to which records are known to be
+// committed.
 func (p *Partition) HighWatermark() int64 {
 	if hw := p.watermark.Load(); hw != unknownOffset {
 		return hw
@@ -11,11 +11,11 @@ func (p *Partition) HighWatermark() int64 {
 	return p.initWatermark()
 }
 
-// initWatermark determines the initial high watermark of a replica: the end of the log for
-// the only replica, else the last checkpoint, limited to what the log has. It loads the log.
+// initWatermark loads the log and determines the initial high watermark. It is the log end offset for an unreplicated
+// partition, and otherwise the checkpointed value, clamped to the log's range.
 func (p *Partition) initWatermark() int64 {
 	start, end := p.log.StartOffset(), p.log.EndOffset()
-	if l := p.lead.Load(); l != nil && l.alone {
+	if l := p.lead.Load(); l != nil && l.unreplicated {
 		p.advance()
 		p.syncSoon()
 		return max(p.watermark.Load(), start)
@@ -27,9 +27,8 @@ func (p *Partition) initWatermark() int64 {
 	return max(p.watermark.Load(), start)
 }
 
-// advance moves the high watermark as far as the replicas in sync allow, and notifies
-// everybody who waits for it or for new records. It is called after every commit and every
-// fetch of a follower.
+// advance raises the high watermark as far as the in-sync replicas allow, and notifies the requests that are waiting
+// for it or for new records. It is called after every commit and every follower fetch.
 func (p *Partition) advance() {
 	p.mu.Lock()
 	l := p.lead.Load()
@@ -37,8 +36,8 @@ func (p *Partition) advance() {
 		p.mu.Unlock()
 		return
 	}
-	if !l.alone {
-		p.feedLocked()
+	if !l.unreplicated {
+		p.notifyFeedsLocked()
 	}
 	if !p.raiseLocked(l) {
 		p.mu.Unlock()
@@ -50,7 +49,7 @@ func (p *Partition) advance() {
 	}
 	watermark := p.watermark.Load()
 	waiting := len(p.produces.list) > 0
-	code := l.afterAppend()
+	code := l.commitErrorCode()
 	listener, watchers := p.onCommit, p.watchers
 	p.mu.Unlock()
 	if waiting {
@@ -59,11 +58,11 @@ func (p *Partition) advance() {
 	if listener != nil {
 		listener()
 	}
-	tell(watchers)
+	notifyWatchers(watchers)
 }
 
-// feedLocked notifies the followers' sessions that there is something to fetch.
-func (p *Partition) feedLocked() {
+// notifyFeedsLocked notifies the followers' sessions that there is something to fetch.
+func (p *Partition) notifyFeedsLocked() {
 	end := p.log.EndOffset()
 	if end == p.seenEnd {
 		return
@@ -74,9 +73,8 @@ func (p *Partition) feedLocked() {
 	}
 }
 
-// raiseLocked raises the high watermark to what all replicas have that it has to wait for. It
-// stays where it is while fewer than min.insync.replicas are in sync according to the metadata
-// (KIP-966).
+// raiseLocked raises the high watermark to the lowest acknowledged offset among the replicas that it must wait for. The
+// high watermark does not advance while the committed ISR is smaller than min.insync.replicas (KIP-966).
 func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 	if len(l.isr) < l.minISR {
 		return false
@@ -94,9 +92,8 @@ func (p *Partition) raiseLocked(l *leadership) (moved bool) {
 	return true
 }
 
-// waitsForLocked reports whether the high watermark has to wait for r: r is in the ISR, may
-// already be in it because its joining was proposed, or is about to join (Kafka's maximal ISR
-// and shouldWaitForReplicaToJoinIsr).
+// waitsForLocked reports whether the high watermark must wait for r. That is the case if r is in the ISR, has been
+// proposed for it, or is about to join it (Kafka's maximal ISR and shouldWaitForReplicaToJoinIsr).
 func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 	if contains(l.isr, r.id) || p.pending != nil && p.pending.joining == r.id {
 		return true
@@ -105,8 +102,8 @@ func (p *Partition) waitsForLocked(l *leadership, r *remoteReplica) bool {
 	return r.ackedOffset != unknownOffset && r.caughtUp(p.seenEnd, s.monotonicMs(), s.lagMs()) && s.eligible(r)
 }
 
-// followWatermark moves a follower's high watermark to the leader's, but not beyond its own
-// log, and never back.
+// followWatermark raises a follower's high watermark to the leader's, capped at its own log end offset. It never lowers
+// it.
 func (p *Partition) followWatermark(role *followership, leaders, end int64) {
 	hw := min(leaders, end)
 	if hw <= p.watermark.Load() {
@@ -121,10 +118,9 @@ func (p *Partition) followWatermark(role *followership, leaders, end int64) {
 	p.wakeFetchesLocked()
 }
 
-// cutWatermark lowers the high watermark of a follower whose log was truncated below it, and
-// reports whether it had to. That means that committed records are lost, which only an unclean
-// election may cause.
-func (p *Partition) cutWatermark(end int64) (lost bool) {
+// lowerWatermark lowers a follower's high watermark after its log was truncated below it, and reports whether that was
+// necessary. If so, committed records were lost, which only an unclean election can cause.
+func (p *Partition) lowerWatermark(end int64) (lost bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.watermark.Load() <= end {
@@ -134,21 +130,21 @@ func (p *Partition) cutWatermark(end int64) (lost bool) {
 	return true
 }
 
-// Committed reports whether everything below required is committed that was appended in a
-// leader epoch, and returns the code for a produce of those records. It returns false in
-// another epoch, where other records may have taken their place; Await says why.
+// Committed reports whether all offsets below required, appended in the given leader epoch, are committed, and returns
+// the error code for the produce response. It returns false if the epoch has changed, because other records may have
+// replaced them; Await then returns the error.
 func (p *Partition) Committed(required int64, epoch int32) (code wire.ErrorCode, ok bool) {
-	watermark := p.watermark.Load() // read first: then it belongs to this epoch if the role does
+	watermark := p.watermark.Load() // load before the role, so that it belongs to this epoch if the role does
 	l := p.lead.Load()
 	if l == nil || l.epoch != epoch || watermark < required {
 		return wire.None, false
 	}
-	return l.afterAppend(), true
+	return l.commitErrorCode(), true
 }
 
-// afterAppend returns the code for produces that are committed with too few replicas. KIP-966
-// keeps the high watermark from moving then, so only a race leads here.
-func (l *leadership) afterAppend() wire.ErrorCode {
+// commitErrorCode returns the error code for a committed produce request, which is an error if the ISR is too small. That
+// happens only in a race, because KIP-966 stops the high watermark in that state.
+func (l *leadership) commitErrorCode() wire.ErrorCode {
 	if len(l.isr) < l.minISR {
 		return ErrNotEnoughReplicasAfterAppend
 	}

@@ -8,13 +8,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// followerHas reports that a replica has the log up to endOffset, exclusive.
+// followerHas simulates a fetch from a follower whose log ends at endOffset.
 func (p *Partition) followerHas(id int32, endOffset int64) {
 	p.noteFetch(p.lead.Load(), &fetchReport{replica: id, endOffset: endOffset})
 }
 
 func TestWatermarkOfTheOnlyReplicaIsTheEnd(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	p := w.topic("t", 1)
 	if hw := p.HighWatermark(); hw != 0 {
 		t.Errorf("of an empty log: %d", hw)
@@ -32,8 +32,8 @@ func TestWatermarkOfTheOnlyReplicaIsTheEnd(t *testing.T) {
 	}
 }
 
-func TestWatermarkIsTheLeastOfTheISR(t *testing.T) {
-	w := newWorld(t)
+func TestWatermarkIsMinimumOfISR(t *testing.T) {
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2, 3)
 	w.append(p, "a", "b", "c", "d")
 	expect := func(what string, want int64) {
@@ -62,14 +62,14 @@ func TestWatermarkIsTheLeastOfTheISR(t *testing.T) {
 	expect("all have everything", 5)
 }
 
-func TestWatermarkStandsStillBelowMinISR(t *testing.T) {
-	w := newWorld(t)
+func TestWatermarkStallsBelowMinISR(t *testing.T) {
+	w := newTestEnv(t)
 	p := w.topic("t", 1, 2)
 	w.config("t", "min.insync.replicas", "2")
 	w.append(p, "a")
 	p.followerHas(2, 1)
 	w.change("t", keepLeader, 1)
-	w.append(p, "b") // acks=1 goes on
+	w.append(p, "b") // acks=1 still succeeds
 	if hw := p.HighWatermark(); hw != 1 {
 		t.Errorf("watermark %d below min.insync.replicas, want 1", hw)
 	}
@@ -92,7 +92,7 @@ func TestWatermarkStandsStillBelowMinISR(t *testing.T) {
 
 func TestWatermarkAfterARestartIsTheCheckpoint(t *testing.T) {
 	for checkpoint, want := range map[int64]int64{2: 2, 9: 3, -5: 0} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.append(w.topic("t", 1, 2), "a", "b", "c")
 		w.logs.watermarks[commitlog.TopicPartition{Topic: "t"}] = checkpoint
 		w.restart()
@@ -105,7 +105,7 @@ func TestWatermarkAfterARestartIsTheCheckpoint(t *testing.T) {
 // TestWatermarkNeverPassesAnISRMember runs random appends, fetches and ISR changes.
 func TestWatermarkNeverPassesAnISRMember(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		p := w.topic("t", 1, 2, 3)
 		has := map[int32]int64{}
 		isr := []int32{1, 2, 3}
@@ -143,9 +143,9 @@ func TestWatermarkNeverPassesAnISRMember(t *testing.T) {
 	})
 }
 
-// TestWatermarkIsToldToANewRole: a follower that learns of a new leader epoch while a response
-// is in transit ignores the response, and gets the same high watermark again.
-func TestWatermarkIsToldToANewRole(t *testing.T) {
+// TestWatermarkIsResentInNewEpoch verifies that a follower that discards an in-flight response because of a new leader
+// epoch receives the same high watermark again.
+func TestWatermarkIsResentInNewEpoch(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		changed := false

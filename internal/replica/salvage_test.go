@@ -16,8 +16,8 @@ import (
 
 const labSegment = "/t-0/00000000000000000000.log"
 
-// spoil damages a broker's log of topic t while the broker is down.
-func (l *lab) spoil(broker int32, change func(b []byte) []byte) {
+// damageLog damages a broker's log of topic t while the broker is down.
+func (l *lab) damageLog(broker int32, change func(b []byte) []byte) {
 	l.t.Helper()
 	files := l.brokers[broker].logs.mem
 	b, err := vfs.ReadFile(files, labSegment, 1<<20)
@@ -34,28 +34,28 @@ func (l *lab) spoil(broker int32, change func(b []byte) []byte) {
 	}
 }
 
-// salvageFiles returns the names of the files that keep what salvaging has removed from topic t.
-func (l *lab) salvageFiles(broker int32) (names []string) {
+// salvageFiles returns the names of the files that hold the data removed from topic t by a salvage.
+func (l *lab) salvageFiles(broker int32) (matchesReplica []string) {
 	entries, err := l.brokers[broker].logs.mem.ReadDir("/t-0")
 	if err != nil {
 		l.t.Fatal(err)
 	}
 	for _, e := range entries {
 		if ext := path.Ext(e.Name()); ext == ".kept" || ext == ".lost" {
-			names = append(names, ext)
+			matchesReplica = append(matchesReplica, ext)
 		}
 	}
-	return names
+	return matchesReplica
 }
 
-// NATS 7549: a log that has lost synced data continues with what is left and fetches the rest. The
-// removed bytes are kept until then.
+// TestNATS7549DamagedLogIsSalvaged verifies that a log that has lost synced data keeps its intact prefix and fetches
+// the rest. The removed bytes are preserved until then.
 func TestNATS7549DamagedLogIsSalvaged(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 2, 1)
 		l.fill(2, 20)
 		l.kill(2)
-		l.spoil(2, func(b []byte) []byte { return b[:len(b)/2+10] })
+		l.damageLog(2, func(b []byte) []byte { return b[:len(b)/2+10] })
 		l.brokers[2].flushed = 20
 		l.disconnect(2, 1)
 		l.restart(2, false)
@@ -75,13 +75,14 @@ func TestNATS7549DamagedLogIsSalvaged(t *testing.T) {
 	}, 1, 2)
 }
 
-// The only copy is not truncated until the operator asks for it, and the removed bytes stay.
+// TestOnlyCopyIsSalvagedOnRequestOnly verifies that the only copy is truncated only at the operator's request, and that
+// the removed bytes are preserved.
 func TestOnlyCopyIsSalvagedOnRequestOnly(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 2)
 		l.fill(2, 20)
 		l.kill(2)
-		l.spoil(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
+		l.damageLog(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
 		before := l.segment(2)
 		l.brokers[2].flushed = 20
 		l.restart(2, false)
@@ -107,8 +108,8 @@ func TestOnlyCopyIsSalvagedOnRequestOnly(t *testing.T) {
 	}, 2)
 }
 
-// A log that was left alone as the only copy is salvaged once another replica leads. What that replica
-// cannot supply stays on disk.
+// TestUnopenableLogFollowsAnotherLeader verifies that a corrupt only copy is salvaged once another replica becomes the
+// leader. Data that the leader cannot supply stays on disk.
 func TestUnopenableLogFollowsAnotherLeader(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 2, 1)
@@ -116,7 +117,7 @@ func TestUnopenableLogFollowsAnotherLeader(t *testing.T) {
 		l.kill(1)
 		l.fill(2, 5)
 		l.kill(2)
-		l.spoil(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
+		l.damageLog(2, func(b []byte) []byte { clear(b[len(b)/2:][:batch.HeaderSize]); return b })
 		l.brokers[2].flushed = 20
 		l.restart(2, false)
 		l.restart(1, false)
@@ -131,10 +132,10 @@ func TestUnopenableLogFollowsAnotherLeader(t *testing.T) {
 	}, 1, 2)
 }
 
-// A log that has lost all its segments starts at its old start offset and is copied from
-// there. When such a log started at its old end, its broker, once it was the leader, made the
-// others delete everything before.
-func TestLogWithoutSegmentsIsCopiedFromItsBeginning(t *testing.T) {
+// TestLogWithoutSegmentsIsReplicatedFromStart verifies that a log that has lost all its segments is replicated from
+// its old start offset. If it restarted at its old end offset, it would make the followers delete all earlier records
+// on becoming the leader.
+func TestLogWithoutSegmentsIsReplicatedFromStart(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 2, 1)
 		for i := range 20 {
@@ -153,8 +154,9 @@ func TestLogWithoutSegmentsIsCopiedFromItsBeginning(t *testing.T) {
 	}, 1, 2)
 }
 
-// NATS 7549: a follower whose log is too corrupt to be truncated is rebuilt, once it has left the ISR.
-func TestNATS7549DamagedLogIsCopiedAnew(t *testing.T) {
+// TestNATS7549DamagedLogIsRebuilt verifies that a follower whose log is too corrupt to truncate is rebuilt after it
+// leaves the ISR.
+func TestNATS7549DamagedLogIsRebuilt(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 2, 1)
 		l.fill(2, 20)

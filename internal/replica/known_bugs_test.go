@@ -16,9 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The tests in this file are named after failures in Kafka that led to a rule.
+// The tests in this file are named after the bugs and KIPs that motivated each replication rule.
 
-// isolate reduces the ISR of t to its leader 1, which has two more records than broker 2.
+// isolate shrinks the ISR of t to its leader, broker 1, which has two more records than broker 2.
 func isolate(t *testing.T, l *lab) {
 	t.Helper()
 	l.topic("t", 1, 2)
@@ -35,7 +35,8 @@ func isolate(t *testing.T, l *lab) {
 	}
 }
 
-// KIP-106: a replica outside the ISR only leads if an unclean election was requested.
+// TestKIP106NoUncleanElection verifies that a replica outside the ISR becomes the leader only through an unclean
+// election.
 func TestKIP106NoUncleanElection(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		isolate(t, l)
@@ -55,8 +56,8 @@ func TestKIP106NoUncleanElection(t *testing.T) {
 	}, 1, 2)
 }
 
-// KIP-704: after an unclean election the partition is marked until its leader has reported the
-// end of its recovery, and replicas that have to drop committed records log that.
+// TestKIP704UncleanElection verifies that after an unclean election the partition is marked as recovering until the
+// leader reports recovery, and that replicas log any loss of committed records.
 func TestKIP704UncleanElection(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.unclean = true
@@ -80,8 +81,8 @@ func TestKIP704UncleanElection(t *testing.T) {
 	}, 1, 2)
 }
 
-// KIP-101: a follower that restarts after an append, but before it learns the new high
-// watermark, keeps its log. So it can lead without data loss.
+// TestKIP101RestartBeforeTheWatermark verifies that a follower that restarts after an append, but before receiving the
+// new high watermark, keeps its log and can become the leader without data loss.
 func TestKIP101RestartBeforeTheWatermark(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -104,8 +105,8 @@ func TestKIP101RestartBeforeTheWatermark(t *testing.T) {
 	}, 1, 2)
 }
 
-// KIP-279: after several quick leader changes each replica has different last records, in
-// epochs that the others do not know.
+// TestKIP279FastFailovers verifies that the logs converge after rapid leader changes leave each replica with a
+// different tail, in epochs unknown to the others.
 func TestKIP279FastFailovers(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -116,7 +117,7 @@ func TestKIP279FastFailovers(t *testing.T) {
 				l.disconnect(from+1, to+1)
 			}
 		}
-		time.Sleep(time.Second) // a response that was held at a leader arrives late
+		time.Sleep(time.Second) // a response that was parked on a leader arrives late
 		for i, leader := range []int32{1, 2, 3, 2, 1, 3, 1, 2} {
 			l.change("t", leader)
 			for n := range i%3 + 1 {
@@ -136,8 +137,8 @@ func TestKIP279FastFailovers(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// KIP-320: a leader that was suspended and replaced acknowledges nothing and returns no
-// records. What it has appended is removed when it learns of its replacement.
+// TestKIP320ZombieLeader verifies that a frozen leader that has been replaced neither acknowledges nor returns records,
+// and truncates its appends once it sees the new leader.
 func TestKIP320ZombieLeader(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -145,10 +146,10 @@ func TestKIP320ZombieLeader(t *testing.T) {
 		l.freeze(1)
 		l.fence(1)
 		l.mustProduce(2, "t", "b")
-		told := 0
+		recordingCompleter := 0
 		p := l.part(1, "t")
 		var at Staged
-		l.brokers[1].set.o.Alive = nil // it does not even know that it is disconnected
+		l.brokers[1].set.o.Alive = nil // the broker is unaware that it is disconnected
 		if err := p.Stage(someBatch("zombie"), StageOptions{NowMs: testNowMs, AllAcks: true}, &at); err != nil {
 			t.Fatal(err)
 		}
@@ -156,7 +157,7 @@ func TestKIP320ZombieLeader(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Await(at.Required(), at.Epoch, completeFunc(func(code int16) {
-			told++
+			recordingCompleter++
 			if wire.ErrorCode(code) != ErrNotLeader {
 				t.Errorf("told %d", code)
 			}
@@ -173,8 +174,8 @@ func TestKIP320ZombieLeader(t *testing.T) {
 		}
 		l.thawed(1)
 		l.awaitIdle("t")
-		if told != 1 {
-			t.Errorf("the zombie's producer was told %d times", told)
+		if recordingCompleter != 1 {
+			t.Errorf("the zombie's producer was told %d times", recordingCompleter)
 		}
 		if got := l.values(1, "t"); !slices.Equal(got, []string{"a", "b"}) {
 			t.Errorf("the log is %v", got)
@@ -182,7 +183,7 @@ func TestKIP320ZombieLeader(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// KAFKA-14704: the high watermark of a follower never exceeds the end of its own log.
+// TestKAFKA14704WatermarkAfterTruncation verifies that a follower's high watermark never exceeds its log end offset.
 func TestKAFKA14704WatermarkAfterTruncation(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -202,7 +203,8 @@ func TestKAFKA14704WatermarkAfterTruncation(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-16452: whatever the checkpoint contains, the high watermark is within the log.
+// TestKAFKA16452CorruptWatermarkCheckpoint verifies that the high watermark is within the log, regardless of the
+// checkpointed value.
 func TestKAFKA16452CorruptWatermarkCheckpoint(t *testing.T) {
 	for _, checkpoint := range []int64{-1, 0, 3, 1 << 40} {
 		inLab(t, func(t *testing.T, l *lab) {
@@ -235,7 +237,7 @@ func TestKAFKA16452CorruptWatermarkCheckpoint(t *testing.T) {
 	}
 }
 
-// KAFKA-3978: high watermarks do not go back when the leader changes.
+// TestKAFKA3978WatermarkAndLeadership verifies that high watermarks do not regress when the leader changes.
 func TestKAFKA3978WatermarkAndLeadership(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2, 3)
@@ -252,8 +254,8 @@ func TestKAFKA3978WatermarkAndLeadership(t *testing.T) {
 	}, 1, 2, 3)
 }
 
-// KIP-207: until the high watermark of a new leader has reached the end of the log at its
-// election, ListOffsets does not return an end offset.
+// TestKIP207OffsetNotAvailable verifies that ListOffsets returns no latest offset until a new leader's high watermark
+// has reached the start of its epoch.
 func TestKIP207OffsetNotAvailable(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -279,9 +281,9 @@ func TestKIP207OffsetNotAvailable(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-10778: after one failed write nothing more is appended or acknowledged.
+// TestKAFKA10778AppendAfterAnError verifies that nothing is appended or acknowledged after a failed write.
 func TestKAFKA10778AppendAfterAnError(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	broken := false
 	w.logs.env.FS = vfs.NewErrorFS(w.logs.env.FS, func(op vfs.Op, name string) error {
 		if broken && op == vfs.OpWrite && strings.HasSuffix(name, ".log") {
@@ -309,8 +311,8 @@ func TestKAFKA10778AppendAfterAnError(t *testing.T) {
 	}
 }
 
-// Redpanda 3039: a producer that retries a batch after the leader has died gets the offset of
-// the original, from any new leader, even if that has restarted.
+// TestRedpanda3039DuplicatesAfterFailovers verifies that a batch retried after a leader failure gets its original
+// offset from any new leader, even one that has restarted.
 func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
@@ -334,7 +336,7 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 		l.kill(1)
 		again := func(why string) {
 			t.Helper()
-			for seq := int32(2); seq < 7; seq++ { // the last five, like Kafka
+			for seq := int32(2); seq < 7; seq++ { // the last five batches, as in Kafka
 				if at, err := send(2, seq); err != nil || !at.Duplicate || at.BaseOffset != int64(seq) {
 					t.Errorf("%s, %d: %+v %v", why, seq, at, err)
 				}
@@ -356,15 +358,14 @@ func TestRedpanda3039DuplicatesAfterFailovers(t *testing.T) {
 	}, 1, 2)
 }
 
-// KAFKA-12257: after a topic was deleted and created again, no replica has data of the old
-// one.
-func TestKAFKA12257TopicCreatedAnew(t *testing.T) {
+// TestKAFKA12257TopicRecreated verifies that no replica retains old data after a topic is deleted and recreated.
+func TestKAFKA12257TopicRecreated(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		for i := range 5 {
 			l.mustProduce(1, "t", fmt.Sprint("old ", i))
 		}
-		l.freeze(2) // it learns of both at the same time
+		l.freeze(2) // broker 2 sees the deletion and the creation together
 		p := &wire.PartitionRecord{}
 		p.SetDefaults()
 		p.TopicId, p.PartitionId, p.Leader, p.LeaderEpoch, p.PartitionEpoch = id("again"), 0, 1, 0, 0
@@ -380,15 +381,15 @@ func TestKAFKA12257TopicCreatedAnew(t *testing.T) {
 	}, 1, 2)
 }
 
-// A follower continues at the start of its leader's log if everything it has was deleted
-// there. If it has more than its leader and knows no epochs, it is truncated.
+// TestOffsetsOutOfTheLeadersRange verifies that a follower restarts at the leader's log start offset if the leader has
+// deleted all of its records, and truncates if it is ahead of the leader and has no epochs.
 func TestOffsetsOutOfTheLeadersRange(t *testing.T) {
 	inLab(t, func(t *testing.T, l *lab) {
 		l.topic("t", 1, 2)
 		l.disconnect(2, 1)
 		time.Sleep(time.Second)
 		l.stageOnly(1, "t", "0")
-		time.Sleep(time.Minute) // 2 leaves the ISR
+		time.Sleep(time.Minute) // broker 2 leaves the ISR
 		for i := range 4 {
 			l.mustProduce(1, "t", fmt.Sprint(i))
 		}
@@ -405,7 +406,7 @@ func TestOffsetsOutOfTheLeadersRange(t *testing.T) {
 		if err := l.part(2, "t").log.TruncateFullyAndStartAt(50); err != nil {
 			t.Fatal(err)
 		}
-		l.change("t", 1) // so that it determines the end of its log again
+		l.change("t", 1) // makes the follower determine its log end offset again
 		l.reconnect()
 		time.Sleep(10 * time.Second)
 		if log := l.part(2, "t").log; log.StartOffset() != 3 || log.EndOffset() != 5 {

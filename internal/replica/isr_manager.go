@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// isrManager asks the controller for ISR changes, all that are pending in one request and one
-// request at a time (Kafka's AlterPartitionManager), and checks for lagging replicas.
+// isrManager sends pending ISR changes to the controller, batched and with one request in flight (Kafka's
+// AlterPartitionManager). It also checks periodically for lagging replicas.
 type isrManager struct {
 	s    *Set
 	wake chan struct{} // capacity 1
@@ -20,15 +20,14 @@ type isrManager struct {
 	running bool
 }
 
-// Pauses before a request is repeated whose outcome is unknown.
+// Backoff bounds for retrying a request whose outcome is unknown.
 const (
 	isrRetryMin = 50 * time.Millisecond
 	isrRetryMax = time.Second
 )
 
-// ask queues a partition with a pending change. It may be called under the
-// partition's mutex.
-func (k *isrManager) ask(p *Partition) {
+// enqueue queues a partition with a pending change. It may be called with Partition.mu held.
+func (k *isrManager) enqueue(p *Partition) {
 	k.mu.Lock()
 	k.queue = append(k.queue, p)
 	k.mu.Unlock()
@@ -38,7 +37,8 @@ func (k *isrManager) ask(p *Partition) {
 	}
 }
 
-// start starts the keeper when there is a partition with other replicas.
+// start starts the manager's goroutine, unless it is already running. It is called when this broker leads a replicated
+// partition.
 func (k *isrManager) start() {
 	if k.s.o.AlterPartition == nil {
 		return
@@ -77,19 +77,19 @@ func (k *isrManager) runISRManager() {
 	}
 }
 
-// send requests the queued changes and reports whether all outcomes are known. The others stay
+// send sends the queued changes and reports whether all outcomes are known. Changes with an unknown outcome remain
 // queued.
 func (k *isrManager) send() (done bool) {
-	req, asked := k.buildQueuedRequest()
-	if len(asked) == 0 {
+	req, sent := k.buildQueuedRequest()
+	if len(sent) == 0 {
 		return true
 	}
 	resp, err := k.s.o.AlterPartition(req)
-	return k.handleResponse(asked, resp, err)
+	return k.handleResponse(sent, resp, err)
 }
 
 // buildQueuedRequest builds the request for the queued changes.
-func (k *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []askedChange) {
+func (k *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []sentChange) {
 	k.mu.Lock()
 	queue := k.queue
 	k.queue = nil
@@ -98,19 +98,19 @@ func (k *isrManager) buildQueuedRequest() (*wire.AlterPartitionRequest, []askedC
 	return k.request(queue)
 }
 
-// handleResponse handles the response, or the error.
-func (k *isrManager) handleResponse(asked []askedChange, resp *wire.AlterPartitionResponse, err error) (done bool) {
+// handleResponse processes an AlterPartition response or error, and reports whether all outcomes are known.
+func (k *isrManager) handleResponse(sent []sentChange, resp *wire.AlterPartitionResponse, err error) (done bool) {
 	if err != nil || resp.ErrorCode != wire.None {
 		code := wire.RequestTimedOut
 		if err == nil {
 			code = resp.ErrorCode
 		}
-		k.s.log.Info("Changes of ISRs could not be asked for and will be again", "partitions", len(asked), "code", code.Name(), "err", err)
+		k.s.log.Info("AlterPartition failed; retrying", "partitions", len(sent), "code", code.Name(), "err", err)
 		resp = nil
 	}
-	codes := answers(resp)
+	codes := errorCodes(resp)
 	done = true
-	for _, a := range asked {
+	for _, a := range sent {
 		code, ok := codes[partKey{id: a.p.topic.ID, number: a.p.number}]
 		if !ok || a.p.handleChangeResult(a.c, code) {
 			done = false
@@ -122,25 +122,25 @@ func (k *isrManager) handleResponse(asked []askedChange, resp *wire.AlterPartiti
 	return done
 }
 
-// askedChange is a change in a request.
-type askedChange struct {
+// sentChange is an ISR change included in a request.
+type sentChange struct {
 	p *Partition
 	c *isrChange
 }
 
 // request builds the request for the partitions whose change is still pending.
-func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, []askedChange) {
+func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, []sentChange) {
 	req := &wire.AlterPartitionRequest{}
 	req.SetDefaults()
 	req.BrokerId, req.BrokerEpoch = k.s.o.BrokerID, k.s.o.BrokerEpoch()
 	topics := map[wire.UUID]int{}
 	seen := map[*Partition]bool{}
-	var asked []askedChange
+	var sent []sentChange
 	for _, p := range queue {
 		p.mu.Lock()
 		c := p.pending
 		p.mu.Unlock()
-		if c == nil || c.answered || seen[p] {
+		if c == nil || c.settled || seen[p] {
 			continue
 		}
 		seen[p] = true
@@ -156,13 +156,13 @@ func (k *isrManager) request(queue []*Partition) (*wire.AlterPartitionRequest, [
 			d.LeaderRecoveryState = metadata.Recovering
 		}
 		req.Topics[i].Partitions = append(req.Topics[i].Partitions, d)
-		asked = append(asked, askedChange{p, c})
+		sent = append(sent, sentChange{p, c})
 	}
-	return req, asked
+	return req, sent
 }
 
-// answers returns the response's error codes by partition.
-func answers(resp *wire.AlterPartitionResponse) map[partKey]wire.ErrorCode {
+// errorCodes returns the response's error codes by partition.
+func errorCodes(resp *wire.AlterPartitionResponse) map[partKey]wire.ErrorCode {
 	if resp == nil {
 		return nil
 	}

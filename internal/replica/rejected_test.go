@@ -22,23 +22,22 @@ func stageAll(p *Partition, b []byte) error {
 	return p.Stage(b, StageOptions{NowMs: testNowMs, AllAcks: true}, &Staged{})
 }
 
-// KAFKA-14359: the first batch of a new producer is rejected for a temporary reason, and the
-// second one arrives afterwards. It must not be accepted in place of the first, which could
-// then never be written.
-func TestKAFKA14359NothingPassesARefusedBatch(t *testing.T) {
+// TestKAFKA14359RejectedBatchIsNotOvertaken rejects a new producer's first batch with a retriable error. Its second
+// batch must also be rejected, or the first could never be written.
+func TestKAFKA14359RejectedBatchIsNotOvertaken(t *testing.T) {
 	for name, hinder := range map[string]struct {
-		begin, end func(w *world)
+		begin, end func(w *testEnv)
 		want       error
 	}{
 		"too few in sync": {
-			func(w *world) { w.config("t", "min.insync.replicas", "2"); w.change("t", keepLeader, 1) },
-			func(w *world) { w.change("t", keepLeader, 1, 2) }, ErrNotEnoughReplicas},
+			func(w *testEnv) { w.config("t", "min.insync.replicas", "2"); w.change("t", keepLeader, 1) },
+			func(w *testEnv) { w.change("t", keepLeader, 1, 2) }, ErrNotEnoughReplicas},
 		"not the leader yet": {
-			func(w *world) { w.change("t", 2, 1, 2) },
-			func(w *world) { w.change("t", 1, 1, 2) }, ErrNotLeader},
+			func(w *testEnv) { w.change("t", 2, 1, 2) },
+			func(w *testEnv) { w.change("t", 1, 1, 2) }, ErrNotLeader},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			p := w.topic("t", 1, 2)
 			w.append(p, "a record of somebody else")
 			hinder.begin(w)
@@ -57,16 +56,16 @@ func TestKAFKA14359NothingPassesARefusedBatch(t *testing.T) {
 					t.Errorf("batch %d in order: %v", i, err)
 				}
 			}
-			if p.refused.notEmpty.Load() {
+			if p.rejected.notEmpty.Load() {
 				t.Error("it is remembered for good")
 			}
 		})
 	}
 }
 
-// TestRefusedIsForgotten: a rejected batch has no effect on producers that the log already
-// knows, that have started a new epoch, or that retry much later.
-func TestRefusedIsForgotten(t *testing.T) {
+// TestRejectedBatchExpires verifies that a rejected batch does not affect a producer that already has state in the log,
+// has started a new epoch, or retries much later.
+func TestRejectedBatchExpires(t *testing.T) {
 	header := func(b []byte) *batch.Header {
 		h, err := batch.ParseHeader(b)
 		if err != nil {
@@ -76,31 +75,31 @@ func TestRefusedIsForgotten(t *testing.T) {
 	}
 	second := header(numbered(7, 0, 2, "c"))
 	for name, c := range map[string]struct {
-		then func(r *refused)
+		then func(r *rejectedBatches)
 		h    *batch.Header
 		atMs int64
 		want bool
 	}{
 		"at once":           {nil, second, testNowMs, true},
-		"a later refusal":   {func(r *refused) { r.note(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
+		"a later refusal":   {func(r *rejectedBatches) { r.note(numbered(7, 0, 2, "c"), testNowMs, ErrNotLeader) }, second, testNowMs, true},
 		"the same again":    {nil, header(numbered(7, 0, 0, "a")), testNowMs, false},
 		"a new epoch":       {nil, header(numbered(7, 1, 2, "c")), testNowMs, false},
 		"another producer":  {nil, header(numbered(8, 0, 2, "c")), testNowMs, false},
 		"no producer":       {nil, header(someBatch("c")), testNowMs, false},
-		"much later":        {nil, second, testNowMs + refusedMs, false},
+		"much later":        {nil, second, testNowMs + rejectedTTLMs, false},
 		"a clock set back":  {nil, second, testNowMs - 1, false},
-		"the log took some": {func(r *refused) { r.forget(second) }, second, testNowMs, false},
+		"the log took some": {func(r *rejectedBatches) { r.forget(second) }, second, testNowMs, false},
 	} {
-		r := &refused{}
+		r := &rejectedBatches{}
 		r.note(numbered(7, 0, 0, "a", "b"), testNowMs, ErrNotEnoughReplicas)
 		if c.then != nil {
 			c.then(r)
 		}
-		if got := r.before(c.h, c.atMs); got != c.want {
+		if got := r.blocks(c.h, c.atMs); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
-	r := &refused{}
+	r := &rejectedBatches{}
 	for _, b := range [][]byte{numbered(7, 0, 0, "a"), someBatch("a"), nil, make([]byte, 10)} {
 		r.note(b, testNowMs, ErrStorage)
 	}
@@ -109,13 +108,13 @@ func TestRefusedIsForgotten(t *testing.T) {
 	if r.notEmpty.Load() {
 		t.Error("remembered what nobody sends again, or what is no batch")
 	}
-	for id := range int64(3 * maxRefused) {
+	for id := range int64(3 * maxRejected) {
 		r.note(numbered(id, 0, 0, "a"), testNowMs, ErrNotLeader)
 	}
-	if len(r.by) != maxRefused {
+	if len(r.by) != maxRejected {
 		t.Errorf("%d are remembered", len(r.by))
 	}
-	r.note(numbered(999, 0, 0, "a"), testNowMs+refusedMs, ErrNotLeader)
+	r.note(numbered(999, 0, 0, "a"), testNowMs+rejectedTTLMs, ErrNotLeader)
 	if len(r.by) != 1 {
 		t.Errorf("%d are remembered when the others are old", len(r.by))
 	}
