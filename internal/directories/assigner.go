@@ -17,15 +17,14 @@ const (
 	assignPause    = 100 * time.Millisecond
 )
 
-// assignment is a replica of this broker.
+// assignment identifies a replica on this broker.
 type assignment struct {
 	topic     wire.UUID
 	partition int32
 }
 
-// Assigner tells the controller in which data directories replicas are (KIP-858): when
-// one fails, the controller knows what was in it, and a replica whose only directory
-// was exchanged may lead again.
+// Assigner reports the data directory of each replica to the controller (KIP-858). This lets the controller determine
+// which replicas are affected by a directory failure, and lets a replica lead again after its directory was replaced.
 type Assigner struct {
 	AssignerOptions
 
@@ -34,19 +33,19 @@ type Assigner struct {
 	done chan struct{}
 
 	mu      sync.Mutex
-	pending map[assignment]wire.UUID // with the directory of each
+	pending map[assignment]wire.UUID // directory ID to report for each replica
 }
 
-// AssignerOptions describe the broker and its way to the controller.
+// AssignerOptions configures an Assigner.
 type AssignerOptions struct {
 	Log    *slog.Logger
 	Broker int32
 	Dirs   *logdir.Dirs
-	Epoch  func() int64 // of this broker
+	Epoch  func() int64 // returns this broker's epoch
 	Send   func(*wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error)
 }
 
-// Step is a publisher's step, after the replicas have been told.
+// Step is a metadata publisher step. It must run after the replicas have applied the image.
 func (a *Assigner) Step(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.CreatedTopics {
 		for number := range t.Partitions() {
@@ -60,22 +59,22 @@ func (a *Assigner) Step(image *metadata.Image, delta *metadata.Delta) {
 	}
 }
 
-// Check compares where a replica is with what the metadata says.
+// Check compares a replica's actual directory with its assignment in the metadata, and queues an update if they differ.
 func (a *Assigner) Check(t *metadata.Topic, number int32) {
 	p := t.Partition(number)
 	if p == nil {
 		return
 	}
 	key := assignment{t.ID, number}
-	said := p.Directory(a.Broker)
-	is, known := a.place(commitlog.TopicPartition{Topic: t.Name, Partition: number}, said)
+	assigned := p.Directory(a.Broker)
+	actual, known := a.place(commitlog.TopicPartition{Topic: t.Name, Partition: number}, assigned)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if !known || !isReplica(p, a.Broker) || said == is {
+	if !known || !isReplica(p, a.Broker) || assigned == actual {
 		delete(a.pending, key)
 		return
 	}
-	a.pending[key] = is
+	a.pending[key] = actual
 	select {
 	case a.wake <- struct{}{}:
 	default:
@@ -85,12 +84,12 @@ func (a *Assigner) Check(t *metadata.Topic, number int32) {
 // place returns the directory of a replica. If a replica was not opened and its directory was
 // never reported, it must be in a directory that was offline from the start. That one is
 // reported as lost (KIP-858), so that the replica cannot lead.
-func (a *Assigner) place(tp commitlog.TopicPartition, said wire.UUID) (wire.UUID, bool) {
+func (a *Assigner) place(tp commitlog.TopicPartition, assigned wire.UUID) (wire.UUID, bool) {
 	place, here := a.Dirs.Describe(tp)
 	if here {
 		return wire.UUID(place.DirectoryID), place.DirectoryID != logdir.UUID{}
 	}
-	return metadata.LostDir, said == metadata.UnassignedDir || said == metadata.MigratingDir
+	return metadata.LostDir, assigned == metadata.UnassignedDir || assigned == metadata.MigratingDir
 }
 
 func isReplica(p *metadata.Partition, broker int32) bool {
@@ -102,8 +101,8 @@ func isReplica(p *metadata.Partition, broker int32) bool {
 	return false
 }
 
-// Run sends pending assignments until it is stopped. One that the controller has accepted
-// comes back in an image; the others are sent again after a while.
+// Run sends pending assignments until Close is called. Accepted assignments appear in a later image; the others are
+// retried after a delay.
 func (a *Assigner) Run() {
 	defer close(a.done)
 	for {
@@ -133,14 +132,14 @@ func (a *Assigner) sendPending() bool {
 		err = resp.ErrorCode
 	}
 	if err != nil {
-		a.Log.Debug("The controller did not take in the directories of replicas", "err", err)
+		a.Log.Debug("AssignReplicasToDirs failed; retrying", "err", err)
 		return true
 	}
-	a.removeAnswered(resp)
+	a.removeCompleted(resp)
 	return true
 }
 
-// Request returns a request with the pending assignments, nil if there are none.
+// Request returns a request for the pending assignments, or nil if there are none.
 func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -173,8 +172,8 @@ func (a *Assigner) Request() *wire.AssignReplicasToDirsRequest {
 	return req
 }
 
-// removeAnswered drops what the controller has answered; the rest is sent again.
-func (a *Assigner) removeAnswered(resp *wire.AssignReplicasToDirsResponse) {
+// removeCompleted drops the assignments that received a non-retriable result. The rest are sent again.
+func (a *Assigner) removeCompleted(resp *wire.AssignReplicasToDirsResponse) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, d := range resp.Directories {

@@ -1,13 +1,18 @@
-// Package directories reconciles the data directories of a broker with the cluster's metadata.
-// It reports the directory of each replica to the controller (KIP-858), deletes or renames
-// logs whose partition has moved, and lets other brokers lead while a disk hangs.
+// Package directories reconciles a broker's data directories with the cluster metadata. It reports the directory of
+// each replica to the controller (KIP-858), deletes or renames stray logs, and has the broker fenced while a disk is
+// unresponsive.
 //
-// Invariants. A log is only deleted if a committed record assigns its partition to other
-// brokers. If the metadata does not know the partition, the log is renamed.
+// # Invariants
 //
-// Concurrency. The publisher's steps run on the goroutine that publishes metadata. Requests to
-// the controller and disk checks run on goroutines of their own until they are closed.
+// A log is deleted only if a committed record assigns its partition to other brokers. If the partition is not in the
+// metadata, the log is only renamed.
 //
-// It deliberately does not manage logs: package logdir does that, and package replica decides
-// what happens to the log of a replica.
+// # Concurrency
+//
+// The publisher steps run on the goroutine that publishes metadata. Requests to the controller and disk checks run on
+// their own goroutines until they are closed.
+//
+// # Scope
+//
+// Package logdir manages the logs themselves, and package replica controls the logs of assigned replicas.
 package directories

@@ -10,37 +10,38 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// HangingDisk has this broker fenced while its disk does not respond. Such a disk returns no
-// error and the broker still sends heartbeats, so it would stay leader and nobody could
-// write. It asks to be fenced once the disk has not responded for the length of a broker
-// session. When the disk is back, the broker catches up like any other follower.
+// HangingDisk has this broker fenced while its disk is unresponsive. Such a disk returns no error and the broker keeps
+// sending heartbeats, so it would otherwise remain the leader and block all writes. The broker requests fencing once
+// the disk has been unresponsive for a broker session timeout. When the disk recovers, the broker catches up as a
+// follower.
 type HangingDisk struct {
 	HangingDiskOptions
-	// Data are the files of partitions, meta those of the metadata log: a broker that
-	// cannot store the metadata does not learn what it leads.
+	// Data watches the partition files, and Meta watches the metadata log. A broker that cannot store metadata does not
+	// see leadership changes.
 	Data, Meta *vfs.Watch
-	limit      int // checks after which a disk counts as hanging
+	limit      int // number of checks after which a disk is considered unresponsive
 
-	Hangs atomic.Bool // the broker asks to be fenced
+	Hangs atomic.Bool // set while the broker requests fencing
 
 	stop    chan struct{}
 	running sync.WaitGroup
 }
 
-// HangingDiskOptions are the disks to watch and the callbacks.
+// HangingDiskOptions configures a HangingDisk.
 type HangingDiskOptions struct {
 	Log     *slog.Logger
 	Broker  int32
-	Session time.Duration // how long this broker may be silent
+	Session time.Duration // the broker session timeout
 	Image   func() *metadata.Image
 	// Probe makes the metadata log write to its disk.
 	Probe func()
 	// Syncs reports whether this broker syncs records before it acknowledges them.
 	Syncs func() bool
-	// Fenced reports whether others lead now. Disconnect then makes clients look for them.
+	// Fenced reports whether this broker has been fenced. Disconnect then closes the client connections, so that
+	// clients find the new leaders.
 	Fenced     func() bool
 	Disconnect func()
-	// TellController sends the next heartbeat at once.
+	// TellController sends the next heartbeat immediately.
 	TellController func()
 }
 
@@ -64,14 +65,14 @@ func (h *HangingDisk) Start() { h.running.Go(h.run) }
 
 // run checks the disks until it is stopped.
 func (h *HangingDisk) run() {
-	look := time.NewTicker(diskCheckInterval)
-	defer look.Stop()
-	cut := false // clients were disconnected since the disk hangs
+	ticker := time.NewTicker(diskCheckInterval)
+	defer ticker.Stop()
+	disconnected := false // clients have been disconnected during the current stall
 	for {
 		select {
 		case <-h.stop:
 			return
-		case <-look.C:
+		case <-ticker.C:
 		}
 		hangs := h.check()
 		if hangs && !h.Hangs.Load() && !h.replaceable() {
@@ -79,19 +80,19 @@ func (h *HangingDisk) run() {
 		}
 		if h.Hangs.Swap(hangs) != hangs {
 			h.logState(hangs)
-			cut = false
+			disconnected = false
 		}
-		// Clients that wait for the disk would wait until their time-out: disconnect them, so that
-		// they find the new leaders.
-		if hangs && !cut && h.Fenced() {
+		// Clients blocked on the disk would wait until they time out. Disconnect them, so that they find the new
+		// leaders.
+		if hangs && !disconnected && h.Fenced() {
 			h.Disconnect()
-			cut = true
+			disconnected = true
 		}
 	}
 }
 
-// check reports whether a disk hangs. A slow fsync only matters to a leader that must sync
-// before it acknowledges; writing a metadata snapshot may take long.
+// check reports whether a disk is unresponsive. A slow data fsync matters only if the broker must sync before
+// acknowledging. Metadata fsyncs get twice the limit, because writing a snapshot can be slow.
 func (h *HangingDisk) check() bool {
 	syncs, others := h.Data.Look()
 	metaSyncs, metaOthers := h.Meta.Look()
@@ -103,16 +104,16 @@ func (h *HangingDisk) check() bool {
 
 func (h *HangingDisk) logState(hangs bool) {
 	if hangs {
-		h.Log.Warn("The disk does not answer: this broker leaves its partitions to others until it does",
+		h.Log.Warn("Disk is unresponsive; requesting fencing so that other brokers take over leadership until it recovers",
 			"broker", h.Broker, "waited", time.Duration(h.limit)*diskCheckInterval)
 	} else {
-		h.Log.Info("The disk answers again", "broker", h.Broker)
+		h.Log.Info("Disk is responsive again", "broker", h.Broker)
 	}
 	h.TellController()
 }
 
-// replaceable reports whether another broker could lead. The last one stays leader, also if
-// all brokers share one disk.
+// replaceable reports whether another broker could take over leadership. The last active broker is never fenced, even
+// if all brokers share one disk.
 func (h *HangingDisk) replaceable() bool {
 	self := h.Broker
 	for b := range h.Image().Brokers() {

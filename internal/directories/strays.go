@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// strays handles, once, the logs whose partitions changed while no process of this broker ran.
-// It is a publisher's step before the replicas see the first image. That image contains this
-// process's registration, so it is newer than anything an earlier process knew.
+// strays handles the logs of partitions that were reassigned or deleted while the broker was down. It is a metadata
+// publisher step that runs once, before the replicas apply the first image. That image contains this process's
+// registration, so it is newer than any metadata that an earlier process saw.
 type strays struct {
 	log       *slog.Logger
 	dirs      *logdir.Dirs
@@ -22,8 +22,9 @@ type strays struct {
 	done      bool
 }
 
-// NewStrays returns the handler for logs in dirs whose partitions are no longer assigned to the broker. recovered
-// reports whether the quorum has ever been recovered: its metadata may then lack a reassignment, so no log is deleted.
+// NewStrays returns a handler for the logs in dirs whose partitions are no longer assigned to the broker. recovered
+// reports whether the quorum has ever undergone disaster recovery. If so, its metadata may be missing a reassignment,
+// and no log is deleted.
 func NewStrays(log *slog.Logger, dirs *logdir.Dirs, broker int32, recovered func() bool) *strays {
 	return &strays{log: log, dirs: dirs, broker: broker, recovered: recovered}
 }
@@ -38,9 +39,9 @@ func (s *strays) Step(image *metadata.Image, _ *metadata.Delta) {
 	}
 }
 
-// handleStray deletes a log if a committed record says that its partition, with this topic id, has
-// moved to other brokers. If the partition is unknown, the log is only renamed, as in Kafka
-// (LogManager.isStrayKraftReplica), because its absence proves nothing.
+// handleStray deletes a log if the committed metadata assigns its partition, with the same topic ID, to other brokers.
+// If the partition is unknown, the log is only renamed, as in Kafka (LogManager.isStrayKraftReplica), because its
+// absence from the metadata proves nothing.
 func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition) {
 	if place, _ := s.dirs.Describe(tp); errors.Is(place.Err, logdir.ErrDuplicate) {
 		s.handleDuplicate(image, tp)
@@ -49,7 +50,7 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 	id, err := s.dirs.TopicID(tp)
 	if err != nil {
 		if !errors.Is(err, logdir.ErrOffline) {
-			s.log.Warn("It is not known which topic a log is of", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+			s.log.Warn("Failed to read the topic ID of a log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 		}
 		return
 	}
@@ -58,33 +59,34 @@ func (s *strays) handleStray(image *metadata.Image, tp commitlog.TopicPartition)
 		t = image.TopicByName(tp.Topic) // Create checks whether it belongs to that topic
 	}
 	known := t != nil && t.Name == tp.Topic && tp.Partition < int32(t.PartitionCount())
-	if known && s.isHere(t, tp.Partition) {
+	if known && s.isAssigned(t, tp.Partition) {
 		return
 	}
 	if known && id != (logdir.UUID{}) && !s.recovered() {
-		s.log.Info("Removing the log of a partition that has moved to other brokers", "topic", tp.Topic, "partition", tp.Partition)
+		s.log.Info("Deleting the log of a partition that was reassigned to other brokers", "topic", tp.Topic, "partition", tp.Partition)
 		err = s.dirs.Delete(tp, id)
 	} else {
-		s.log.Warn("Setting aside the log of a partition that the metadata does not know", "topic", tp.Topic, "partition", tp.Partition)
+		s.log.Warn("Marking log as stray: the metadata does not assign its partition to this "+
+			"broker", "topic", tp.Topic, "partition", tp.Partition)
 		err = s.dirs.SetAside(tp)
 	}
 	if err != nil && !errors.Is(err, logdir.ErrOffline) {
-		s.log.Error("A log that is not this broker's stays where it is", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+		s.log.Error("Failed to remove stray log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 	}
 }
 
-// handleDuplicate leaves a partition that is in two directories to its replica, or renames both
-// if this broker has none.
+// handleDuplicate handles a partition that exists in two directories. If it is assigned to this broker, its replica
+// resolves the conflict. Otherwise both copies are marked as stray.
 func (s *strays) handleDuplicate(image *metadata.Image, tp commitlog.TopicPartition) {
-	if t := image.TopicByName(tp.Topic); t != nil && s.isHere(t, tp.Partition) {
+	if t := image.TopicByName(tp.Topic); t != nil && s.isAssigned(t, tp.Partition) {
 		return
 	}
 	if err := s.dirs.SetAside(tp); err != nil {
-		s.log.Error("A log that is not this broker's stays where it is", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+		s.log.Error("Failed to remove stray log", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 	}
 }
 
-// isHere reports whether this broker has a replica of a partition.
-func (s *strays) isHere(t *metadata.Topic, number int32) bool {
+// isAssigned reports whether this broker has a replica of a partition.
+func (s *strays) isAssigned(t *metadata.Topic, number int32) bool {
 	return number < int32(t.PartitionCount()) && slices.Contains(t.Partition(number).Replicas, s.broker)
 }

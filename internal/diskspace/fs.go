@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// FS returns Options.FS, with operations in the guarded directories that use the ballast or wait when they run out of
+// FS wraps Options.FS so that operations in the guarded directories use the ballast, or wait, when they run out of
 // space. Syncs are passed through unchanged.
 func (g *Guard) FS() vfs.FS { return guardedFS{g.o.FS, g} }
 
@@ -39,7 +39,7 @@ func (s guardedFS) Rename(oldName, newName string) error {
 	return s.do(newName, func() error { return s.FS.Rename(oldName, newName) })
 }
 
-// Remove needs space on copy-on-write file systems.
+// Remove is guarded because it needs free space on copy-on-write file systems.
 func (s guardedFS) Remove(name string) error {
 	return s.do(name, func() error { return s.FS.Remove(name) })
 }
@@ -61,7 +61,7 @@ type guardedFile struct {
 func (f *guardedFile) WriteAt(p []byte, off int64) (int, error) {
 	n, err := f.File.WriteAt(p, off)
 	if err != nil {
-		return f.writeAgain([][]byte{p}, off, n, err)
+		return f.retryWrite([][]byte{p}, off, n, err)
 	}
 	return n, nil
 }
@@ -70,13 +70,13 @@ func (f *guardedFile) WriteAt(p []byte, off int64) (int, error) {
 func (f *guardedFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 	n, err := vfs.WriteAtv(f.File, bufs, off)
 	if err != nil {
-		return f.writeAgain(bufs, off, n, err)
+		return f.retryWrite(bufs, off, n, err)
 	}
 	return n, nil
 }
 
-// writeAgain repeats the whole of a write that has failed after n bytes, if the cause is a lack of space.
-func (f *guardedFile) writeAgain(bufs [][]byte, off int64, n int, err error) (int, error) {
+// retryWrite retries a whole write that failed after n bytes, if it failed for lack of space.
+func (f *guardedFile) retryWrite(bufs [][]byte, off int64, n int, err error) (int, error) {
 	if !vfs.IsNoSpace(err) || f.g.o.Optional(f.Name()) {
 		return n, err
 	}

@@ -17,20 +17,20 @@ import (
 const (
 	ballastName = ".brolga_ballast"
 
-	// By default the reserve is a twentieth of the volume and the ballast a tenth, up to these sizes: a large disk with
-	// little free space is still usable, and a small volume keeps most of its space for data.
+	// By default, the reserve is 5% of the volume and the ballast 10%, capped at these sizes. A large disk with little
+	// free space stays usable, and a small volume keeps most of its space for data.
 	maxDefaultReserve = 100 << 20
 	maxBallast        = 32 << 20
-	// maxWarnBytes limits the fifth of the volume below which a warning is logged.
+	// maxWarnBytes caps the low-space warning threshold, which is otherwise 20% of the volume.
 	maxWarnBytes = 2 << 30
-	// minStep is the smallest useful growth of the ballast, and the smallest distance between the free space at which a
-	// state is entered and left.
+	// minStep is the smallest increment by which the ballast grows, and the minimum hysteresis between entering and
+	// leaving the full state.
 	minStep = 256 << 10
 	maxStep = 4 << 20
 
 	// checkInterval is how often the free space is read. It is also read after every few megabytes that are admitted.
 	checkInterval = 2 * time.Second
-	// retryInterval is how often a write is repeated while there is no space at all.
+	// retryInterval is the interval at which a write is retried while the disk is completely full.
 	retryInterval = 250 * time.Millisecond
 )
 
@@ -39,7 +39,7 @@ type Options struct {
 	FS vfs.FS
 	// Space returns the usage of a directory's volume. Directories for which it fails have no reserve and get no ballast.
 	Space func(dir string) (vfs.Usage, error)
-	// Dirs are log.dirs and metadata.log.dir; duplicates are ignored.
+	// Dirs lists log.dirs and metadata.log.dir. Duplicates are ignored.
 	Dirs []string
 	// ReserveBytes is log.dir.reserve.bytes; -1 derives it from the size of each volume.
 	ReserveBytes int64
@@ -51,7 +51,7 @@ type Options struct {
 // Guard watches the free space of a node's directories. It is safe for concurrent use.
 type Guard struct {
 	o    Options
-	dirs []*dir // the longest path first
+	dirs []*dir // sorted by path length, longest first
 
 	stop    chan struct{}
 	stopped sync.Once
@@ -68,13 +68,13 @@ type dir struct {
 
 	mu      sync.Mutex // held while the free space is read or the ballast changes, but not while a write waits
 	owned   bool       // the node has opened the directory, so it may get a ballast
-	checked bool       // the existing ballast was allocated again, in case it is a sparse copy
-	starved bool       // a write has failed for lack of space, and the ballast is not complete yet
-	waiting int        // writes that wait for space
+	checked bool       // an existing ballast has been reallocated, in case it was a sparse copy
+	starved bool       // a write ran out of space, and the ballast has not been fully restored
+	waiting int        // number of writes waiting for space
 	warned  bool
 }
 
-// New returns a Guard. It changes no file until Start, or until a write through FS runs out of space.
+// New returns a Guard. It does not modify any files until Start is called or a write through FS runs out of space.
 func New(o Options) *Guard {
 	g := &Guard{o: o, stop: make(chan struct{})}
 	for _, path := range o.Dirs {
@@ -112,14 +112,14 @@ func (g *Guard) Start(opened []string) {
 // the ballast.
 func (g *Guard) Stop() { g.stopped.Do(func() { close(g.stop) }) }
 
-// Close is Stop, and waits for a check that is in progress.
+// Close calls Stop and waits for any check in progress.
 func (g *Guard) Close() {
 	g.Stop()
 	g.running.Wait()
 }
 
-// Admit reports whether bytes of client data may be written below path, and counts them. With 0 bytes it only reports
-// whether the directory has space. Usually it costs two atomic operations.
+// Admit reports whether bytes of client data may be written under path, and accounts for them. If bytes is 0, it only
+// reports whether the directory has space. The fast path costs two atomic operations.
 func (g *Guard) Admit(path string, bytes int) bool {
 	d := g.dirOf(path)
 	if d == nil {
@@ -177,8 +177,8 @@ func (g *Guard) reserve(u vfs.Usage) int64 {
 	return min(u.Total/20, maxDefaultReserve)
 }
 
-// neighbours returns the directories on the volume of d, starting with d.
-func (g *Guard) neighbours(d *dir) []*dir {
+// sameVolume returns the directories on the same volume as d, starting with d.
+func (g *Guard) sameVolume(d *dir) []*dir {
 	all, mine := []*dir{d}, d.volume.Load()
 	for _, other := range g.dirs {
 		if u := other.volume.Load(); other != d && mine != nil && u != nil && u.Volume == mine.Volume {
@@ -188,16 +188,16 @@ func (g *Guard) neighbours(d *dir) []*dir {
 	return all
 }
 
-// ballastSize returns the share of d in the ballast of its volume.
+// ballastSize returns d's share of its volume's ballast.
 func (g *Guard) ballastSize(d *dir, u vfs.Usage) int64 {
-	return min(u.Total/10, maxBallast) / int64(len(g.neighbours(d)))
+	return min(u.Total/10, maxBallast) / int64(len(g.sameVolume(d)))
 }
 
 // check reads the free space of all directories and restores their ballast.
 func (g *Guard) check() {
 	for _, d := range g.dirs {
 		if d.volume.Load() == nil {
-			g.measure(d) // so that neighbours are known
+			g.measure(d) // determine which directories share a volume
 		}
 	}
 	for _, d := range g.dirs {
@@ -216,7 +216,8 @@ func (g *Guard) check() {
 	}
 }
 
-// growBallastLocked restores the ballast with at most half of the free space. complete is false if that needs more space.
+// growBallastLocked restores the ballast, using at most half of the free space. complete is false if more space is
+// needed.
 func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 	path, want := filepath.Join(d.path, ballastName), g.ballastSize(d, u)
 	var have int64
@@ -236,7 +237,7 @@ func (g *Guard) growBallastLocked(d *dir, u vfs.Usage) (complete, grown bool) {
 		_ = f.Close() // the content does not matter
 	}
 	if err != nil && !d.checked && !vfs.IsNoSpace(err) {
-		g.o.Log.Warn("Cannot create the file that holds emergency space for a full disk", "file", path, "err", err)
+		g.o.Log.Warn("Failed to create the ballast file, which reserves emergency disk space", "file", path, "err", err)
 	}
 	d.checked = true
 	return size == want && !vfs.IsNoSpace(err), true
@@ -253,7 +254,8 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 	step := min(max(reserve/10, minStep), maxStep)
 	wasFull := d.full.Load()
 	full := d.starved || u.Usable < reserve || wasFull && u.Usable-step < reserve
-	// If another process fills the disk, what is admitted until the next check fits into the ballast.
+	// Limit the bytes admitted before the next check, so that they fit in the ballast if another process fills the
+	// disk.
 	d.budget.Store(min(g.ballastSize(d, u)/4, max((u.Usable-reserve)/2, minStep/4)))
 	d.full.Store(full)
 
@@ -261,12 +263,13 @@ func (g *Guard) updateLocked(d *dir, u vfs.Usage, known bool) {
 	attrs := []any{"dir", d.path, "usableBytes", u.Usable, "totalBytes", u.Total, "reserveBytes", reserve}
 	switch {
 	case full && !wasFull:
-		g.o.Log.Error("A disk is full: produce requests are rejected and replication of user topics to it is paused until there is space. "+
-			"Delete topics, shorten their retention, or enlarge the disk", attrs...)
+		g.o.Log.Error("Disk is full: produce requests are rejected and replication of user topics to it is paused until space is "+
+			"available. Delete topics, reduce their retention, or enlarge the disk", attrs...)
 	case wasFull && !full:
-		g.o.Log.Info("A disk has free space again: produce requests and replication resume", attrs...)
+		g.o.Log.Info("Disk has free space again: resuming produce requests and replication", attrs...)
 	case !full && !d.warned && above < warnAbove:
-		g.o.Log.Warn("A disk is running out of space; below log.dir.reserve.bytes, produce requests will be rejected", attrs...)
+		g.o.Log.Warn("Disk is running out of space; produce requests will be rejected when free space falls below "+
+			"log.dir.reserve.bytes", attrs...)
 	}
 	d.warned = above < warnAbove || d.warned && above < warnAbove+warnAbove/4
 }
@@ -279,7 +282,7 @@ func (g *Guard) releaseBallast(d *dir, bytes int64) bool {
 		}
 	}
 	freed := false
-	for _, other := range g.neighbours(d) {
+	for _, other := range g.sameVolume(d) {
 		other.mu.Lock()
 		if !other.starved {
 			other.starved = true
@@ -302,7 +305,8 @@ func (g *Guard) shrinkBallastLocked(d *dir, bytes int64) bool {
 	return err == nil && size > 0 && f.Truncate(max(0, size-bytes)) == nil
 }
 
-// retry repeats an operation that has failed with err, for as long as it fails for lack of space. bytes is what it writes.
+// retry repeats op, which has failed with err, for as long as it fails for lack of space. bytes is the size of the
+// write.
 func (g *Guard) retry(name string, bytes int, err error, op func() error) error {
 	d := g.dirOf(filepath.Clean(name))
 	if d == nil {
@@ -332,7 +336,8 @@ func (g *Guard) countWaiting(d *dir, n int, cause error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.waiting == 0 {
-		g.o.Log.Error("A disk has no space at all: all writes to it wait. Delete other files, or enlarge the disk", "dir", d.path, "err", cause)
+		g.o.Log.Error("Disk is completely full: all writes to it are blocked. Delete other files or enlarge the "+
+			"disk", "dir", d.path, "err", cause)
 	}
 	d.waiting += n
 }

@@ -16,7 +16,7 @@ import (
 
 const mib = 1 << 20
 
-// machine has a volume of 10 MiB with the directories a and meta, and another one with b.
+// machine has one 10 MiB volume with the directories a and meta, and a second volume with b.
 type machine struct {
 	*testing.T
 	*Guard
@@ -64,7 +64,7 @@ func (m *machine) usable() int64 {
 	return u.Usable
 }
 
-// leave makes another process use all but free bytes of the first volume.
+// leave simulates another process that fills the first volume, leaving only free bytes.
 func (m *machine) leave(free int64) {
 	m.check(m.mem.RemoveAll("/one/other"))
 	m.check(vfs.WriteFile(m.mem, "/one/other", make([]byte, m.usable()-free)))
@@ -101,7 +101,7 @@ func TestFastWriterIsWarnedAndStopsAtTheReserve(t *testing.T) {
 		f, err := m.FS().Open("/one/a/log", os.O_CREATE|os.O_RDWR, 0o644)
 		m.check(err)
 		chunk := make([]byte, 10_000)
-		for at := int64(0); m.Admit("/one/a/t-0", len(chunk)); at += int64(len(chunk)) { // no time passes
+		for at := int64(0); m.Admit("/one/a/t-0", len(chunk)); at += int64(len(chunk)) { // too fast for the periodic check
 			_, err := f.WriteAt(chunk, at)
 			m.check(err)
 		}

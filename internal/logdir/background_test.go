@@ -17,11 +17,11 @@ func oneBatch() []byte {
 	return b.Build(nil)
 }
 
-// TestBackground: within the interval, all appended records are flushed and the recovery
-// points are updated, followed by high watermarks and start offsets.
+// TestBackground verifies that within the flush interval, all appended records are synced and the recovery points, high
+// watermarks and start offsets are checkpointed.
 func TestBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.NewTicker = nil
 		begin := time.Now()
 		d, err := Open(w.cfg, w.fs, func() int64 { return w.now() + time.Since(begin).Milliseconds() })
@@ -70,10 +70,10 @@ func TestBackground(t *testing.T) {
 	})
 }
 
-// TestFlusherRests: the flusher's ticker only runs while there is something to sync.
-func TestFlusherRests(t *testing.T) {
+// TestFlusherIsIdleWhenClean verifies that the flusher's ticker runs only while a log is dirty.
+func TestFlusherIsIdleWhenClean(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		var ticking atomic.Int32
 		w.cfg.NewTicker = func(d time.Duration) (<-chan time.Time, func()) {
 			if d != flushTick {
@@ -108,14 +108,14 @@ func TestFlusherRests(t *testing.T) {
 	})
 }
 
-// TestFlushOfManyBytes: logs with much unsynced data, or with flush.ms, are synced before the
-// interval is over.
+// TestFlushOfManyBytes verifies that logs with a lot of unsynced data, or with flush.ms, are synced before the flush
+// interval ends.
 func TestFlushOfManyBytes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.NewTicker = nil
 		w.cfg.FlushInterval = time.Hour
 		begin := time.Now()
@@ -150,9 +150,9 @@ func TestFlushOfManyBytes(t *testing.T) {
 	})
 }
 
-// TestRetention runs with the housekeeper and never deletes records above the high watermark.
+// TestRetention verifies that the housekeeper enforces retention and never deletes records above the high watermark.
 func TestRetention(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	lc := commitlog.DefaultConfig()
 	lc.SegmentBytes, lc.RetentionBytes, lc.FileDeleteDelayMs = 1000, 2000, 1000
 	w.cfg.LogConfig = func(p commitlog.TopicPartition) *commitlog.Config {
@@ -192,11 +192,11 @@ func TestRetention(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestTruncationBelowTheCheckpoint: the checkpoint is lowered first, so that a crash right
-// after the truncation does not look like damage.
+// TestTruncationBelowTheCheckpoint verifies that the checkpoint is lowered before a truncation, so that a crash right
+// after it does not look like corruption.
 func TestTruncationBelowTheCheckpoint(t *testing.T) {
 	for _, power := range []bool{false, true} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		d := w.open()
 		l := w.create(d, tp("a", 0), id(1))
 		w.fill(w.create(d, tp("b", 0), id(2)), 5)

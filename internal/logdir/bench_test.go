@@ -10,9 +10,9 @@ import (
 
 const benchPartitions = 2_000
 
-// onDisk is a world on the real file system.
-func onDisk(b *testing.B) *world {
-	w := newWorld(b, b.TempDir())
+// onDisk returns a test environment on the real file system.
+func onDisk(b *testing.B) *testEnv {
+	w := newTestEnv(b, b.TempDir())
 	w.fs = vfs.OS
 	r := rand.New(rand.NewPCG(1, 2))
 	w.cfg.NewID = func() (id UUID) {
@@ -24,7 +24,7 @@ func onDisk(b *testing.B) *world {
 	return w
 }
 
-func createMany(w *world, d *Dirs) {
+func createMany(w *testEnv, d *Dirs) {
 	for i := range int32(benchPartitions) {
 		w.create(d, tp("topic", i), id(1))
 	}
@@ -53,8 +53,8 @@ func BenchmarkCreatePartitions(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Microseconds())/float64(b.N)/benchPartitions, "µs/partition")
 }
 
-// BenchmarkOpen opens partitions with a few records, after a clean stop and after kill -9, and
-// requests the end of each.
+// BenchmarkOpen opens partitions with a few records, after a clean shutdown and after kill -9, and queries the end
+// offset of each.
 func BenchmarkOpen(b *testing.B) {
 	for _, clean := range []bool{true, false} {
 		name := "killed"

@@ -10,17 +10,17 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// ErrApacheKafka means that a data directory was written by Apache Kafka.
-var ErrApacheKafka = errors.New("this is the data of an Apache Kafka node, which cannot be taken over: " +
-	"start with empty log.dirs, and copy the topics with MirrorMaker")
+// ErrApacheKafka indicates that a data directory was written by Apache Kafka.
+var ErrApacheKafka = errors.New("data written by an Apache Kafka node cannot be used in place; start with empty log.dirs and copy " +
+	"the topics with MirrorMaker")
 
-// CheckNotKafka returns ErrApacheKafka if Apache Kafka has run in one of dirs, with ZooKeeper or with KRaft. A directory
-// that Kafka has only formatted passes, and so does one that cannot be read. It changes no file.
+// CheckNotKafka returns ErrApacheKafka if Apache Kafka has run in any of dirs, with either ZooKeeper or KRaft. A
+// directory that Kafka has only formatted passes the check, as does an unreadable one. It does not modify any files.
 func CheckNotKafka(fsys vfs.FS, dirs []string) error {
 	for _, dir := range dirs {
 		if b, err := vfs.ReadFile(fsys, filepath.Join(dir, metaName), maxMetaFile); err == nil {
 			if props := parseProperties(b); props["broker.id"] != "" && (props["version"] == "" || props["version"] == "0") {
-				return fmt.Errorf("%s belongs to a broker that used ZooKeeper: %w", dir, ErrApacheKafka)
+				return fmt.Errorf("%s belongs to a ZooKeeper-based broker: %w", dir, ErrApacheKafka)
 			}
 		}
 		if log := filepath.Join(dir, metadataLogName); exists(fsys, log, kafkaVoteName) && !exists(fsys, log, ownVoteName) {
@@ -41,9 +41,9 @@ func HoldsMetadataLog(fsys vfs.FS, dir string) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// Check is a dry run of Open, up to the recovery of the logs: it returns the error with which Open would reject the
-// directories, or else their state. Changes, such as the identity of a new directory, are made in overlay only. No lock
-// is held when it returns.
+// Check is a dry run of Open, excluding log recovery. It returns the state of the directories, or the error with which
+// Open would reject them. Changes, such as formatting a new directory, are made only in overlay. All locks are released
+// before it returns.
 func Check(cfg Config, overlay *vfs.Overlay) ([]DirInfo, error) {
 	cfg.Logger, cfg.OnFailure = nil, nil // Open reports the same findings
 	d := newDirs(cfg, overlay, func() int64 { return 0 })

@@ -7,12 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// ownFilePrefix starts the names of files that only brolga writes into a data directory.
+// ownFilePrefix is the prefix of the files in a data directory that only brolga writes.
 const ownFilePrefix = ".brolga_"
 
-// CheckPartitionsNotKafka returns ErrApacheKafka if the directories of a node hold partitions, but neither a metadata log
-// nor any file of brolga's own. That is the data volume of a Kafka broker whose metadata.log.dir was elsewhere, which
-// CheckNotKafka cannot recognize. It changes no file.
+// CheckPartitionsNotKafka returns ErrApacheKafka if a node's directories contain partitions but neither a metadata log
+// nor any brolga-specific file. This identifies the data volume of a Kafka broker whose metadata.log.dir was elsewhere,
+// which CheckNotKafka cannot detect. It does not modify any files.
 func CheckPartitionsNotKafka(fsys vfs.FS, dirs []string) error {
 	var found error
 	for _, dir := range dirs {
@@ -25,7 +25,7 @@ func CheckPartitionsNotKafka(fsys vfs.FS, dirs []string) error {
 				return nil
 			}
 			if _, kind := parseDirName(e.Name()); kind == liveDir && e.IsDir() && exists(fsys, dir, metaName) {
-				found = fmt.Errorf("%s holds partitions, but no file that brolga has written: %w", dir, ErrApacheKafka)
+				found = fmt.Errorf("%s contains partitions but no files written by brolga: %w", dir, ErrApacheKafka)
 			}
 		}
 	}

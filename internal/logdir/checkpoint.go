@@ -41,7 +41,7 @@ func readCheckpoint(fsys vfs.FS, dir, name string) (offsets, error) {
 	return o, nil
 }
 
-// parseCheckpoint reads version, count, and "topic partition offset" lines.
+// parseCheckpoint parses a checkpoint file: a version, a count, and one "topic partition offset" line per entry.
 func parseCheckpoint(b []byte) (offsets, error) {
 	version, b, _ := bytes.Cut(b, newline)
 	count, b, ok := bytes.Cut(b, newline)
@@ -64,7 +64,7 @@ func parseCheckpoint(b []byte) (offsets, error) {
 			return nil, errBadCheckpoint
 		}
 		if topic != string(f[0]) {
-			topic = string(f[0]) // shared by the lines of a topic
+			topic = string(f[0]) // share one string among a topic's entries
 		}
 		o[commitlog.TopicPartition{Topic: topic, Partition: int32(partition)}] = offset
 	}
@@ -82,8 +82,8 @@ func lines(b []byte) int {
 	return n
 }
 
-// checkpoint builds the content of a checkpoint file. Rows are added in the order of the
-// partitions, so that equal checkpoints are equal files.
+// checkpoint builds the contents of a checkpoint file. Entries are added in partition order, so that equal checkpoints
+// produce identical files.
 type checkpoint struct {
 	rows int
 	text []byte
@@ -101,7 +101,7 @@ func (c *checkpoint) bytes() []byte {
 	return append(fmt.Appendf(nil, "0\n%d\n", c.rows), c.text...)
 }
 
-// compare sorts the rows.
+// compare orders partitions by topic and partition number.
 func compare(a, b *partition) int {
 	return cmp.Or(strings.Compare(a.tp.Topic, b.tp.Topic), cmp.Compare(a.tp.Partition, b.tp.Partition))
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// cleaners holds the goroutines that compact logs, and what they share.
+// cleaners holds the log cleaner goroutines and their shared state.
 type cleaners struct {
 	d    *Dirs
 	cfg  CleanerConfig
 	stop chan struct{}
 	wg   sync.WaitGroup
 
-	limiter *ratelimit.Limiter // bytes read and written by all cleaners
+	limiter *ratelimit.Limiter // limits the bytes read and written by all cleaners
 
 	mu    sync.Mutex
 	busy  map[*partition]struct{}
@@ -26,20 +26,20 @@ type cleaners struct {
 	postponed map[*partition]int64 // logs whose compaction ran out of space, and when (ms)
 }
 
-// noSpaceDelayMs is how long such a log is skipped, so that the others are compacted.
+// noSpaceDelayMs is how long a log is skipped after its compaction ran out of space, so that other logs can be
+// compacted.
 const noSpaceDelayMs = 60_000
 
-// cleanerState survives a change of the settings.
+// cleanerState is the state that is preserved when the cleaners are reconfigured.
 type cleanerState struct {
 	CleanerState
 	uncleanable map[*partition]error
 }
 
-// SetProducerIDExpiration sets how long an idle producer id is kept.
+// SetProducerIDExpiration sets how long an idle producer ID is retained.
 func (d *Dirs) SetProducerIDExpiration(ms int64) { d.idExpirationMs.Store(ms) }
 
-// SetCleaner replaces the settings of the cleaners. It interrupts running compactions, which
-// start again.
+// SetCleaner reconfigures the cleaners. Running compactions are aborted and restarted.
 func (d *Dirs) SetCleaner(cfg CleanerConfig) {
 	d.cleanerMu.Lock()
 	defer d.cleanerMu.Unlock()
@@ -72,7 +72,7 @@ func (d *Dirs) stopCleanersLocked() {
 	}
 }
 
-// Cleaner returns what the cleaners have done so far.
+// Cleaner returns the cleaners' statistics.
 func (d *Dirs) Cleaner() CleanerState {
 	d.cleanerMu.Lock()
 	defer d.cleanerMu.Unlock()
@@ -90,7 +90,7 @@ func (d *Dirs) Cleaner() CleanerState {
 	return out
 }
 
-// runCleaner compacts the dirtiest log again and again, and waits when no log needs it.
+// runCleaner repeatedly compacts the dirtiest log, and backs off when no log needs compaction.
 func (c *cleaners) runCleaner() {
 	defer c.wg.Done()
 	tick, stopTick := c.d.cfg.NewTicker(max(c.cfg.Backoff, time.Millisecond))
@@ -116,7 +116,7 @@ func (c *cleaners) newWorker() *commitlog.Compactor {
 		MapBytes: c.cfg.DedupeBufferBytes / int64(c.cfg.Threads), MapLoad: c.cfg.LoadFactor, Pace: c.pace, Chunk: chunk})
 }
 
-// pace is called after bytes were read or written.
+// pace throttles the cleaner after each read or write.
 func (c *cleaners) pace(bytes int) error {
 	if !c.d.throttle(c.limiter, bytes, c.stop) {
 		return errStopped
@@ -124,7 +124,7 @@ func (c *cleaners) pace(bytes int) error {
 	return nil
 }
 
-// errStopped ends a compaction because its cleaner has to stop.
+// errStopped aborts a compaction when its cleaner is stopped.
 var errStopped = errors.New("cleaner stopped")
 
 // cleanDirtiest compacts one log. It returns false if none needs it.
@@ -153,27 +153,27 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 	c.state.WrittenBytes += done.WrittenBytes
 	c.mu.Unlock()
 	if err != nil {
-		return c.failed(p, err)
+		return c.handleError(p, err)
 	}
-	c.d.cfg.Logger.Info("compacted a log", "topic", p.tp.Topic, "partition", p.tp.Partition,
+	c.d.cfg.Logger.Info("Compacted log", "topic", p.tp.Topic, "partition", p.tp.Partition,
 		"from", dirt.From, "to", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
 		"records", done.Records, "kept", done.Kept, "keyless", done.Keyless, "segments", done.Before, "into", done.After)
 	c.d.setCleaned(p, done.Next)
 	return true
 }
 
-// failed decides how to continue after an error. A log that was marked as uncleanable, or
-// whose directory is offline, is not picked again.
-func (c *cleaners) failed(p *partition, err error) (goOn bool) {
+// handleError handles a compaction error and reports whether the cleaner should continue without backing off. A log that is
+// marked uncleanable, or whose directory is offline, is not picked again.
+func (c *cleaners) handleError(p *partition, err error) (proceed bool) {
 	switch {
 	case errors.Is(err, errStopped):
 		return false
 	case isClosed(err), p.dir.offline():
 		return true
 	case errors.Is(err, commitlog.ErrOvertaken):
-		return false // the next tick continues with what is left
+		return false // retry with the remaining segments on the next tick
 	case errors.Is(err, commitlog.ErrNoSpaceToCompact):
-		c.d.cfg.Logger.Warn("Compacting a log is postponed, because its disk has no space for the new segment",
+		c.d.cfg.Logger.Warn("Log compaction postponed: not enough disk space for the new segment",
 			"topic", p.tp.Topic, "partition", p.tp.Partition)
 		c.mu.Lock()
 		c.postponed[p] = c.d.now()
@@ -183,19 +183,19 @@ func (c *cleaners) failed(p *partition, err error) (goOn bool) {
 		c.d.Report(p.log, err)
 		return true
 	}
-	c.setAside(p, err)
+	c.markUncleanable(p, err)
 	return true
 }
 
-// setAside excludes a log from compaction until the process restarts.
-func (c *cleaners) setAside(p *partition, err error) {
+// markUncleanable marks a log as uncleanable until the process restarts.
+func (c *cleaners) markUncleanable(p *partition, err error) {
 	c.mu.Lock()
 	if c.state.uncleanable == nil {
 		c.state.uncleanable = map[*partition]error{}
 	}
 	c.state.uncleanable[p] = err
 	c.mu.Unlock()
-	c.d.cfg.Logger.Error("a log cannot be compacted and is left alone from now on",
+	c.d.cfg.Logger.Error("Failed to compact log; marking it as uncleanable until the broker restarts",
 		"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
 	c.d.reportCorrupt(p.tp, err)
 }

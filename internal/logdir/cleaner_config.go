@@ -7,19 +7,19 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// CleanerConfig holds the log.cleaner.* settings. The zero value runs no cleaner.
+// CleanerConfig holds the log.cleaner.* settings. The zero value disables the cleaner.
 type CleanerConfig struct {
 	Enable  bool          // log.cleaner.enable
 	Threads int           // log.cleaner.threads
 	Backoff time.Duration // log.cleaner.backoff.ms: pause when there is nothing to do
 
-	DedupeBufferBytes int64   // log.cleaner.dedupe.buffer.size, of all threads together
+	DedupeBufferBytes int64   // log.cleaner.dedupe.buffer.size, shared by all threads
 	LoadFactor        float64 // log.cleaner.io.buffer.load.factor
-	// BufferBytes is log.cleaner.io.buffer.size, of all threads together, half of it to
-	// read and half to write; 0 = 2 MiB for each.
+	// BufferBytes is log.cleaner.io.buffer.size. It is shared by all threads and split evenly between reads and writes;
+	// 0 means 2 MiB per thread.
 	BufferBytes int
-	// MaxBytesPerSecond is log.cleaner.io.max.bytes.per.second, of all threads
-	// together, read and written.
+	// MaxBytesPerSecond is log.cleaner.io.max.bytes.per.second, which limits the combined reads and writes of all
+	// threads.
 	MaxBytesPerSecond float64
 }
 
@@ -29,13 +29,13 @@ func DefaultCleanerConfig() CleanerConfig {
 		DedupeBufferBytes: 128 << 20, LoadFactor: 0.9, MaxBytesPerSecond: math.MaxFloat64}
 }
 
-// CleanerState is what the cleaners have done and found.
+// CleanerState holds the cleaners' statistics.
 type CleanerState struct {
-	LastRunMs     int64   // when a cleaner last looked for work; 0 if never
-	MaxDirtyRatio float64 // of the dirtiest log at that time
+	LastRunMs     int64   // when a cleaner last checked for work, or 0
+	MaxDirtyRatio float64 // dirty ratio of the dirtiest log at that time
 	Compactions   int64
 	ReadBytes     int64
 	WrittenBytes  int64
-	// Uncleanable are the logs that are excluded from compaction, with the reason.
+	// Uncleanable maps each log that is excluded from compaction to the error that caused it.
 	Uncleanable map[commitlog.TopicPartition]error
 }

@@ -17,7 +17,7 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.Dirt) {
 	dirtiest := 0.0
 	candidates, watermarks := c.candidates()
 	for _, p := range candidates {
-		dirt, ok := c.look(p, watermarks, nowMs)
+		dirt, ok := c.cleanableRange(p, watermarks, nowMs)
 		if !ok {
 			continue
 		}
@@ -33,14 +33,14 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.Dirt) {
 	c.state.LastRunMs, c.state.MaxDirtyRatio = nowMs, dirtiest
 	if best != nil {
 		if _, taken := c.busy[best]; taken {
-			return nil, bestDirt // another cleaner was faster
+			return nil, bestDirt // another cleaner claimed it first
 		}
 		c.busy[best] = struct{}{}
 	}
 	return best, bestDirt
 }
 
-// candidates returns the logs with cleanup.policy=compact that can be examined.
+// candidates returns the logs with cleanup.policy=compact that are eligible for compaction.
 func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (int64, bool)) {
 	d := c.d
 	d.mu.RLock()
@@ -70,8 +70,8 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	return out, d.watermarks
 }
 
-// look returns how dirty the log of p is, or false if it needs no compaction.
-func (c *cleaners) look(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (commitlog.Dirt, bool) {
+// cleanableRange returns the cleanable range of p's log, or false if it needs no compaction.
+func (c *cleaners) cleanableRange(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (commitlog.Dirt, bool) {
 	may, err := p.log.MayCompact()
 	if err == nil && !may {
 		if !p.log.Loaded() {
@@ -90,24 +90,24 @@ func (c *cleaners) look(p *partition, watermarks func(commitlog.TopicPartition) 
 		dirt, err = p.log.Dirt(p.cleanedTo(), highWatermark, nowMs)
 	}
 	if err != nil {
-		c.lookFailed(p, err)
+		c.handleInspectError(p, err)
 		return dirt, false
 	}
 	if dirt.Reset {
-		c.d.cfg.Logger.Warn("the cleaner's checkpoint does not fit the log and is reset", "topic", p.tp.Topic,
+		c.d.cfg.Logger.Warn("Resetting the cleaner checkpoint because it is outside the log or above a truncation point", "topic", p.tp.Topic,
 			"partition", p.tp.Partition, "to", dirt.From)
 		c.d.setCleaned(p, dirt.From)
 	}
 	return dirt, true
 }
 
-func (c *cleaners) lookFailed(p *partition, err error) {
+func (c *cleaners) handleInspectError(p *partition, err error) {
 	switch {
 	case isClosed(err), p.dir.offline():
 	case errors.Is(err, commitlog.ErrStorage):
 		c.d.Report(p.log, err)
 	default:
-		c.setAside(p, err)
+		c.markUncleanable(p, err)
 	}
 }
 
@@ -118,8 +118,8 @@ func (p *partition) cleanedTo() int64 {
 	return p.cleaned
 }
 
-// setCleaned records that offset and writes the checkpoint of p's directory. If that fails,
-// the directory goes offline.
+// setCleaned records the offset up to which p was compacted and writes the cleaner checkpoint. If the write fails, the
+// directory goes offline.
 func (d *Dirs) setCleaned(p *partition, offset int64) {
 	p.dir.checkpointMu.Lock()
 	p.cleaned = offset
@@ -129,7 +129,7 @@ func (d *Dirs) setCleaned(p *partition, offset int64) {
 	}
 }
 
-// writeCleanerPoints replaces cleaner-offset-checkpoint of dd.
+// writeCleanerPoints rewrites the cleaner-offset-checkpoint file of dd.
 func (d *Dirs) writeCleanerPoints(dd *dataDir) error {
 	var c checkpoint
 	partitions := d.inDir(dd)

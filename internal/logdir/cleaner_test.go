@@ -18,9 +18,8 @@ import (
 // cleanerBackoff identifies the cleaner's ticker.
 const cleanerBackoff = 7 * time.Second
 
-// cleanerWorld is a broker's data directories with a cleaner that runs when the test wants it
-// to.
-type cleanerWorld struct {
+// cleanerEnv is a set of data directories whose cleaner is triggered by the test.
+type cleanerEnv struct {
 	t     testing.TB
 	mem   *vfs.Mem
 	fs    vfs.FS
@@ -35,8 +34,8 @@ type cleanerWorld struct {
 	nextID byte
 }
 
-func newCleanerWorld(t testing.TB) *cleanerWorld {
-	w := &cleanerWorld{t: t, mem: vfs.NewMem(), tick: make(chan time.Time), log: commitlog.DefaultConfig()}
+func newCleanerEnv(t testing.TB) *cleanerEnv {
+	w := &cleanerEnv{t: t, mem: vfs.NewMem(), tick: make(chan time.Time), log: commitlog.DefaultConfig()}
 	w.fs = w.mem
 	w.nowMs.Store(1_700_000_000_000)
 	w.log.Compact, w.log.Delete, w.log.SegmentBytes = true, false, 1<<20
@@ -47,7 +46,7 @@ func newCleanerWorld(t testing.TB) *cleanerWorld {
 	return w
 }
 
-func (w *cleanerWorld) newID() UUID {
+func (w *cleanerEnv) newID() UUID {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nextID++
@@ -56,7 +55,7 @@ func (w *cleanerWorld) newID() UUID {
 
 // newTicker lets the test trigger the cleaner and ends its pauses immediately. All other
 // tickers never tick.
-func (w *cleanerWorld) newTicker(d time.Duration) (<-chan time.Time, func()) {
+func (w *cleanerEnv) newTicker(d time.Duration) (<-chan time.Time, func()) {
 	switch {
 	case d == cleanerBackoff:
 		return w.tick, func() {}
@@ -70,7 +69,7 @@ func (w *cleanerWorld) newTicker(d time.Duration) (<-chan time.Time, func()) {
 	return c, func() {}
 }
 
-func (w *cleanerWorld) open() {
+func (w *cleanerEnv) open() {
 	w.t.Helper()
 	d, err := Open(w.cfg, w.fs, w.nowMs.Load)
 	if err != nil {
@@ -87,13 +86,13 @@ func (w *cleanerWorld) open() {
 }
 
 // clean runs the cleaner until there is nothing left to do.
-func (w *cleanerWorld) clean() {
+func (w *cleanerEnv) clean() {
 	w.tick <- time.Time{}
-	w.tick <- time.Time{}            // received when the cleaner is waiting again
-	w.d.SetCleaner(w.d.cleaners.cfg) // so that it does not run while the test continues
+	w.tick <- time.Time{}            // blocks until the cleaner is idle again
+	w.d.SetCleaner(w.d.cleaners.cfg) // keeps the cleaner from running during the rest of the test
 }
 
-func (w *cleanerWorld) create(topic string) *commitlog.Log {
+func (w *cleanerEnv) create(topic string) *commitlog.Log {
 	w.t.Helper()
 	l, err := w.d.Create(commitlog.TopicPartition{Topic: topic}, w.newID(), Home{}, &w.log)
 	if err != nil {
@@ -102,7 +101,7 @@ func (w *cleanerWorld) create(topic string) *commitlog.Log {
 	return l
 }
 
-func (w *cleanerWorld) append(l *commitlog.Log, key, value string) {
+func (w *cleanerEnv) append(l *commitlog.Log, key, value string) {
 	w.t.Helper()
 	b := batch.NewBuilder(batch.NoProducer())
 	b.Append(w.nowMs.Load(), []byte(key), []byte(value))
@@ -112,9 +111,9 @@ func (w *cleanerWorld) append(l *commitlog.Log, key, value string) {
 }
 
 // fill creates segments with ten keys.
-func (w *cleanerWorld) fill(l *commitlog.Log, bytes int) { w.fillKeys(l, bytes, 10) }
+func (w *cleanerEnv) fill(l *commitlog.Log, bytes int) { w.fillKeys(l, bytes, 10) }
 
-func (w *cleanerWorld) fillKeys(l *commitlog.Log, bytes, keys int) {
+func (w *cleanerEnv) fillKeys(l *commitlog.Log, bytes, keys int) {
 	value := strings.Repeat("v", 1000)
 	for i := range bytes / 1000 {
 		w.append(l, fmt.Sprint("k", i%keys), fmt.Sprint(i, value))
@@ -160,7 +159,7 @@ func TestOffsetCommitsStaySmall(t *testing.T) {
 		t.Skip("too slow for the race tier")
 	}
 	const commits, every = 1_000_000, 20_000
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.open()
 	l := w.create("__consumer_offsets")
 	largest, written := int64(0), int64(0)
@@ -226,7 +225,7 @@ func TestOffsetCommitsStaySmall(t *testing.T) {
 }
 
 func TestCleanerKeepsItsCheckpoint(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.open()
 	l := w.create("t")
 	w.fill(l, 3<<20)
@@ -246,8 +245,7 @@ func TestCleanerKeepsItsCheckpoint(t *testing.T) {
 	if s := w.d.Cleaner(); s.Compactions != 0 || s.LastRunMs == 0 {
 		t.Fatalf("compacted again after a restart: %+v", s)
 	}
-	// The checkpoint's entry is deleted with the partition. So a partition that is created again
-	// does not count as compacted.
+	// The checkpoint entry is deleted with the partition, so a recreated partition is not considered compacted.
 	tp := commitlog.TopicPartition{Topic: "t"}
 	id, err := w.d.TopicID(tp)
 	if err != nil {
@@ -268,13 +266,13 @@ func TestCleanerKeepsItsCheckpoint(t *testing.T) {
 }
 
 func TestCleanerDirtyRatioAndDynamicSettings(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.log.MinCleanableDirtyRatio = 0.9
 	w.open()
 	l := w.create("t")
 	w.fillKeys(l, 3<<20, 2000)
-	w.clean()        // all is dirty
-	w.fill(l, 2<<20) // and now about the same amount is clean
+	w.clean()        // the whole log is dirty
+	w.fill(l, 2<<20) // about half of the log is now clean
 	w.clean()
 	if s := w.d.Cleaner(); s.Compactions != 1 {
 		t.Fatalf("%+v", s)
@@ -307,7 +305,7 @@ func TestCleanerDirtyRatioAndDynamicSettings(t *testing.T) {
 }
 
 func TestSeveralCleaners(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.cfg.Cleaner.Threads = 3
 	w.open()
 	var logs []*commitlog.Log
@@ -333,8 +331,8 @@ func TestSeveralCleaners(t *testing.T) {
 	}
 }
 
-func TestCleanerSetsDamagedLogsAside(t *testing.T) {
-	w := newCleanerWorld(t)
+func TestCleanerMarksDamagedLogsUncleanable(t *testing.T) {
+	w := newCleanerEnv(t)
 	w.open()
 	bad, good := w.create("bad"), w.create("good")
 	w.fill(bad, 3<<20)
@@ -369,9 +367,10 @@ func record(key string) []byte {
 	return b.Build(nil)
 }
 
-// TestCleanerKeepsTombstonesForAFollower that is catching up, and purges them afterwards.
+// TestCleanerKeepsTombstonesForAFollower verifies that the cleaner retains tombstones while a follower is catching up,
+// and purges them afterwards.
 func TestCleanerKeepsTombstonesForAFollower(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.cfg.Stepped, w.log.DeleteRetentionMs, w.log.MinCleanableDirtyRatio = true, 0, 0
 	w.open()
 	defer w.d.Close(true)

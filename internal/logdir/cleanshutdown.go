@@ -13,15 +13,14 @@ import (
 // UnknownBrokerEpoch means that there was no clean shutdown, or that its epoch is unknown.
 const UnknownBrokerEpoch int64 = -1
 
-// cleanShutdown is the content of the clean-shutdown file since KIP-966.
+// cleanShutdown is the format of the clean shutdown file since KIP-966.
 type cleanShutdown struct {
 	Version     int    `json:"version"`
 	BrokerEpoch *int64 `json:"brokerEpoch"`
 }
 
-// removeCleanShutdown reports whether the directory was closed cleanly and under which broker epoch.
-// It removes the file durably, so that a crash from here on does not look like a clean
-// shutdown.
+// removeCleanShutdown reports whether the directory was shut down cleanly, and in which broker epoch. It removes the
+// file durably, so that a later crash does not look like a clean shutdown.
 func removeCleanShutdown(fsys vfs.FS, dir string) (clean bool, brokerEpoch int64, err error) {
 	path := filepath.Join(dir, cleanShutdownName)
 	b, err := vfs.ReadFile(fsys, path, 4096)
@@ -40,8 +39,8 @@ func removeCleanShutdown(fsys vfs.FS, dir string) (clean bool, brokerEpoch int64
 	return true, parseCleanShutdown(b), nil
 }
 
-// parseCleanShutdown returns the broker epoch. Older versions wrote an empty file or other
-// content: a clean shutdown with an unknown epoch.
+// parseCleanShutdown returns the broker epoch in a clean shutdown file. Older versions wrote an empty file or a
+// different format, which yields UnknownBrokerEpoch.
 func parseCleanShutdown(b []byte) int64 {
 	var m cleanShutdown
 	if json.Unmarshal(b, &m) != nil || m.Version != 0 || m.BrokerEpoch == nil || *m.BrokerEpoch < 0 {
@@ -53,7 +52,7 @@ func parseCleanShutdown(b []byte) int64 {
 func writeCleanShutdown(fsys vfs.FS, dir string, brokerEpoch int64) error {
 	b, err := json.Marshal(cleanShutdown{BrokerEpoch: &brokerEpoch})
 	if err != nil {
-		return fmt.Errorf("encode clean shutdown mark: %w", err)
+		return fmt.Errorf("failed to encode clean shutdown file: %w", err)
 	}
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, cleanShutdownName), b)
 }

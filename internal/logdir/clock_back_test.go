@@ -9,10 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// TestClockSetBack: if the wall clock is set back by a day, background work continues without
-// waiting until it has caught up.
+// TestClockSetBack verifies that background work continues without delay after the wall clock is set back by a day.
 func TestClockSetBack(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.Log.RetentionMs, w.cfg.Log.SegmentBytes = 1000, 200
 	d := w.open()
 	defer d.Close(false)
@@ -29,7 +28,7 @@ func TestClockSetBack(t *testing.T) {
 		t.Errorf("synced up to %d", l.RecoveryPoint())
 	}
 	asked = 0
-	if h.pass(w.now()); asked < 2 || h.lastRetention != w.now() { // once for the checkpoint
+	if h.pass(w.now()); asked < 2 || h.lastRetention != w.now() { // one of the calls is for the checkpoint
 		t.Errorf("retention was not looked at: the watermark was asked for %d times", asked)
 	}
 	if !d.throttle(limiter, 1, nil) { // tickers never tick here
@@ -37,10 +36,10 @@ func TestClockSetBack(t *testing.T) {
 	}
 }
 
-// TestClockJumpKeepsProducers: a retry is recognised as a duplicate even if the wall clock has
-// jumped by more than producer.id.expiration.ms.
+// TestClockJumpKeepsProducers verifies that a retry is detected as a duplicate even if the wall clock jumps by more
+// than producer.id.expiration.ms.
 func TestClockJumpKeepsProducers(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var uptime atomic.Int64
 	w.cfg.Uptime = func() time.Duration { return time.Duration(uptime.Load()) }
 	w.cfg.ProducerIDCheckInterval = time.Minute
@@ -77,10 +76,10 @@ func TestClockJumpKeepsProducers(t *testing.T) {
 	}
 }
 
-// TestHousekeepingIsDue: the first checks for retention and expired producer ids happen at the
-// configured times.
+// TestHousekeepingIsDue verifies that the first retention and producer ID expiration checks run at the configured
+// times.
 func TestHousekeepingIsDue(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var uptime atomic.Int64
 	w.cfg.Uptime = func() time.Duration { return time.Duration(uptime.Load()) }
 	w.cfg.RetentionInterval, w.cfg.FirstRetention, w.cfg.ProducerIDCheckInterval = time.Hour, 7*time.Second, 9*time.Second

@@ -5,15 +5,15 @@ import (
 	"sync"
 )
 
-// Close stops the background work and closes all logs. With clean, everything is synced first,
-// and each directory that is online gets its clean-shutdown file at the end.
+// Close stops the background work and closes all logs. If clean is set, it first syncs all logs, and finally writes a
+// clean shutdown file to each online directory.
 func (d *Dirs) Close(clean bool) error {
 	return d.CloseUntil(func() bool { return !clean })
 }
 
-// CloseUntil is Close for callers that cannot wait for slow disks: as soon as late returns
-// true, no further log is synced. Several goroutines call it. A directory with an unsynced log
-// gets no clean-shutdown file, and the next start recovers it.
+// CloseUntil is like Close, for callers with a deadline: once late returns true, no further logs are synced. late must
+// be safe for concurrent use. A directory with an unsynced log gets no clean shutdown file and is recovered on the next
+// start.
 func (d *Dirs) CloseUntil(late func() bool) error {
 	d.mu.Lock()
 	if d.closed {
@@ -26,7 +26,7 @@ func (d *Dirs) CloseUntil(late func() bool) error {
 	d.wg.Wait()
 	for _, dd := range d.dirs {
 		dd.commits.mu.Lock()
-		dd.commits.stopped = true // no new goroutine starts
+		dd.commits.stopped = true // prevents new commit goroutines
 		dd.commits.mu.Unlock()
 	}
 	d.commitWg.Wait()
@@ -62,7 +62,7 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 		return err
 	}
 	if unsynced > 0 {
-		d.cfg.Logger.Warn("The time to stop was up before everything was synced: the next start recovers the rest",
+		d.cfg.Logger.Warn("Shutdown timed out before all logs were synced; the remaining logs will be recovered on the next start",
 			"dir", dd.path, "partitions", unsynced)
 		return nil
 	}
@@ -72,8 +72,8 @@ func (d *Dirs) closeDir(dd *dataDir, late func() bool) error {
 	return writeCleanShutdown(d.fs, dd.path, epoch)
 }
 
-// closeLogs closes several logs at once, so that the file system commits their metadata
-// together. It returns how many were not synced.
+// closeLogs closes logs concurrently, so that the file system can batch their metadata commits. It returns the number
+// of logs that were not synced.
 func (d *Dirs) closeLogs(partitions []*partition, late func() bool) (unsynced int, err error) {
 	work := make(chan *partition)
 	var wg sync.WaitGroup
@@ -86,13 +86,13 @@ func (d *Dirs) closeLogs(partitions []*partition, late func() bool) (unsynced in
 	for range threads {
 		wg.Go(func() {
 			for p := range work {
-				clean, atRest := !late(), !p.log.Loaded()
+				clean, unloaded := !late(), !p.log.Loaded()
 				err := p.log.Close(clean)
 				mu.Lock()
 				if err != nil {
 					errs = append(errs, err)
 				}
-				if !clean && !atRest {
+				if !clean && !unloaded {
 					unsynced++
 				}
 				mu.Unlock()

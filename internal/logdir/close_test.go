@@ -8,13 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCloseUntil: after its time limit, Close does not sync any more and does not mark the
-// shutdown as clean. Nothing that is in the page cache is lost. Idle partitions do not count.
+// TestCloseUntil verifies that after the deadline, Close stops syncing and does not mark the shutdown as clean, but
+// loses nothing in the page cache. Unloaded partitions do not count as unsynced.
 func TestCloseUntil(t *testing.T) {
 	const partitions = 6
 	for _, c := range []struct {
 		name  string
-		looks int64 // after this many syncs the time is up
+		looks int64 // number of syncs before the deadline expires
 		clean bool
 	}{
 		{"no time at all", 0, false},
@@ -22,7 +22,7 @@ func TestCloseUntil(t *testing.T) {
 		{"time enough", 1000, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			d := w.open()
 			for i := range int32(partitions) {
 				w.fill(w.create(d, tp("a", i), id(1)), 3)
@@ -43,10 +43,9 @@ func TestCloseUntil(t *testing.T) {
 	}
 }
 
-// TestFlushGivesWayToClose: the flusher stops when the logs are about to be closed, and Close
-// syncs the rest.
-func TestFlushGivesWayToClose(t *testing.T) {
-	w := newWorld(t)
+// TestFlusherStopsOnClose verifies that the flusher stops on shutdown and that Close syncs the remaining logs.
+func TestFlusherStopsOnClose(t *testing.T) {
+	w := newTestEnv(t)
 	var syncs atomic.Int64
 	var d *Dirs
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
@@ -55,7 +54,7 @@ func TestFlushGivesWayToClose(t *testing.T) {
 		}
 		return nil
 	})
-	w.cfg.Stepped = true // nothing else runs
+	w.cfg.Stepped = true // disables background goroutines
 	d = w.open()
 	for i := range int32(3) {
 		w.fill(w.create(d, tp("a", i), id(1)), 3)

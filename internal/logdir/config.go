@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 )
 
-// UUID is a topic id or directory id.
+// UUID is a topic ID or directory ID.
 type UUID = [16]byte
 
 // Config configures Open.
@@ -16,32 +16,29 @@ type Config struct {
 	Dirs      []string // log.dirs
 	NodeID    int32
 	ClusterID string
-	// Format writes the identity into directories that have none. Otherwise such a directory is an
-	// error.
+	// Format allows Open to format directories that have no meta.properties. Otherwise such a directory is an error.
 	Format bool
 
-	// Log are the settings of partitions that LogConfig does not know, or of all if LogConfig is
-	// nil.
+	// Log is the default log config. It is used if LogConfig is nil or returns nil.
 	Log       *commitlog.Config
 	LogConfig func(commitlog.TopicPartition) *commitlog.Config
 
-	MaxOpenFiles           int // descriptors kept open for logs; 0 = 4,096
-	RecoveryThreads        int // per directory; 0 = 2
-	MoveThreads            int // partitions that move to another directory at once; 0 = one for each directory
+	MaxOpenFiles           int // limit on cached file descriptors; 0 means 4,096
+	RecoveryThreads        int // per directory; 0 means 2
+	MoveThreads            int // concurrent moves between directories; 0 means one per directory
 	ProducerIDExpirationMs int64
-	// LateTransactionMs is how long a transaction may stay open before it counts as hanging; 0 for
-	// no limit.
+	// LateTransactionMs is how long a transaction may stay open before it is reported as hanging; 0 means no limit.
 	LateTransactionMs int64
 
-	FlushInterval     time.Duration // how long appended bytes may stay unsynced; 0 = 5 s
-	RetentionInterval time.Duration // log.retention.check.interval.ms; 0 = 5 min
+	FlushInterval     time.Duration // how long appended data may stay unsynced; 0 means 5 s
+	RetentionInterval time.Duration // log.retention.check.interval.ms; 0 means 5 min
 	// FirstRetention is the time from Open to the first retention check
 	// (log.initial.task.delay.ms), at most RetentionInterval.
 	FirstRetention          time.Duration
-	ProducerIDCheckInterval time.Duration // producer.id.expiration.check.interval.ms; 0 = 10 min
-	CheckpointEvery         time.Duration // start offsets and high watermarks; 0 = 5 s
+	ProducerIDCheckInterval time.Duration // producer.id.expiration.check.interval.ms; 0 means 10 min
+	CheckpointEvery         time.Duration // interval for checkpointing start offsets and high watermarks; 0 means 5 s
 
-	// MoveWindow is how long moves may keep what they do not use of their rate; 0 = 300 ms.
+	// MoveWindow is the burst window of the throttle for moves between directories; 0 means 300 ms.
 	MoveWindow time.Duration
 
 	ScrubBytesPerSecond int64         // log.scrub.bytes.per.second; 0 disables StartScrubber
@@ -52,30 +49,28 @@ type Config struct {
 	// FlushTimes records the duration of each flush; may be nil.
 	FlushTimes *metrics.Histogram
 
-	// Machine identifies the boot of the operating system and the mount of a directory. While it
-	// stays the same, everything written to the directory is still there, synced or not. "" means
-	// unknown; nil means always unknown.
+	// Machine returns an identifier for the current OS boot and the directory's mount. While it is unchanged, no writes
+	// to the directory have been lost, even unsynced ones. An empty result or a nil function means unknown.
 	Machine func(dir string) string
 
-	// Replicated means that other brokers have copies, and this one reports to them whether it has
-	// lost anything. Open then checks the end of every log, even after a clean shutdown, instead
-	// of leaving that to the first use.
+	// Replicated indicates that other brokers hold replicas, so this broker must report whether it has lost data. Open
+	// then verifies the tail of every log, even after a clean shutdown, instead of deferring that to first use.
 	Replicated bool
 
-	// Admit reports whether the disk of a directory has space for bytes of client data; nil for always. While it has none,
-	// new partitions go elsewhere, moves to it pause, and what is deleted is removed without delay.
+	// Admit reports whether a directory's disk has space for bytes of client data; nil admits everything. While a disk
+	// is full, new partitions are placed elsewhere, moves to it pause, and deleted files are removed without delay.
 	Admit func(dir string, bytes int) bool
 
 	// OnFailure is called once for each directory that goes offline, on any goroutine.
 	OnFailure func(Failure)
 	Logger    *slog.Logger
-	NewID     func() UUID // random
-	// Stepped makes Open start no goroutines. Instead the owner, a simulation that replays from a
-	// seed, calls the Step methods.
+	NewID     func() UUID // returns a random ID
+	// Stepped prevents Open from starting goroutines. The owner, a deterministic simulation, calls the Step methods
+	// instead.
 	Stepped bool
-	// Uptime is a monotonic clock; nil is the time since Open.
+	// Uptime is a monotonic clock. It defaults to the time since Open.
 	Uptime func() time.Duration
-	// NewTicker drives the background work; nil is time.NewTicker.
+	// NewTicker drives the background work. It defaults to time.NewTicker.
 	NewTicker func(time.Duration) (c <-chan time.Time, stop func())
 }
 
@@ -150,6 +145,6 @@ func (c *Config) logConfig(tp commitlog.TopicPartition) *commitlog.Config {
 	return c.Log
 }
 
-// maxUnflushed is how many bytes may be unsynced, whatever the flush interval. Recovery has to
-// scan no more than that.
+// maxUnflushed is the number of unsynced bytes at which a log is flushed regardless of the flush interval. It bounds
+// the data that recovery must scan.
 const maxUnflushed = 64 << 20

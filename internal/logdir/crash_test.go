@@ -13,22 +13,22 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// promise is what the data directory guarantees for a partition.
-type promise struct {
+// guarantee holds the durability guarantees given for a partition.
+type guarantee struct {
 	id     UUID
 	first  uint32 // value of the record at offset 0
 	end    int64
-	synced int64 // everything before it was synced
-	start  int64 // stored start offset; everything before it is deleted
+	synced int64 // all offsets below this were synced
+	start  int64 // persisted start offset; all records below it are deleted
 }
 
-// crashLife uses a data directory. Before each modifying file operation, it examines what a
-// power failure would leave behind.
-type crashLife struct {
-	*world
+// crashRun runs a script against a data directory. Before each mutating file operation, it checks the state that a
+// power failure would leave.
+type crashRun struct {
+	*testEnv
 	d        *Dirs
 	r        *rand.Rand
-	owed     map[commitlog.TopicPartition]*promise
+	want     map[commitlog.TopicPartition]*guarantee
 	ops      int
 	looking  bool
 	orderly  bool // the directory was closed, or is about to be
@@ -38,15 +38,15 @@ type crashLife struct {
 	rotation int
 }
 
-func newCrashLife(t testing.TB, seed uint64) *crashLife {
-	f := &crashLife{world: newWorld(t), r: rand.New(rand.NewPCG(seed, 7)), owed: map[commitlog.TopicPartition]*promise{}, orderly: true}
+func newCrashRun(t testing.TB, seed uint64) *crashRun {
+	f := &crashRun{testEnv: newTestEnv(t), r: rand.New(rand.NewPCG(seed, 7)), want: map[commitlog.TopicPartition]*guarantee{}, orderly: true}
 	f.cfg.Stepped, f.cfg.RecoveryThreads = true, 1
 	f.cfg.Log.SegmentBytes, f.cfg.Log.IndexIntervalBytes, f.cfg.Log.FileDeleteDelayMs = 900, 100, 0
 	f.fs = vfs.NewErrorFS(f.mem, func(op vfs.Op, _ string) error {
 		if op.Changes() && !f.looking {
 			f.looking = true
 			f.ops++
-			f.look()
+			f.checkCrash()
 			f.looking = false
 		}
 		return nil
@@ -54,7 +54,7 @@ func newCrashLife(t testing.TB, seed uint64) *crashLife {
 	return f
 }
 
-func (f *crashLife) begin() {
+func (f *crashRun) begin() {
 	f.d = f.open()
 	f.d.SetHighWatermarks(func(p commitlog.TopicPartition) (int64, bool) {
 		l, err := f.d.Get(p)
@@ -66,83 +66,83 @@ func (f *crashLife) begin() {
 }
 
 // some returns an existing partition or creates one.
-func (f *crashLife) some() (commitlog.TopicPartition, *commitlog.Log, *promise) {
+func (f *crashRun) some() (commitlog.TopicPartition, *commitlog.Log, *guarantee) {
 	p := tp("t", int32(f.r.IntN(3)))
 	f.busy = p
-	if f.owed[p] == nil {
+	if f.want[p] == nil {
 		f.lastID++
 		// A crash may undo the creation until the partition has synced records.
-		f.owed[p] = &promise{id: id(f.lastID), first: f.serial}
-		f.create(f.d, p, f.owed[p].id)
+		f.want[p] = &guarantee{id: id(f.lastID), first: f.serial}
+		f.create(f.d, p, f.want[p].id)
 	}
-	return p, f.get(f.d, p), f.owed[p]
+	return p, f.get(f.d, p), f.want[p]
 }
 
-func (f *crashLife) append() {
-	_, l, owed := f.some()
+func (f *crashRun) append() {
+	_, l, want := f.some()
 	for range 1 + f.r.IntN(4) {
 		b := batch.NewBuilder(batch.NoProducer())
-		value := binary.BigEndian.AppendUint32(nil, owed.first+uint32(owed.end))
+		value := binary.BigEndian.AppendUint32(nil, want.first+uint32(want.end))
 		b.Append(f.now(), []byte("key"), append(value, make([]byte, 60)...))
-		f.serial = max(f.serial, owed.first+uint32(owed.end)+1)
-		owed.end++
+		f.serial = max(f.serial, want.first+uint32(want.end)+1)
+		want.end++
 		if _, err := l.Append(0, b.Build(nil), commitlog.AppendCheck{}); err != nil {
 			f.t.Fatal(err)
 		}
 	}
 }
 
-func (f *crashLife) flush() {
+func (f *crashRun) flush() {
 	f.d.Flush()
 	f.noteSynced()
 }
 
-func (f *crashLife) noteSynced() {
-	for p, owed := range f.owed {
-		owed.synced = f.get(f.d, p).RecoveryPoint()
+func (f *crashRun) noteSynced() {
+	for p, want := range f.want {
+		want.synced = f.get(f.d, p).RecoveryPoint()
 	}
 }
 
 // truncate removes records at the end. Their values will be written again in the same order.
-func (f *crashLife) truncate() {
-	_, l, owed := f.some()
-	to := l.StartOffset() + f.r.Int64N(owed.end-l.StartOffset()+1)
-	synced := min(owed.synced, to)
-	owed.synced = synced
+func (f *crashRun) truncate() {
+	_, l, want := f.some()
+	to := l.StartOffset() + f.r.Int64N(want.end-l.StartOffset()+1)
+	synced := min(want.synced, to)
+	want.synced = synced
 	if to == l.StartOffset() {
-		owed.synced = 0 // all of it is removed, segment by segment
+		want.synced = 0 // the whole log is removed, segment by segment
 	}
 	if err := l.TruncateTo(to); err != nil {
 		f.t.Fatal(err)
 	}
-	owed.end, owed.synced = l.EndOffset(), synced
+	want.end, want.synced = l.EndOffset(), synced
 }
 
-func (f *crashLife) deleteRecords() {
-	_, l, owed := f.some()
-	if err := l.AdvanceStartOffset(l.StartOffset() + f.r.Int64N(owed.end-l.StartOffset()+1)); err != nil {
+func (f *crashRun) deleteRecords() {
+	_, l, want := f.some()
+	if err := l.AdvanceStartOffset(l.StartOffset() + f.r.Int64N(want.end-l.StartOffset()+1)); err != nil {
 		f.t.Fatal(err)
 	}
 }
 
 // housekeep deletes old segments, and stores start offsets and high watermarks.
-func (f *crashLife) housekeep() {
+func (f *crashRun) housekeep() {
 	f.nowMs.Add(6 * 60 * 1000)
 	f.d.StepHousekeeper()
-	for p, owed := range f.owed {
-		owed.start = f.get(f.d, p).StartOffset()
+	for p, want := range f.want {
+		want.start = f.get(f.d, p).StartOffset()
 	}
 }
 
-func (f *crashLife) delete() {
-	p, _, owed := f.some()
-	delete(f.owed, p)
-	if err := f.d.Delete(p, owed.id); err != nil {
+func (f *crashRun) delete() {
+	p, _, want := f.some()
+	delete(f.want, p)
+	if err := f.d.Delete(p, want.id); err != nil {
 		f.t.Fatal(err)
 	}
 }
 
-func (f *crashLife) restart(clean bool) {
+func (f *crashRun) restart(clean bool) {
 	f.orderly = clean
 	if clean {
 		f.close(f.d, true)
@@ -161,13 +161,13 @@ func (f *crashLife) restart(clean bool) {
 }
 
 // awaitIdle records what a clean shutdown has synced.
-func (f *crashLife) awaitIdle() {
-	for _, owed := range f.owed {
-		owed.synced = owed.end
+func (f *crashRun) awaitIdle() {
+	for _, want := range f.want {
+		want.synced = want.end
 	}
 }
 
-func (f *crashLife) script(steps int) {
+func (f *crashRun) script(steps int) {
 	f.begin()
 	f.orderly = false
 	for range steps {
@@ -188,13 +188,13 @@ func (f *crashLife) script(steps int) {
 			f.restart(n%2 == 0)
 		}
 	}
-	f.looking = true // what follows is not examined
+	f.looking = true // the remaining operations are not checked
 	f.close(f.d, false)
 }
 
-// look opens one of three possible disks: without unsynced data, with all directory entries
-// but no unsynced content, or with a random part of both.
-func (f *crashLife) look() {
+// checkCrash opens one of three possible crash states: without unsynced data, with all directory entries but no unsynced
+// contents, or with a random subset of both.
+func (f *crashRun) checkCrash() {
 	f.t.Helper()
 	f.rotation++
 	disk := vfs.CrashOptions{}
@@ -215,45 +215,45 @@ func (f *crashLife) look() {
 	if damaged := d.Damaged(); len(damaged) > 0 {
 		f.t.Fatalf("%s: %v", what, damaged)
 	}
-	for p, owed := range f.owed {
-		f.check(d, p, owed, what)
+	for p, want := range f.want {
+		f.check(d, p, want, what)
 	}
 	if err := d.Close(false); err != nil {
 		f.t.Fatalf("%s: close: %v", what, err)
 	}
 }
 
-// check compares a partition after the crash with what was promised.
-func (f *crashLife) check(d *Dirs, p commitlog.TopicPartition, owed *promise, what string) {
+// check verifies that a partition meets its durability guarantees after the crash.
+func (f *crashRun) check(d *Dirs, p commitlog.TopicPartition, want *guarantee, what string) {
 	f.t.Helper()
 	what = fmt.Sprintf("%s, %s", what, p)
 	l, err := d.Get(p)
 	if err != nil {
-		if owed.synced > 0 {
-			f.t.Fatalf("%s: %v, %d was synced", what, err, owed.synced)
+		if want.synced > 0 {
+			f.t.Fatalf("%s: %v, %d was synced", what, err, want.synced)
 		}
 		return
 	}
-	if got, err := d.TopicID(p); err != nil || got != owed.id {
-		if owed.synced > 0 {
-			f.t.Fatalf("%s: it is topic %v, not %v: %v", what, got, owed.id, err)
+	if got, err := d.TopicID(p); err != nil || got != want.id {
+		if want.synced > 0 {
+			f.t.Fatalf("%s: it is topic %v, not %v: %v", what, got, want.id, err)
 		}
-		return // the crash has undone something that was not promised yet
+		return // the crash undid a change that was not yet guaranteed to be durable
 	}
 	if err := l.Check(); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
 	}
-	if end := l.EndOffset(); end < owed.synced || end > owed.end && p != f.busy {
-		f.t.Fatalf("%s: it ends at %d, synced is %d, appended %d", what, end, owed.synced, owed.end)
+	if end := l.EndOffset(); end < want.synced || end > want.end && p != f.busy {
+		f.t.Fatalf("%s: it ends at %d, synced is %d, appended %d", what, end, want.synced, want.end)
 	}
-	if start := l.StartOffset(); start < owed.start {
-		f.t.Fatalf("%s: it starts at %d, written down is %d", what, start, owed.start)
+	if start := l.StartOffset(); start < want.start {
+		f.t.Fatalf("%s: it starts at %d, written down is %d", what, start, want.start)
 	}
-	f.compare(l, owed, what)
+	f.compare(l, want, what)
 }
 
 // compare checks that the records are those that were appended.
-func (f *crashLife) compare(l *commitlog.Log, owed *promise, what string) {
+func (f *crashRun) compare(l *commitlog.Log, want *guarantee, what string) {
 	f.t.Helper()
 	for next := l.StartOffset(); next < l.EndOffset(); {
 		s, err := l.Read(next, 1<<20, l.EndOffset(), true)
@@ -270,7 +270,7 @@ func (f *crashLife) compare(l *commitlog.Log, owed *promise, what string) {
 					return err
 				}
 				for r.Next() {
-					if got := binary.BigEndian.Uint32(r.Record().Value); got != owed.first+uint32(r.Record().Offset) {
+					if got := binary.BigEndian.Uint32(r.Record().Value); got != want.first+uint32(r.Record().Offset) {
 						return fmt.Errorf("offset %d holds %d", r.Record().Offset, got)
 					}
 				}
@@ -292,7 +292,7 @@ func TestPowerLossAtEveryOperation(t *testing.T) {
 	scripts, _ := strconv.Atoi(os.Getenv("BROLGA_CRASH_SCRIPTS"))
 	for seed := range max(scripts, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			f := newCrashLife(t, uint64(seed))
+			f := newCrashRun(t, uint64(seed))
 			f.script(200)
 			t.Logf("200 steps, %d operations on files", f.ops)
 		})

@@ -8,15 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// Create returns the log of a partition and creates it if needed: in the directory that was
-// chosen with MoveTo or that home names, else in the one with the fewest partitions that is
-// online and not cordoned. It returns ErrExists if the partition is here with another topic
-// id, and ErrOffline if it may be in an offline directory, because an empty log must not
-// replace one with records. If cfg is nil, Config.LogConfig is used.
+// Create returns the log of a partition, creating it if necessary. A new log is placed in the directory chosen with
+// MoveTo or named by home, or else in the online, uncordoned directory with the fewest partitions. Create returns
+// ErrExists if the partition exists with a different topic ID. It returns ErrOffline if the partition may be in an
+// offline directory, because an empty log must not replace one with records. If cfg is nil, Config.LogConfig is used.
 //
-// If many partitions are created, their directories are made later, by runMaker or with the
-// first use of the log. They are not synced: a partition that a crash undoes has no data yet
-// and is created again from the metadata.
+// When many partitions are created at once, their directories are created later, by runMaker or on first use of the
+// log. They are not synced: a partition lost in a crash has no data yet and is recreated from the metadata.
 func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg *commitlog.Config) (*commitlog.Log, error) {
 	defer d.exclusive(tp)()
 	if err := d.resolveDuplicates(tp, topicID, home); err != nil {
@@ -30,10 +28,10 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 		return nil, err
 	}
 	if got, ok := commitlog.ParseTopicPartition(tp.String()); !ok || got != tp {
-		return nil, fmt.Errorf("%q is no legal partition name", tp.String())
+		return nil, fmt.Errorf("invalid partition name %q", tp.String())
 	}
 	if len(tp.String()) > maxDirName {
-		return nil, fmt.Errorf("%s: %w", tp, ErrNameTooLong) // Kafka's controller creates such partitions
+		return nil, fmt.Errorf("%s: %w", tp, ErrNameTooLong) // Kafka's controller allows such partitions
 	}
 	dd, err := d.place(tp, home)
 	if err != nil {
@@ -63,17 +61,17 @@ func (d *Dirs) Create(tp commitlog.TopicPartition, topicID UUID, home Home, cfg 
 	d.mu.Lock()
 	d.setLocked(tp, p)
 	d.mu.Unlock()
-	dd.counted(+1)
+	dd.addCount(+1)
 	if !now {
 		d.maker.add(p)
 	}
 	return log, nil
 }
 
-// checkTopicID compares the topic id of an existing partition. An empty partition without an
-// id, left by a crash during its creation, gets the new one. If it has records, they may
-// belong to an older topic of that name, whose id a power failure removed. A log is synced
-// together with its id, so this disk has acknowledged none of them.
+// checkTopicID verifies the topic ID of an existing partition. An empty partition without an ID, left by a crash during
+// its creation, is assigned the new ID. If it has records, they may belong to an older topic with the same name whose
+// ID was lost in a power failure. The ID is synced with the first records, so none of them was ever acknowledged as
+// durable.
 func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	id, err := d.TopicID(tp)
 	switch {
@@ -82,7 +80,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	case id == topicID:
 		return nil
 	case id != UUID{}:
-		return fmt.Errorf("%s has topic id %s, not %s: %w", tp, FormatID(id), FormatID(topicID), ErrExists)
+		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(id), FormatID(topicID), ErrExists)
 	}
 	d.mu.Lock()
 	p := d.partitions[tp]
@@ -91,7 +89,7 @@ func (d *Dirs) checkTopicID(tp commitlog.TopicPartition, topicID UUID) error {
 	case p == nil:
 		return fmt.Errorf("%s: %w", tp, ErrUnknownPartition)
 	case p.log != nil && p.log.Size() > 0:
-		return fmt.Errorf("%s has records and no topic id: %w", tp, ErrExists)
+		return fmt.Errorf("%s has records but no topic ID: %w", tp, ErrExists)
 	}
 	path := filepath.Join(p.dir.path, tp.String())
 	if err := commitlog.WritePartitionMetadata(d.fs, path, FormatID(topicID), true); err != nil {

@@ -16,21 +16,21 @@ import (
 type dataDir struct {
 	path        string
 	id          UUID
-	lock        io.Closer // nil if it could not be locked
+	lock        io.Closer // nil if the directory could not be locked
 	clean       bool
 	brokerEpoch int64
-	before      *incarnation // of the previous process, nil if unknown
+	previous    *incarnation // incarnation of the previous process, or nil if unknown
 	machine     string
-	files       string                // identifies this copy of meta.properties, and so of the directory; "" if unknown
+	files       string                // file identity of meta.properties, used to detect copied directories; "" if unknown
 	replaced    bool                  // files were deleted or restored since the previous process; see checkReplaced
 	allSynced   bool                  // SyncAll has succeeded
 	failure     atomic.Pointer[error] // set once, when the directory goes offline
 	cordoned    atomic.Bool           // accepts no new partitions
 
-	points, starts, watermarks, cleaned offsets // the checkpoints at start; nil after Open
+	points, starts, watermarks, cleaned offsets // checkpoints read at startup; nil after Open
 
-	live   []commitlog.TopicPartition // found at start; nil after Open
-	copies []foundCopy                // also found at start
+	live   []commitlog.TopicPartition // partitions found at startup; nil after Open
+	copies []foundCopy                // future replicas found at startup
 
 	commits groupCommit
 
@@ -39,16 +39,16 @@ type dataDir struct {
 	checkpointMu sync.Mutex        // held while a checkpoint file is written
 	last         map[string]uint64 // checksums of the last written checkpoint files
 
-	// ordered holds the directory's partitions in the order of the checkpoints; nil after a
-	// partition was added or removed. The slice is never changed. Guarded by Dirs.mu.
+	// ordered caches the directory's partitions in checkpoint order. It is reset to nil when a partition is added or
+	// removed, and never modified in place. It is guarded by Dirs.mu.
 	ordered []*partition
 
 	mu      sync.Mutex
 	removed []removedDir // deleted partitions, in the order of their removal
 	stale   map[commitlog.TopicPartition]struct{}
-	count   int // live partitions, to balance new ones
+	count   int // number of live partitions, used for placement
 
-	rebuildMu sync.Mutex // held while replacedName is in use; locked before checkpointMu
+	rebuildMu sync.Mutex // held while replacedName is in use; acquired before checkpointMu
 }
 
 // removedDir is a directory that will be removed at atMs.
@@ -70,8 +70,8 @@ func (dd *dataDir) removeLater(name string, atMs int64) {
 	dd.removed = append(dd.removed, removedDir{name: name, atMs: atMs})
 }
 
-// counted updates the number of partitions.
-func (dd *dataDir) counted(n int) {
+// addCount adds n to the number of live partitions.
+func (dd *dataDir) addCount(n int) {
 	dd.mu.Lock()
 	defer dd.mu.Unlock()
 	dd.count += n
@@ -79,14 +79,14 @@ func (dd *dataDir) counted(n int) {
 
 func (dd *dataDir) offline() bool { return dd.failure.Load() != nil }
 
-// readState removes the clean-shutdown file and reads the checkpoints. A malformed checkpoint
-// counts as missing: its content is then determined from the logs, as far as possible.
+// readState removes the clean shutdown file and reads the checkpoints. A malformed checkpoint is treated as missing,
+// and its values are derived from the logs where possible.
 func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 	var err error
 	if dd.clean, dd.brokerEpoch, err = removeCleanShutdown(fsys, dd.path); err != nil {
 		return err
 	}
-	if dd.before, err = readIncarnation(fsys, dd.path); err != nil {
+	if dd.previous, err = readIncarnation(fsys, dd.path); err != nil {
 		return err
 	}
 	dd.machine = cfg.Machine(dd.path)
@@ -94,7 +94,7 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 		highWatermarkName: &dd.watermarks, cleanerOffsetName: &dd.cleaned} {
 		*into, err = readCheckpoint(fsys, dd.path, name)
 		if errors.Is(err, errBadCheckpoint) {
-			cfg.Logger.Warn("ignoring a malformed checkpoint file", "err", err)
+			cfg.Logger.Warn("Ignoring malformed checkpoint file", "err", err)
 			*into = nil
 		} else if err != nil {
 			return err
@@ -103,8 +103,8 @@ func (dd *dataDir) readState(fsys vfs.FS, cfg *Config) error {
 	return nil
 }
 
-// list sorts the sub-directories by kind. Partitions that an earlier process deleted are
-// removed in the first pass of the housekeeper.
+// list classifies the subdirectories and returns the live partitions. Partitions deleted by an earlier process are
+// removed in the housekeeper's first pass.
 func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartition, err error) {
 	entries, err := fsys.ReadDir(dd.path)
 	if err != nil {
@@ -122,7 +122,7 @@ func (dd *dataDir) list(fsys vfs.FS, cfg *Config) (live []commitlog.TopicPartiti
 		case futureDir:
 			dd.copies = append(dd.copies, foundCopy{tp: tp, name: e.Name()})
 		case retiredDir:
-			cfg.Logger.Info("leaving a retired partition directory alone", "dir", filepath.Join(dd.path, e.Name()))
+			cfg.Logger.Info("Ignoring stray partition directory", "dir", filepath.Join(dd.path, e.Name()))
 		}
 	}
 	dd.count = len(live)

@@ -8,16 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// FuzzDirectory: any content of the checkpoints and the clean-shutdown file in a directory
-// with a valid log, and a sub-directory with any name. The directory can be opened, and no
-// record is lost unless the checkpoint says that it was deleted.
+// FuzzDirectory fuzzes the checkpoints, the clean shutdown file and a subdirectory name in a directory with a valid
+// log. The directory must open, and no record may be lost unless a checkpoint marks it as deleted.
 func FuzzDirectory(f *testing.F) {
 	f.Add([]byte("0\n1\nt 0 3\n"), []byte("0\n1\nt 0 1\n"), []byte("0\n1\nt 0 5\n"), []byte(`{"version":0,"brokerEpoch":5}`), "u-0")
 	f.Add([]byte("0\n1\nt 0 9223372036854775807\n"), []byte{}, []byte("garbage"), []byte{}, "..-0")
 	f.Add([]byte("1\n"), []byte("0\n99999999999\n"), []byte("0\n1\nt 0 -5\n"), []byte("{"), "x.0123456789abcdef0123456789abcdef-delete")
 	f.Fuzz(func(t *testing.T, recovery, starts, watermarks, clean []byte, name string) {
 		for _, orderly := range []bool{false, true} {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			d := w.open()
 			w.fill(w.create(d, tp("t", 0), id(1)), 5)
 			if orderly {
@@ -34,7 +33,7 @@ func FuzzDirectory(f *testing.F) {
 			}
 			if name != "" && len(name) < maxDirName && !strings.ContainsAny(name, "/\x00") && name != "t-0" && name[0] != '.' {
 				if err := w.mem.MkdirAll("data/"+name, 0o755); err != nil {
-					continue // there is a file with this name
+					continue // a file with this name already exists
 				}
 			}
 			d = w.open()
@@ -54,7 +53,7 @@ func FuzzDirectory(f *testing.F) {
 	})
 }
 
-// FuzzDirName: the name of a sub-directory belongs to one partition or to none.
+// FuzzDirName verifies that a subdirectory name maps to at most one partition.
 func FuzzDirName(f *testing.F) {
 	for _, s := range []string{
 		"t-0", "t-0.0123456789abcdef0123456789abcdef-delete", "t-0.0123456789abcdef0123456789abcdef-future", "t-0-stray",

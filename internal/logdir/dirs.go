@@ -10,23 +10,23 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Errors of Get for a partition that cannot be used.
+// Errors for partitions that cannot be used.
 var (
-	// ErrUnknownPartition: no directory has such a partition.
+	// ErrUnknownPartition indicates that no directory contains the partition.
 	ErrUnknownPartition = errors.New("unknown partition")
-	// ErrOffline: the partition's directory has failed.
+	// ErrOffline indicates that the partition's directory has failed.
 	ErrOffline = errors.New("data directory is offline")
-	// ErrExists: Create found the partition with another topic id.
-	ErrExists = errors.New("partition exists with another topic id")
-	// ErrWrongTopicID: the partition has another topic id than the one to delete.
-	ErrWrongTopicID = errors.New("partition has another topic id")
+	// ErrExists indicates that Create found the partition with a different topic ID.
+	ErrExists = errors.New("partition exists with a different topic ID")
+	// ErrWrongTopicID indicates that the partition to be deleted has a different topic ID.
+	ErrWrongTopicID = errors.New("partition has a different topic ID")
 )
 
 // Dirs holds the data directories of a broker and all their logs.
 type Dirs struct {
 	cfg Config
 	fs  vfs.FS
-	now func() int64 // ms
+	now func() int64 // returns Unix time in ms
 	env commitlog.Env
 
 	idExpirationMs atomic.Int64 // producer.id.expiration.ms
@@ -35,42 +35,42 @@ type Dirs struct {
 
 	stop     chan struct{}
 	wg       sync.WaitGroup
-	commitWg sync.WaitGroup // for runCommits; waited for after wg
+	commitWg sync.WaitGroup // tracks runCommits; waited for after wg
 
 	mu          sync.RWMutex
 	partitions  map[commitlog.TopicPartition]*partition
-	duplicates  map[commitlog.TopicPartition][]duplicateDir // of the partitions whose error is ErrDuplicate
+	duplicates  map[commitlog.TopicPartition][]duplicateDir // directories of the partitions whose error is ErrDuplicate
 	closed      bool
 	watermarks  func(commitlog.TopicPartition) (int64, bool)
 	shortened   func(commitlog.TopicPartition)
 	replicas    Replicas // nil until SetReplicas
 	brokerEpoch int64
 
-	cleanerMu    sync.Mutex   // held while cleaners start and stop; locked before mu
-	cleaners     *cleaners    // nil while none run
-	cleanerState cleanerState // of earlier cleaners
+	cleanerMu    sync.Mutex   // held while cleaners start and stop; acquired before mu
+	cleaners     *cleaners    // nil while no cleaners are running
+	cleanerState cleanerState // state left by the previous cleaners
 
 	steps   *steps       // replaces the goroutines; nil unless Config.Stepped
 	late    atomic.Int32 // see LateTransactions
 	futures *futures
 	maker   maker
-	makeMu  sync.Mutex // held while a partition's directory is created; locked after the log's mutex
+	makeMu  sync.Mutex // held while a partition's directory is created; acquired after the log's mutex
 
 	rolls       chan struct{} // capacity 1: signals a new entry in rolled
-	wakeFlusher chan struct{} // capacity 1: signals something to sync
-	syncMu      sync.Mutex    // held by syncEach; locked before a log's mutex
+	wakeFlusher chan struct{} // capacity 1: signals that a log is dirty
+	syncMu      sync.Mutex    // held by syncEach; acquired before a log's mutex
 
 	busyMu sync.Mutex
-	busy   map[commitlog.TopicPartition]chan struct{} // closed when exclusive ends
+	busy   map[commitlog.TopicPartition]chan struct{} // per-partition locks; see exclusive
 
 	dirtyMu    sync.Mutex
-	dirty      map[*commitlog.Log]int64    // logs with unsynced bytes, and since when (ms)
-	flushed    map[*commitlog.Log]int64    // when a log with buffers was last synced, in ms
+	dirty      map[*commitlog.Log]int64    // logs with unsynced data, and when they became dirty (ms)
+	flushed    map[*commitlog.Log]int64    // logs that still hold buffers, and when they were last synced (ms)
 	rolled     map[*commitlog.Log]struct{} // compacted logs with a new segment since the last sync
 	deletesDue map[*commitlog.Log]int64    // logs with deleted segments, and when the first ones can be removed (ms)
 }
 
-// partition is a partition of this broker.
+// partition is a partition stored on this broker.
 type partition struct {
 	tp  commitlog.TopicPartition
 	dir *dataDir
@@ -79,27 +79,27 @@ type partition struct {
 	err error          // why the log could not be opened
 
 	// Guarded by Dirs.mu.
-	topicID   UUID // zero until needed
+	topicID   UUID // loaded on demand
 	idKnown   bool
-	watermark int64 // from the checkpoint at start; Unknown without one
+	watermark int64 // checkpointed value at startup, or Unknown
 
-	// heldBy is the last segment for which the log has reported that future timestamps prevent its
-	// deletion. Only Retain uses it.
-	heldBy int64
+	// loggedFuture is the base offset, plus 1, of the last segment logged as blocked by future timestamps. Only Retain uses
+	// it.
+	loggedFuture int64
 	// loggedLate is the first offset, plus 1, of the last hanging transaction that was logged. Only
 	// Retain uses it.
 	loggedLate int64
 
-	// Guarded by Dirs.makeMu once others know the partition.
-	unmade bool // its directory does not exist yet
+	// Guarded by Dirs.makeMu once the partition is published.
+	unmade bool // the directory does not exist yet
 
 	// Guarded by dataDir.checkpointMu.
 	written int64 // recovery point in the checkpoint file
 	cleaned int64 // offset up to which the log was compacted, or Unknown
 }
 
-// Get returns the log of a partition. Errors: ErrUnknownPartition, ErrOffline, and
-// commitlog.ErrCorrupt for a log with damaged flushed data (see Salvage and SetAside).
+// Get returns the log of a partition. It returns ErrUnknownPartition, ErrOffline, or commitlog.ErrCorrupt if the log's
+// flushed data is damaged (see Salvage and SetAside).
 func (d *Dirs) Get(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -113,8 +113,7 @@ func (d *Dirs) Get(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 	return p.log, p.err
 }
 
-// exclusive waits until nobody else creates, removes or salvages tp, and keeps others from
-// doing so until release is called.
+// exclusive acquires a per-partition lock that serializes creating, removing and salvaging tp. Call release to unlock.
 func (d *Dirs) exclusive(tp commitlog.TopicPartition) (release func()) {
 	mine := make(chan struct{})
 	for {
@@ -167,8 +166,8 @@ func (d *Dirs) Describe(tp commitlog.TopicPartition) (Info, bool) {
 	return Info{Dir: p.dir.path, DirectoryID: p.dir.id, Offline: p.dir.offline(), Err: p.err}, true
 }
 
-// TopicID returns the topic id with which a partition was created; zero if its
-// partition.metadata is missing or malformed.
+// TopicID returns the topic ID with which a partition was created, or zero if its partition.metadata is missing or
+// malformed.
 func (d *Dirs) TopicID(tp commitlog.TopicPartition) (UUID, error) {
 	d.mu.RLock()
 	p := d.partitions[tp]
@@ -205,18 +204,18 @@ func (d *Dirs) HighWatermark(tp commitlog.TopicPartition) (int64, bool) {
 	return p.watermark, true
 }
 
-// SetHighWatermarks sets the source of the current high watermarks, which limit retention and
-// are checkpointed. Without it, retention deletes only what is below the log start offset.
+// SetHighWatermarks sets the source of the current high watermarks, which bound retention and are checkpointed.
+// Retention skips partitions whose high watermark is unknown.
 func (d *Dirs) SetHighWatermarks(of func(commitlog.TopicPartition) (int64, bool)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.watermarks = of
 }
 
-// Replicas is the replication layer, as the cleaner and the scrubber see it. Its methods are called
-// without a lock.
+// Replicas is the part of the replication layer that the cleaner and the scrubber use. Its methods are called without
+// locks held.
 type Replicas interface {
-	// ReportCorrupt receives the commitlog.ErrCorrupt of a partition's log.
+	// ReportCorrupt handles a commitlog.ErrCorrupt found in a partition's log.
 	ReportCorrupt(tp commitlog.TopicPartition, err error)
 	// CatchingUp reports whether a follower is fetching below offset, and so still needs the log's
 	// tombstones and transaction markers.
@@ -230,7 +229,7 @@ func (d *Dirs) SetReplicas(r Replicas) {
 	d.replicas = r
 }
 
-// replicaLayer returns the argument of SetReplicas, or nil.
+// replicaLayer returns the value set by SetReplicas, or nil.
 func (d *Dirs) replicaLayer() Replicas {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -248,7 +247,7 @@ func (d *Dirs) reportCorrupt(tp commitlog.TopicPartition, err error) {
 	}
 }
 
-// SetOnShortened sets a function to call after retention has deleted the beginning of a log.
+// SetOnShortened sets a function to call after retention has deleted segments from a log.
 func (d *Dirs) SetOnShortened(fn func(commitlog.TopicPartition)) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -258,13 +257,13 @@ func (d *Dirs) SetOnShortened(fn func(commitlog.TopicPartition)) {
 // DirInfo describes a data directory.
 type DirInfo struct {
 	Path string
-	// DirectoryID is zero if the directory's identity could never be read.
+	// DirectoryID is zero if meta.properties could not be read.
 	DirectoryID UUID
 	Offline     bool
 	Err         error // why it is offline
 	Cordoned    bool  // accepts no new partitions
-	// Clean is set if the directory was closed cleanly before, in BrokerEpoch (or
-	// UnknownBrokerEpoch).
+	// Clean is set if the directory was shut down cleanly. BrokerEpoch is the epoch at that shutdown, or
+	// UnknownBrokerEpoch.
 	Clean       bool
 	BrokerEpoch int64
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestLife creates and fills partitions, stops cleanly, and finds everything again.
-func TestLife(t *testing.T) {
-	w := newWorld(t)
+// TestCleanRestart verifies that partitions and their records survive a clean restart.
+func TestCleanRestart(t *testing.T) {
+	w := newTestEnv(t)
 	d := w.open()
 	if d.PreviousBrokerEpoch() != UnknownBrokerEpoch {
 		t.Error("a new directory has a past")
@@ -69,10 +69,9 @@ func TestLife(t *testing.T) {
 	}
 }
 
-// TestKill: after kill -9 everything acknowledged is there, and only unsynced data has to be
-// recovered.
+// TestKill verifies that all acknowledged records survive kill -9, and that only unsynced data is recovered.
 func TestKill(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 50)
 	d.Flush()
@@ -91,9 +90,9 @@ func TestKill(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestPowerLoss: everything that Flush has synced survives.
+// TestPowerLoss verifies that all flushed records survive a power loss.
 func TestPowerLoss(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 50)
 	d.Flush()
@@ -105,11 +104,11 @@ func TestPowerLoss(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestCleanMark (KAFKA-10471, KAFKA-15375, KAFKA-13315): the clean-shutdown file is durably
-// deleted before any log is modified, wherever the start is interrupted.
-func TestCleanMark(t *testing.T) {
+// TestCleanShutdownFile verifies that the clean shutdown file is durably deleted before any log is modified, wherever startup
+// is interrupted (KAFKA-10471, KAFKA-15375, KAFKA-13315).
+func TestCleanShutdownFile(t *testing.T) {
 	for stopAt := 1; ; stopAt++ {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		d := w.open()
 		w.fill(w.create(d, tp("a", 0), id(1)), 10)
 		w.close(d, true)
@@ -145,13 +144,13 @@ func TestCleanMark(t *testing.T) {
 	}
 }
 
-// TestIdentity checks to which node and cluster a directory belongs.
+// TestIdentity verifies that a directory's node ID and cluster ID are validated.
 func TestIdentity(t *testing.T) {
 	const mine = "version=1\nnode.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\ndirectory.id=7gAAAAAAAAAAAAAAAAAACQ\n"
 	for name, c := range map[string]struct {
 		meta   string
 		format bool
-		want   string // part of the error, "" for none
+		want   string // substring of the error, or "" for success
 	}{
 		"new":               {"", true, ""},
 		"not formatted":     {"", false, "not formatted"},
@@ -169,7 +168,7 @@ func TestIdentity(t *testing.T) {
 		"future format":  {"version=1\ncluster.id=c\nnode.id=7\nbrolga.format=2\n", false, `its logs have format 2`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.Format = c.format
 			if err := w.mem.MkdirAll("data", 0o755); err != nil {
 				t.Fatal(err)
@@ -205,7 +204,7 @@ func TestIdentity(t *testing.T) {
 }
 
 func TestLock(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	if _, err := Open(w.cfg, w.fs, w.now); !errors.Is(err, vfs.ErrLocked) || !strings.Contains(err.Error(), "data") {
 		t.Error(err)
@@ -214,9 +213,9 @@ func TestLock(t *testing.T) {
 	w.close(w.open(), true)
 }
 
-// TestCopies: two directories with the same id are rejected.
-func TestCopies(t *testing.T) {
-	w := newWorld(t, "one", "two")
+// TestDuplicateDirectoryID verifies that two directories with the same ID are rejected.
+func TestDuplicateDirectoryID(t *testing.T) {
+	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	w.close(d, true)
 	meta := w.readFile("one/meta.properties")
@@ -229,9 +228,9 @@ func TestCopies(t *testing.T) {
 	w.close(w.open(), true)
 }
 
-// TestPlacement: a new partition is created in the directory with the fewest partitions.
+// TestPlacement verifies that a new partition is created in the directory with the fewest partitions.
 func TestPlacement(t *testing.T) {
-	w := newWorld(t, "one", "two", "three")
+	w := newTestEnv(t, "one", "two", "three")
 	d := w.open()
 	for i := range int32(9) {
 		w.create(d, tp("a", i), id(1))
@@ -254,7 +253,7 @@ func TestPlacement(t *testing.T) {
 
 // TestFromKafka opens a data directory that Kafka has closed cleanly.
 func TestFromKafka(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.Format = false
 	copyTree(t, w.mem, "testdata/kafka-4.4.0", "data")
 	copyTree(t, w.mem, "../commitlog/testdata/kafka-4.4.0/clean", "data")
@@ -301,9 +300,9 @@ func copyTree(t *testing.T, m *vfs.Mem, from, to string) {
 	}
 }
 
-// TestConcurrentCreate: concurrent callers get the same log.
+// TestConcurrentCreate verifies that concurrent callers get the same log.
 func TestConcurrentCreate(t *testing.T) {
-	w := newWorld(t, "one", "two", "three")
+	w := newTestEnv(t, "one", "two", "three")
 	d := w.open()
 	var wg sync.WaitGroup
 	logs := make([]*commitlog.Log, 8)

@@ -1,24 +1,29 @@
-// Package logdir keeps all logs of a broker in its data directories: it locks
-// the directories and checks whose they are, opens or recovers every
-// partition, creates and deletes them, and runs what logs need in the
-// background: flushing, checkpoints, retention, compaction, and the delayed
-// removal of files.
+// Package logdir manages a broker's data directories (log.dirs) and the logs in them, like Kafka's LogManager. It locks
+// and validates the directories, opens or recovers every partition, and creates, moves, rebuilds and deletes
+// partitions. It also runs the background work of the logs: flushing, checkpointing, retention, compaction, scrubbing
+// and the delayed removal of files.
 //
-// Invariants: the clean-shutdown mark is gone and that is durable before any
-// log is opened; a checkpoint never claims more than was fsynced; a partition
-// is deleted only under the topic id it was created with, by a rename first
-// and removal later; a directory with one failed write or fsync is offline as
-// a whole and nothing in it is written again; a partition that moves counts in
-// one directory at any time, also after a crash; a partition that is rebuilt has
-// its whole old log or its whole new one.
+// # Invariants
 //
-// Dirs is safe for concurrent use. Several goroutines (flusher, housekeeper, the
-// maker of new partitions' directories, and the movers of partitions between
-// directories), the scrubber if the owner wants one, and the cleaners, started by run…
-// methods and awaited by Close, do the background work; none of them loads an
-// intact log at rest. Recovery uses a few workers per directory while Open runs.
+//   - The clean shutdown file is durably removed before any log is opened.
+//   - A recovery point checkpoint never covers data that has not been synced.
+//   - A partition is deleted only under the topic ID that it was created with. Its directory is renamed first and
+//     removed later.
+//   - A failed write or fsync takes the whole directory offline, and its logs are never written again.
+//   - A partition that is being moved has exactly one authoritative copy at any time, even after a crash.
+//   - A partition that is being rebuilt has either its complete old log or its complete new one.
 //
-// It deliberately knows nothing of leaders, replicas and the metadata log:
-// which partitions belong here, and what is done about damaged ones, is
-// decided above.
+// # Concurrency
+//
+// [Dirs] is safe for concurrent use. Dirs.mu guards the partition map, and a per-partition lock serializes operations
+// that create, move or remove a partition.
+//
+// Background work runs in goroutines that [Dirs.Close] stops and waits for: the flusher, the housekeeper, the creator
+// of partition directories, the movers, the cleaners, one group commit loop per directory and, optionally, the
+// scrubber. They avoid loading idle logs. During [Open], several workers per directory recover the logs in parallel.
+//
+// # Scope
+//
+// The package is independent of leadership, replication and the cluster metadata. Its callers decide which partitions
+// belong on this broker and how to handle damaged ones.
 package logdir

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// ErrDuplicate means that the partition is in two directories, and it is not known yet which one is valid.
-// Create decides it with the help of the metadata.
+// ErrDuplicate indicates that a partition exists in two directories and it is not yet known which is valid. Create
+// resolves the conflict using the metadata.
 var ErrDuplicate = errors.New("partition found in two data directories")
 
 // duplicateDir is one of several directories of a partition, with its checkpoint values.
@@ -20,7 +20,8 @@ type duplicateDir struct {
 	clean                      bool
 }
 
-// keepDuplicates leaves both directories of a partition untouched for now.
+// keepDuplicates records that tp exists in several directories, and leaves them untouched until the conflict is
+// resolved.
 func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 	for _, dd := range dirs {
 		if slices.ContainsFunc(d.duplicates[tp], func(t duplicateDir) bool { return t.dir == dd }) {
@@ -30,14 +31,15 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 		d.duplicates[tp] = append(d.duplicates[tp], duplicateDir{dd.newPartition(tp), dd.recoveryPoint(tp), lookup(dd.starts, tp), dd.clean})
 	}
 	p := dirs[0].newPartition(tp)
-	p.err = fmt.Errorf("%s is in %s and in %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
-	d.cfg.Logger.Warn("A partition is in two data directories; the metadata will tell which one counts", "topic", tp.Topic,
+	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
+	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
+		"used", "topic", tp.Topic,
 		"partition", tp.Partition, "dir", dirs[0].path, "other", dirs[1].path)
 	d.setLocked(tp, p)
 }
 
-// resolveDuplicates opens the directory that has the topic id or, if several have it, the one that
-// the metadata names. It renames the others.
+// resolveDuplicates opens the copy with the given topic ID or, if several match, the one in the directory assigned by
+// the metadata. It marks the other copies as stray.
 func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home Home) error {
 	d.mu.RLock()
 	duplicates := d.duplicates[tp]
@@ -45,7 +47,7 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 	if duplicates == nil {
 		return nil
 	}
-	var right []duplicateDir
+	var matching []duplicateDir
 	for _, t := range duplicates {
 		if t.dir.offline() {
 			return fmt.Errorf("%s: %w", tp, ErrOffline)
@@ -56,19 +58,19 @@ func (d *Dirs) resolveDuplicates(tp commitlog.TopicPartition, topicID UUID, home
 			return err
 		}
 		if id == topicID {
-			right = append(right, t)
+			matching = append(matching, t)
 		}
 	}
-	if len(right) > 1 {
-		right = slices.DeleteFunc(right, func(t duplicateDir) bool { return t.dir.id != home.Dir })
-		if len(right) != 1 {
+	if len(matching) > 1 {
+		matching = slices.DeleteFunc(matching, func(t duplicateDir) bool { return t.dir.id != home.Dir })
+		if len(matching) != 1 {
 			return d.partitionError(tp)
 		}
 	}
-	if err := d.setDuplicatesAside(tp, right); err != nil || right == nil {
+	if err := d.setDuplicatesAside(tp, matching); err != nil || matching == nil {
 		return err
 	}
-	return d.openDuplicate(right[0], topicID)
+	return d.openDuplicate(matching[0], topicID)
 }
 
 func (d *Dirs) partitionError(tp commitlog.TopicPartition) error {
@@ -76,8 +78,7 @@ func (d *Dirs) partitionError(tp commitlog.TopicPartition) error {
 	return err
 }
 
-// setDuplicatesAside forgets the duplicate directories of a partition and renames those that are
-// not in keep.
+// setDuplicatesAside clears the duplicate state of a partition and marks the copies that are not in keep as stray.
 func (d *Dirs) setDuplicatesAside(tp commitlog.TopicPartition, keep []duplicateDir) error {
 	d.mu.Lock()
 	duplicates := d.duplicates[tp]
@@ -88,7 +89,7 @@ func (d *Dirs) setDuplicatesAside(tp commitlog.TopicPartition, keep []duplicateD
 		if slices.ContainsFunc(keep, func(k duplicateDir) bool { return k.dir == t.dir }) {
 			continue
 		}
-		t.dir.counted(-1)
+		t.dir.addCount(-1)
 		t.dir.markStale(tp)
 		name := retiredName(tp, d.cfg.NewID(), straySuffix)
 		err := d.fs.Rename(filepath.Join(t.dir.path, tp.String()), filepath.Join(t.dir.path, name))
@@ -99,7 +100,7 @@ func (d *Dirs) setDuplicatesAside(tp commitlog.TopicPartition, keep []duplicateD
 			d.fail(t.dir, err)
 			return err
 		}
-		d.cfg.Logger.Warn("Set a directory of a partition aside: another one counts", "topic", tp.Topic, "partition", tp.Partition,
+		d.cfg.Logger.Warn("Marked duplicate partition directory as stray", "topic", tp.Topic, "partition", tp.Partition,
 			"dir", filepath.Join(t.dir.path, name))
 	}
 	return nil

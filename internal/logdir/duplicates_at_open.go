@@ -9,10 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// resolveDuplicateAtOpen handles a partition that is in two directories. If a crash interrupted a move
-// between its two renames, the target is valid. Otherwise one directory was offline while the
-// partition was created again in the other one, and only the metadata shows which one is valid
-// (duplicates.go).
+// resolveDuplicateAtOpen handles a partition that exists in two directories. If a crash interrupted a move between its
+// two renames, the move's target is valid. Otherwise the partition was recreated in one directory while the other was
+// offline, and only the metadata can determine which is valid (see duplicates.go).
 func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir) error {
 	marked := func(dd *dataDir) (bool, error) {
 		_, err := d.fs.Stat(filepath.Join(dd.path, tp.String(), movedName))
@@ -38,31 +37,31 @@ func (d *Dirs) resolveDuplicateAtOpen(tp commitlog.TopicPartition, a, b *dataDir
 	return d.keepMoved(tp, b, a)
 }
 
-// keepMoved keeps tp in one directory and retires it in the other, of which only the
-// checkpoints are still needed.
-func (d *Dirs) keepMoved(tp commitlog.TopicPartition, in, not *dataDir) error {
-	in.starts.inherit(not.starts, tp)
-	in.watermarks.inherit(not.watermarks, tp)
-	in.cleaned.inherit(not.cleaned, tp)
-	delete(in.points, tp)
-	// That of an earlier partition; this one is checked from its start.
+// keepMoved completes an interrupted move. It keeps tp in the target directory, copies its checkpoint entries from the
+// source, and deletes the source copy.
+func (d *Dirs) keepMoved(tp commitlog.TopicPartition, target, source *dataDir) error {
+	target.starts.inherit(source.starts, tp)
+	target.watermarks.inherit(source.watermarks, tp)
+	target.cleaned.inherit(source.cleaned, tp)
+	delete(target.points, tp)
+	// The entry deleted above belongs to an earlier partition, so this log is verified from its start.
 	name := retiredName(tp, d.cfg.NewID(), deleteSuffix)
-	if err := d.fs.Rename(filepath.Join(not.path, tp.String()), filepath.Join(not.path, name)); err != nil {
+	if err := d.fs.Rename(filepath.Join(source.path, tp.String()), filepath.Join(source.path, name)); err != nil {
 		return err
 	}
-	if err := d.fs.SyncDir(not.path); err != nil {
+	if err := d.fs.SyncDir(source.path); err != nil {
 		return err
 	}
-	not.removeLater(name, d.now())
-	not.counted(-1)
-	not.live = slices.DeleteFunc(not.live, func(x commitlog.TopicPartition) bool { return x == tp })
-	d.setLocked(tp, in.newPartition(tp))
-	d.cfg.Logger.Info("Completed the move of a partition to another data directory", "topic", tp.Topic,
-		"partition", tp.Partition, "from", not.path, "to", in.path)
-	return d.unmark(filepath.Join(in.path, tp.String()))
+	source.removeLater(name, d.now())
+	source.addCount(-1)
+	source.live = slices.DeleteFunc(source.live, func(x commitlog.TopicPartition) bool { return x == tp })
+	d.setLocked(tp, target.newPartition(tp))
+	d.cfg.Logger.Info("Completed interrupted move of partition to another data directory", "topic", tp.Topic,
+		"partition", tp.Partition, "from", source.path, "to", target.path)
+	return d.unmark(filepath.Join(target.path, tp.String()))
 }
 
-// inherit copies the row of tp.
+// inherit copies the entry for tp from another checkpoint.
 func (o *offsets) inherit(from offsets, tp commitlog.TopicPartition) {
 	if offset, ok := from[tp]; ok {
 		if *o == nil {
@@ -80,7 +79,7 @@ func (d *Dirs) resumeMoves() {
 			p := d.partitions[found.tp]
 			path := filepath.Join(dd.path, found.name)
 			if dd.offline() || p == nil || p.log == nil || p.dir.offline() {
-				d.cfg.Logger.Warn("Leaving the copy of a partition alone that cannot be used", "dir", path)
+				d.cfg.Logger.Warn("Ignoring future replica: its partition is unavailable or a data directory is offline", "dir", path)
 				continue
 			}
 			if err := d.fs.RemoveAll(path); err != nil {
@@ -91,7 +90,7 @@ func (d *Dirs) resumeMoves() {
 				continue
 			}
 			if err := d.beginMove(p, dd); err != nil {
-				d.cfg.Logger.Error("Resuming the move of a partition failed", "topic", found.tp.Topic,
+				d.cfg.Logger.Error("Failed to resume partition move", "topic", found.tp.Topic,
 					"partition", found.tp.Partition, "to", dd.path, "err", err)
 			}
 		}

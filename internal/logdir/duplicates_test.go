@@ -8,11 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// withDuplicate returns a world with two copies of partition a-0. The one in directory one has
-// topic id 1 and five records. While that directory was offline, another one with three
-// records was created in directory two.
-func withDuplicate(t *testing.T, newID UUID) *world {
-	w := newWorld(t, "one", "two")
+// withDuplicate returns a test environment with two copies of partition a-0. The copy in directory one has topic ID 1
+// and five records. The copy in directory two has three records and was created while directory one was offline.
+func withDuplicate(t *testing.T, newID UUID) *testEnv {
+	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	l := w.create(d, tp("a", 0), id(1))
 	w.fill(l, 5)
@@ -26,13 +25,12 @@ func withDuplicate(t *testing.T, newID UUID) *world {
 	return w
 }
 
-// TestTwofoldPartition: if a partition is in two directories, the one named by the metadata
-// stays, identified by the topic id or the directory id. No record of the other one is
-// deleted.
-func TestTwofoldPartition(t *testing.T) {
+// TestDuplicatePartition verifies that if a partition exists in two directories, the copy that matches the metadata's
+// topic ID or directory ID is used, and the other's records are preserved.
+func TestDuplicatePartition(t *testing.T) {
 	for name, c := range map[string]struct {
 		newID, asked UUID
-		named        int // directory in the metadata, -1 for none
+		named        int // directory assigned by the metadata, or -1
 		end          int64
 		aside        string // directories in which a copy was renamed
 		want         error
@@ -86,8 +84,8 @@ func TestTwofoldPartition(t *testing.T) {
 	}
 }
 
-// TestTwofoldPartitionOfNobody: if the metadata names neither, both are renamed.
-func TestTwofoldPartitionOfNobody(t *testing.T) {
+// TestDuplicatePartitionNotInMetadata verifies that both copies are marked as stray if the metadata matches neither.
+func TestDuplicatePartitionNotInMetadata(t *testing.T) {
 	w := withDuplicate(t, id(2))
 	d := w.open()
 	if err := d.SetAside(tp("a", 0)); err != nil || len(d.All()) != 0 {
@@ -101,10 +99,10 @@ func TestTwofoldPartitionOfNobody(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestDeletedWhileItsDirectoryIsOffline: a topic with the same name can be created. When the
-// directory is back, the old records are renamed.
+// TestDeletedWhileItsDirectoryIsOffline verifies that a topic deleted while its directory is offline can be recreated,
+// and that the old copy is marked as stray when the directory returns.
 func TestDeletedWhileItsDirectoryIsOffline(t *testing.T) {
-	w := newWorld(t, "one", "two")
+	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 5)
 	d.fail(d.dirs[0], errDisk)

@@ -8,9 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// Report handles an error that a log returned to its user. A storage error takes the log's
-// whole directory offline; others are ignored here. So is a missing file of a closed log,
-// whose directory was renamed by a deletion or a rebuild.
+// Report handles an error returned by a log. A storage error takes the log's whole directory offline, and other errors
+// are ignored. A missing file in a closed log is also ignored, because a deletion or rebuild has renamed its directory.
 func (d *Dirs) Report(l *commitlog.Log, err error) {
 	if !errors.Is(err, commitlog.ErrStorage) || errors.Is(err, fs.ErrNotExist) && l.Closed() {
 		return
@@ -20,11 +19,11 @@ func (d *Dirs) Report(l *commitlog.Log, err error) {
 	}
 }
 
-// fail takes a directory offline for good: its logs refuse everything, and OnFailure is called
-// once. A file name that the file system refuses affects only its partition.
+// fail takes a directory offline permanently: all operations on its logs fail, and OnFailure is called once. As an
+// exception, a file name that is too long affects only its partition.
 func (d *Dirs) fail(dd *dataDir, err error) {
 	if errors.Is(err, syscall.ENAMETOOLONG) {
-		d.cfg.Logger.Error("a partition cannot be stored: the file system does not take so long a name", "dir", dd.path, "err", err)
+		d.cfg.Logger.Error("Failed to store partition: its name is too long for the file system", "dir", dd.path, "err", err)
 		return
 	}
 	if !dd.failure.CompareAndSwap(nil, &err) {

@@ -11,7 +11,7 @@ import (
 )
 
 // failUnder makes every operation of one type fail below a path, once it is enabled.
-func (w *world) failUnder(path string, op vfs.Op, armed *bool) {
+func (w *testEnv) failUnder(path string, op vfs.Op, armed *bool) {
 	w.fs = vfs.NewErrorFS(w.mem, func(got vfs.Op, name string) error {
 		if *armed && got == op && strings.HasPrefix(name, path) {
 			return errDisk
@@ -20,10 +20,10 @@ func (w *world) failUnder(path string, op vfs.Op, armed *bool) {
 	})
 }
 
-// TestDirectoryFailure: a single failed fsync takes the whole directory offline, once, and
-// does not affect the other one.
+// TestDirectoryFailure verifies that a single failed fsync takes the whole directory offline, is reported once, and
+// does not affect other directories.
 func TestDirectoryFailure(t *testing.T) {
-	w := newWorld(t, "one", "two")
+	w := newTestEnv(t, "one", "two")
 	armed := false
 	w.failUnder("one", vfs.OpSync, &armed)
 	d := w.open()
@@ -79,10 +79,9 @@ func TestDirectoryFailure(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestReport: a storage error reported by the user of a log has the same effect. Other errors
-// have none.
+// TestReport verifies that reporting a storage error takes the directory offline, and that other errors are ignored.
 func TestReport(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	armed := false
 	w.failUnder("data/a-0/", vfs.OpWrite, &armed)
 	d := w.open()
@@ -102,9 +101,9 @@ func TestReport(t *testing.T) {
 	d.Close(false)
 }
 
-// TestUnreadableDirectory: if another directory is left, the broker starts.
+// TestUnreadableDirectory verifies that the broker starts with an unreadable directory if another one is usable.
 func TestUnreadableDirectory(t *testing.T) {
-	w := newWorld(t, "one", "two")
+	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 3)
 	w.fill(w.create(d, tp("a", 1), id(1)), 3)
@@ -122,10 +121,10 @@ func TestUnreadableDirectory(t *testing.T) {
 	}
 }
 
-// TestNamesThatAreTooLong: a partition with a name that is too long for the file system does
-// not affect others.
+// TestNamesThatAreTooLong verifies that a partition whose name is too long for the file system does not affect other
+// partitions.
 func TestNamesThatAreTooLong(t *testing.T) {
-	w := newWorld(t, "one")
+	w := newTestEnv(t, "one")
 	long := strings.Repeat("x", 249)
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 		if op == vfs.OpMkdir && strings.Contains(name, "short-limit") {

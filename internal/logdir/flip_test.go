@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// told is everything that a data directory returns about its only partition.
-type told struct {
+// observation is the observable state of the only partition in a data directory.
+type observation struct {
 	batches   []byte
 	start     int64
 	end       int64
@@ -27,11 +27,10 @@ type told struct {
 	id        UUID
 }
 
-// flipWorld is a data directory with every type of file: several segments with their indexes,
-// an aborted transaction, an idempotent producer, two leader epochs, and a log start offset
-// that is only in a checkpoint.
-func flipWorld(t *testing.T, clean bool) *world {
-	w := newWorld(t)
+// newFlipEnv creates a data directory with every type of file: several segments with their indexes, an aborted
+// transaction, an idempotent producer, two leader epochs, and a log start offset that exists only in a checkpoint.
+func newFlipEnv(t *testing.T, clean bool) *testEnv {
+	w := newTestEnv(t)
 	w.cfg.Stepped, w.cfg.RecoveryThreads = true, 1
 	w.cfg.Log.SegmentBytes, w.cfg.Log.IndexIntervalBytes = 700, 100
 	d := w.open()
@@ -78,24 +77,24 @@ func flipWorld(t *testing.T, clean bool) *world {
 // errDetected means that the directory or its partition has reported the damage.
 var errDetected = errors.New("detected")
 
-// ask opens a data directory and reads everything.
-func (w *world) ask(mem *vfs.Mem) (told, *commitlog.Log, error) {
+// observe opens a data directory and returns its observable state.
+func (w *testEnv) observe(mem *vfs.Mem) (observation, *commitlog.Log, error) {
 	d, err := Open(w.cfg, mem, w.now)
 	if err != nil {
-		return told{}, nil, fmt.Errorf("%w: %w", errDetected, err)
+		return observation{}, nil, fmt.Errorf("%w: %w", errDetected, err)
 	}
 	defer d.Close(false)
 	if damaged := d.Damaged(); len(damaged) > 0 {
-		return told{}, nil, fmt.Errorf("%w: %v", errDetected, damaged)
+		return observation{}, nil, fmt.Errorf("%w: %v", errDetected, damaged)
 	}
 	l, err := d.Get(tp("t", 0))
 	if err != nil {
-		return told{}, nil, fmt.Errorf("%w: %w", errDetected, err)
+		return observation{}, nil, fmt.Errorf("%w: %w", errDetected, err)
 	}
 	if err := l.Load(); err != nil {
-		return told{}, nil, fmt.Errorf("%w: %w", errDetected, err)
+		return observation{}, nil, fmt.Errorf("%w: %w", errDetected, err)
 	}
-	a := told{start: l.StartOffset(), end: l.EndOffset()}
+	a := observation{start: l.StartOffset(), end: l.EndOffset()}
 	a.id, _ = d.TopicID(tp("t", 0))
 	a.watermark, _ = d.HighWatermark(tp("t", 0))
 	a.batches, err = readEverything(l)
@@ -133,19 +132,19 @@ func readEverything(l *commitlog.Log) (all []byte, err error) {
 	return all, nil
 }
 
-// verdict is the effect of a flipped bit.
-type verdict string
+// outcome classifies the effect of a flipped bit.
+type outcome string
 
 const (
-	harmless  verdict = "harmless"            // all results are the same as before
-	detected  verdict = "detected"            // an error, at the start or during use
-	toldByCRC verdict = "told by the CRC"     // clients can detect the damage in the batch
-	byCheck   verdict = "found by the checks" // not noticed during normal use, but by Check
-	silent    verdict = "not noticed"
+	harmless      outcome = "harmless"            // all results are the same as before
+	detected      outcome = "detected"            // an error was returned at startup or during use
+	detectedByCRC outcome = "told by the CRC"     // clients can detect the damage in the batch
+	byCheck       outcome = "found by the checks" // undetected in normal use, but found by Check
+	silent        outcome = "not noticed"
 )
 
-// judge compares the results before and after the flip.
-func judge(was, is told, err error) verdict {
+// classify compares the results before and after the flip.
+func classify(was, is observation, err error) outcome {
 	same := bytes.Equal(was.batches, is.batches) && was.start == is.start && was.end == is.end && was.times == is.times &&
 		was.aborted == is.aborted && was.producers == is.producers && was.epochs == is.epochs && was.id == is.id && was.watermark == is.watermark
 	switch {
@@ -154,7 +153,7 @@ func judge(was, is told, err error) verdict {
 	case same && err == nil:
 		return harmless
 	case badCRC(is.batches):
-		return toldByCRC
+		return detectedByCRC
 	case err != nil:
 		return byCheck
 	}
@@ -200,23 +199,23 @@ func files(t *testing.T, mem *vfs.Mem, dir string) map[string][]byte {
 	return all
 }
 
-// TestFlippedBytes flips one bit in each byte of every file in a data directory, one at a
-// time, after a clean stop and after a kill. Then it reads everything.
+// TestFlippedBytes flips one bit in each byte of every file in a data directory, one at a time, after a clean shutdown
+// and after a kill, and checks the effect on reads.
 func TestFlippedBytes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
-			w := flipWorld(t, clean)
+			w := newFlipEnv(t, clean)
 			whole := vfs.CrashOptions{KeepChange: func(vfs.Change) bool { return true },
 				KeepWrite: func(_ string, _ int64, n int) int { return n }, KeepTruncate: func(string, int64) bool { return true }}
 			base := w.mem.CrashClone(whole)
-			was, _, err := w.ask(base.CrashClone(whole))
+			was, _, err := w.observe(base.CrashClone(whole))
 			if err != nil {
 				t.Fatal(err)
 			}
-			counts := map[string]map[verdict]int{}
+			counts := map[string]map[outcome]int{}
 			n := 0
 			all := files(t, base, "data")
 			for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -229,13 +228,13 @@ func TestFlippedBytes(t *testing.T) {
 					if err := vfs.WriteFile(mem, name, flipped); err != nil {
 						t.Fatal(err)
 					}
-					is, _, err := w.ask(mem)
-					v := judge(was, is, err)
+					is, _, err := w.observe(mem)
+					v := classify(was, is, err)
 					if counts[kind] == nil {
-						counts[kind] = map[verdict]int{}
+						counts[kind] = map[outcome]int{}
 					}
 					counts[kind][v]++
-					if v == silent && !mayBeSilent(kind) || v == toldByCRC && kind != ".log" {
+					if v == silent && !mayBeSilent(kind) || v == detectedByCRC && kind != ".log" {
 						t.Errorf("%s, byte %d: %s\n%+v\n%+v", name, at, v, was, is)
 					}
 				}
@@ -248,9 +247,8 @@ func TestFlippedBytes(t *testing.T) {
 	}
 }
 
-// mayBeSilent returns true for data without a checksum in Kafka's formats: numbers in text
-// files, entries of a transaction index, and the base offset and leader epoch of a batch,
-// which the leader changes.
+// mayBeSilent reports whether corruption may go undetected because Kafka's formats have no checksum for it: numbers in
+// text files, transaction index entries, and the base offset and leader epoch of a batch.
 func mayBeSilent(kind string) bool {
 	switch kind {
 	case ".log", ".txnindex", "leader-epoch-checkpoint", "log-start-offset-checkpoint", "replication-offset-checkpoint":

@@ -11,8 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// flushTick is how often the flusher checks whether a log has so many unsynced bytes that it
-// should not wait for the interval.
+// flushTick is the interval at which the flusher checks for logs that must be synced before the flush interval ends.
 const flushTick = time.Second
 
 // markDirty records that a log has bytes to sync. It is called under the log's mutex.
@@ -41,8 +40,7 @@ func (d *Dirs) forgetDirty(l *commitlog.Log) {
 	d.dirtyMu.Unlock()
 }
 
-// beginFlush removes l from the dirty logs before its sync, so that an append during the sync
-// marks it again.
+// beginFlush removes l from the dirty set before it is synced, so that an append during the sync marks it dirty again.
 func (d *Dirs) beginFlush(l *commitlog.Log) {
 	d.dirtyMu.Lock()
 	delete(d.dirty, l)
@@ -51,9 +49,8 @@ func (d *Dirs) beginFlush(l *commitlog.Log) {
 	d.dirtyMu.Unlock()
 }
 
-// markRolled makes the flusher sync a log soon, as Kafka does when a segment is full
-// (UnifiedLog.roll), because the cleaner skips unsynced data. It is called under the log's
-// mutex.
+// markRolled schedules an early sync of a log that has rolled, like Kafka's UnifiedLog.roll, because the cleaner skips
+// unsynced data. It is called with the log's mutex held.
 func (d *Dirs) markRolled(l *commitlog.Log) {
 	d.dirtyMu.Lock()
 	d.rolled[l] = struct{}{}
@@ -70,7 +67,7 @@ func (d *Dirs) drainRolled() []*commitlog.Log {
 	return slices.AppendSeq(make([]*commitlog.Log, 0, len(d.rolled)), maps.Keys(d.rolled))
 }
 
-// drainIdle returns the logs that have had nothing to sync since a time.
+// drainIdle returns the logs that have not been dirty since sinceMs, and stops tracking them.
 func (d *Dirs) drainIdle(sinceMs int64) []*commitlog.Log {
 	d.dirtyMu.Lock()
 	defer d.dirtyMu.Unlock()
@@ -84,8 +81,8 @@ func (d *Dirs) drainIdle(sinceMs int64) []*commitlog.Log {
 	return idle
 }
 
-// drainDirty returns the logs to sync: all of them, or those with many bytes or whose flush.ms
-// would expire before the next check.
+// drainDirty returns the dirty logs to sync. Unless all is set, it returns only those that have reached maxUnflushed or
+// whose flush.ms would expire before the next tick.
 func (d *Dirs) drainDirty(all bool) []*commitlog.Log {
 	next := d.now() + flushTick.Milliseconds()
 	d.dirtyMu.Lock()
@@ -99,7 +96,7 @@ func (d *Dirs) drainDirty(all bool) []*commitlog.Log {
 		}
 	}
 	d.dirtyMu.Unlock()
-	for _, l := range waiting { // locks the log
+	for _, l := range waiting { // outside dirtyMu, because UnflushedBytes locks the log
 		if l.UnflushedBytes() >= maxUnflushed {
 			logs = append(logs, l)
 		}
@@ -107,8 +104,8 @@ func (d *Dirs) drainDirty(all bool) []*commitlog.Log {
 	return logs
 }
 
-// runFlusher syncs appended data, so that a restart has little to recover. It ticks only while
-// there is something to sync.
+// runFlusher syncs appended data in the background, which shortens recovery after a crash. Its ticker runs only while a
+// log is dirty.
 func (d *Dirs) runFlusher() {
 	defer d.wg.Done()
 	var tick <-chan time.Time
@@ -144,8 +141,8 @@ func (d *Dirs) anyDirty() bool {
 	return len(d.dirty) > 0
 }
 
-// flushDue syncs the logs that should not wait any longer, and once per interval all of them.
-// It returns the time of the last full flush, in ms.
+// flushDue syncs the logs that are due, and all dirty logs once per flush interval. It returns the time of the last
+// full flush, in ms.
 func (d *Dirs) flushDue(last int64) int64 {
 	now := d.now()
 	all := now-last >= d.cfg.FlushInterval.Milliseconds() || now < last // the clock was set back
@@ -159,8 +156,7 @@ func (d *Dirs) flushDue(last int64) int64 {
 // Flush syncs every log with unsynced bytes and writes the recovery points.
 func (d *Dirs) Flush() { d.flush(d.drainDirty(true)) }
 
-// flush syncs logs, the oldest ones first, and checkpoints the directories whose recovery
-// points have moved.
+// flush syncs logs and checkpoints the directories whose recovery points have advanced.
 func (d *Dirs) flush(logs []*commitlog.Log) {
 	d.syncEach(logs)
 	for _, dd := range d.dirs {
@@ -173,15 +169,15 @@ func (d *Dirs) flush(logs []*commitlog.Log) {
 	}
 }
 
-// syncEach syncs logs one after the other. When it returns, logs that another goroutine has
-// removed from the dirty ones are synced too.
+// syncEach syncs logs sequentially. Calls are serialized, so when it returns, any logs that another goroutine had
+// already taken from the dirty set are synced too.
 func (d *Dirs) syncEach(logs []*commitlog.Log) {
 	slices.SortFunc(logs, func(a, b *commitlog.Log) int { return strings.Compare(a.Dir(), b.Dir()) })
 	d.syncMu.Lock()
 	defer d.syncMu.Unlock()
 	for _, l := range logs {
 		select {
-		case <-d.stop: // Close syncs the rest, as long as it has time
+		case <-d.stop: // Close syncs the remaining logs, time permitting
 			return
 		default:
 		}
@@ -214,8 +210,7 @@ func (d *Dirs) dirOf(l *commitlog.Log) *dataDir {
 	return nil
 }
 
-// inDir returns the partitions of dd in the order of the checkpoints. The slice must not be
-// changed.
+// inDir returns the partitions of dd in checkpoint order. The caller must not modify the slice.
 func (d *Dirs) inDir(dd *dataDir) []*partition {
 	d.mu.RLock()
 	ordered := dd.ordered
@@ -249,9 +244,8 @@ func (d *Dirs) setLocked(tp commitlog.TopicPartition, p *partition) {
 	p.dir.ordered = nil
 }
 
-// writeRecoveryPoints replaces the recovery point checkpoint of dd. lower, if not nil,
-// overrides the points of logs that are about to be truncated. Logs of which nothing was
-// flushed have no row.
+// writeRecoveryPoints rewrites the recovery point checkpoint of dd. lower, if not nil, overrides the recovery points of
+// logs that are about to be truncated. Logs that have never been flushed have no entry.
 func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartition]int64) error {
 	partitions := d.inDir(dd)
 	dd.checkpointMu.Lock()
@@ -259,7 +253,7 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartiti
 	var c checkpoint
 	points := make([]int64, len(partitions))
 	for i, p := range partitions {
-		point := p.written // for a damaged log: what was promised
+		point := p.written // a damaged log keeps its checkpointed value
 		if p.log != nil {
 			point, _, _ = p.log.Checkpoints()
 		}
@@ -279,8 +273,8 @@ func (d *Dirs) writeRecoveryPoints(dd *dataDir, lower map[commitlog.TopicPartiti
 	return nil
 }
 
-// lowerRecoveryPoint makes sure that the checkpoint claims no more than offset for the log in
-// dir, which is about to be truncated. It is called under that log's mutex.
+// lowerRecoveryPoint ensures that the checkpointed recovery point of the log in dir, which is about to be truncated, is
+// at most offset. It is called with that log's mutex held.
 func (d *Dirs) lowerRecoveryPoint(dir string, offset int64) error {
 	tp, ok := commitlog.ParseTopicPartition(filepath.Base(dir))
 	if !ok {

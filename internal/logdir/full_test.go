@@ -13,7 +13,7 @@ import (
 )
 
 func TestCompactionWithoutSpaceIsPostponed(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.log.SegmentBytes = 20_000
 	var full atomic.Bool
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
@@ -42,7 +42,7 @@ func TestCompactionWithoutSpaceIsPostponed(t *testing.T) {
 
 func TestFullDirectoryGetsNoPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "d1", "d2")
+		w := newTestEnv(t, "d1", "d2")
 		var full atomic.Bool
 		full.Store(true)
 		w.cfg.Admit = func(dir string, _ int) bool { return dir != "d2" || !full.Load() }

@@ -10,25 +10,23 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// Errors of MoveTo.
+// Errors returned by MoveTo.
 var (
-	// ErrUnknownDirectory: the path is not in log.dirs.
+	// ErrUnknownDirectory indicates that the path is not in log.dirs.
 	ErrUnknownDirectory = errors.New("unknown data directory")
-	// ErrCordoned: the directory accepts no new partitions.
+	// ErrCordoned indicates that the directory accepts no new partitions.
 	ErrCordoned = errors.New("data directory is cordoned")
-	// ErrNameTooLong: the partition's name is too long for the suffix "-future".
+	// ErrNameTooLong indicates that the partition's directory name, including any "-future" suffix, would be too long.
 	ErrNameTooLong = errors.New("the topic name is too long")
 )
 
-// maxPreferences limits the directories that are chosen for partitions that do not exist here
-// yet.
+// maxPreferences limits the number of preferred directories stored for partitions that do not exist on this broker yet.
 const maxPreferences = 10_000
 
-// futures are the partitions that are moving to another directory (the future replicas of
-// KIP-113).
+// futures tracks the partitions that are moving to another directory (the future replicas of KIP-113).
 type futures struct {
-	wake    chan struct{}      // capacity 1: one waits for a mover
-	limiter *ratelimit.Limiter // bytes of all moves
+	wake    chan struct{}      // capacity 1: signals an unclaimed move
+	limiter *ratelimit.Limiter // limits the combined throughput of all moves
 
 	mu        sync.Mutex
 	moving    map[commitlog.TopicPartition]*future
@@ -36,17 +34,17 @@ type futures struct {
 	onMoved   func(commitlog.TopicPartition)
 }
 
-// future is a move.
+// future is the state of one partition move.
 type future struct {
 	tp      commitlog.TopicPartition
 	dir     *dataDir
-	name    string // of its directory in dir
+	name    string // name of the copy's subdirectory in dir
 	copy    *commitlog.Future
 	cancel  chan struct{} // closed to cancel the move
-	claimed bool          // by a mover; guarded by futures.mu
+	claimed bool          // a mover is working on it; guarded by futures.mu
 }
 
-// Future describes a move.
+// Future describes a partition move in progress.
 type Future struct {
 	commitlog.TopicPartition
 	Dir   string
@@ -81,12 +79,12 @@ func (d *Dirs) Futures() []Future {
 	return out
 }
 
-// MoveTo starts to move a partition to the data directory at path, while it stays in use. It
-// cancels an earlier move; if the partition is already in that directory, it does nothing
-// else. For a partition that is not here it returns ErrUnknownPartition, and the partition
-// will be created there. Other errors: ErrUnknownDirectory, ErrCordoned, ErrNameTooLong, and
-// ErrOffline if any directory is offline, because the partition may already be moving to that
-// one (Kafka's ReplicaManager.alterReplicaLogDirs).
+// MoveTo starts moving a partition to the data directory at path. The partition stays in use during the move. MoveTo
+// cancels any earlier move to another directory, and does nothing else if the partition is already at path.
+//
+// If the partition does not exist on this broker, MoveTo returns ErrUnknownPartition and records path as its preferred
+// directory. It also returns ErrUnknownDirectory, ErrCordoned or ErrNameTooLong. It returns ErrOffline if any directory
+// is offline, because the partition may already be moving there (as in Kafka's ReplicaManager.alterReplicaLogDirs).
 func (d *Dirs) MoveTo(tp commitlog.TopicPartition, path string) error {
 	if len(tp.String())+len(retiredTail(UUID{}, futureSuffix)) > maxDirName {
 		return fmt.Errorf("%s: %w", tp, ErrNameTooLong)
@@ -135,7 +133,7 @@ func AbsolutePath(path string) string {
 	if abs, err := filepath.Abs(path); err == nil {
 		return abs
 	}
-	return path // there is no working directory
+	return path // the working directory is unavailable
 }
 
 func (d *Dirs) dirAt(path string) *dataDir {
@@ -179,7 +177,7 @@ func (d *Dirs) beginMove(p *partition, target *dataDir) error {
 		return nil
 	})
 	d.futures.add(f)
-	d.cfg.Logger.Info("Moving a partition to another data directory", "topic", p.tp.Topic,
+	d.cfg.Logger.Info("Moving partition to another data directory", "topic", p.tp.Topic,
 		"partition", p.tp.Partition, "from", p.dir.path, "to", target.path)
 	return nil
 }
@@ -223,7 +221,7 @@ func (s *futures) wakeMover() {
 	}
 }
 
-// forget removes a move, if it is still there.
+// forget removes and cancels a move, if it is still registered.
 func (s *futures) forget(f *future) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -233,8 +231,8 @@ func (s *futures) forget(f *future) {
 	}
 }
 
-// claim gives a mover a move that no other one has, nil if there is none. It wakes the
-// next mover if another one waits.
+// claim returns an unclaimed move for the calling mover, or nil if there is none. If more moves are waiting, it wakes
+// another mover.
 func (s *futures) claim() (mine *future) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -252,8 +250,8 @@ func (s *futures) claim() (mine *future) {
 	return mine
 }
 
-// leave is called when a mover is done with a move. One that is still there is tried again.
-func (s *futures) leave(f *future) {
+// release releases a mover's claim. If the move is still registered, it is retried.
+func (s *futures) release(f *future) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.claimed = false
@@ -268,7 +266,7 @@ func (s *futures) prefer(tp commitlog.TopicPartition, dd *dataDir) {
 	}
 }
 
-// removePreferred returns and removes the chosen directory for a new partition; nil for any.
+// removePreferred removes and returns the preferred directory for a new partition, or nil if there is none.
 func (s *futures) removePreferred(tp commitlog.TopicPartition) *dataDir {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,9 +14,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// moveWorld is a machine with two data directories and a partition in the first one.
-func moveWorld(t *testing.T, records int) (*world, *Dirs, *commitlog.Log) {
-	w := newWorld(t, "d1", "d2")
+// newMoveEnv creates two data directories with a partition in the first.
+func newMoveEnv(t *testing.T, records int) (*testEnv, *Dirs, *commitlog.Log) {
+	w := newTestEnv(t, "d1", "d2")
 	lc := commitlog.DefaultConfig()
 	lc.SegmentBytes = 2000
 	w.cfg.Log = &lc
@@ -37,7 +37,7 @@ func watch(d *Dirs) {
 	})
 }
 
-func (w *world) names(dir string) (names []string) {
+func (w *testEnv) names(dir string) (names []string) {
 	entries, err := w.mem.ReadDir(dir)
 	if err != nil {
 		w.t.Fatal(err)
@@ -60,7 +60,7 @@ func wantPlace(t *testing.T, d *Dirs, want string) {
 // TestMoveTo moves a partition to the other directory and back, including its files.
 func TestMoveTo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, d, l := moveWorld(t, 50)
+		w, d, l := newMoveEnv(t, 50)
 		if err := l.AdvanceStartOffset(7); err != nil {
 			t.Fatal(err)
 		}
@@ -100,9 +100,9 @@ func TestMoveTo(t *testing.T) {
 	})
 }
 
-// TestMoveToErrors: the errors of AlterReplicaLogDirs.
+// TestMoveToErrors covers the error cases of AlterReplicaLogDirs.
 func TestMoveToErrors(t *testing.T) {
-	w, d, _ := moveWorld(t, 1)
+	w, d, _ := newMoveEnv(t, 1)
 	for _, tc := range []struct {
 		tp   commitlog.TopicPartition
 		path string
@@ -133,11 +133,11 @@ func TestMoveToErrors(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestMoveIsThrottledAndCancelled: a move keeps to its rate, reports its progress, and ends if
-// the partition is to stay.
+// TestMoveIsThrottledAndCancelled verifies that a move respects its rate limit, reports its progress, and is canceled
+// by a move back to the source directory.
 func TestMoveIsThrottledAndCancelled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, "d1", "d2")
+		w := newTestEnv(t, "d1", "d2")
 		w.cfg.NewTicker = nil
 		lc := commitlog.DefaultConfig()
 		lc.SegmentBytes = 20_000
@@ -150,7 +150,7 @@ func TestMoveIsThrottledAndCancelled(t *testing.T) {
 		l := w.create(d, tp("a", 0), id(1))
 		w.fill(l, 500)
 		size := l.Size()
-		d.SetMoveRate(size / 10) // ten seconds
+		d.SetMoveRate(size / 10) // the move takes ten seconds
 		if err := d.MoveTo(tp("a", 0), "d2"); err != nil {
 			t.Fatal(err)
 		}
@@ -160,7 +160,7 @@ func TestMoveIsThrottledAndCancelled(t *testing.T) {
 		if len(f) != 1 || f[0].Dir != "d2" || f[0].Bytes < size*4/10 || f[0].Bytes > size*7/10 || f[0].End < 200 || f[0].End > 350 {
 			t.Fatalf("%+v of %d bytes", f, size)
 		}
-		if err := d.MoveTo(tp("a", 0), "d2"); err != nil { // again
+		if err := d.MoveTo(tp("a", 0), "d2"); err != nil { // repeat the request
 			t.Fatal(err)
 		}
 		if got := d.Futures(); len(got) != 1 || got[0].Bytes != f[0].Bytes {
@@ -199,9 +199,8 @@ func TestMoveIsThrottledAndCancelled(t *testing.T) {
 	})
 }
 
-// TestMoveSurvivesCrash kills the process, or cuts the power, at every file modification of a
-// move. Afterwards the partition exists once with all its records, and reaches its target
-// directory.
+// TestMoveSurvivesCrash simulates a kill or a power loss at every mutating file operation of a move. Afterwards the
+// partition must exist exactly once with all its records, and must reach its target directory.
 func TestMoveSurvivesCrash(t *testing.T) {
 	for _, power := range []bool{false, true} {
 		for at := int64(1); ; at++ {
@@ -215,11 +214,10 @@ func TestMoveSurvivesCrash(t *testing.T) {
 	}
 }
 
-// crashDuringMove stops the disk at the at-th modification. It returns false if the move
-// needed fewer.
+// crashDuringMove crashes at mutating operation number at. It returns false if the move completed first.
 func crashDuringMove(t *testing.T, power bool, at int64) (crashed bool) {
 	synctest.Test(t, func(t *testing.T) {
-		w, d, l := moveWorld(t, 30)
+		w, d, l := newMoveEnv(t, 30)
 		if err := l.AdvanceStartOffset(3); err != nil {
 			t.Fatal(err)
 		}
@@ -273,12 +271,12 @@ func crashDuringMove(t *testing.T, power bool, at int64) (crashed bool) {
 	return crashed
 }
 
-// TestMovesAtOnce: the number of parallel moves is limited, by default to one per directory,
-// and all of them share the configured rate.
-func TestMovesAtOnce(t *testing.T) {
+// TestConcurrentMoves verifies that concurrent moves are limited, by default to one per directory, and share the configured
+// rate.
+func TestConcurrentMoves(t *testing.T) {
 	for threads, atOnce := range map[int]int{0: 2, 1: 1, 3: 3} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWorld(t, "d1", "d2")
+			w := newTestEnv(t, "d1", "d2")
 			w.cfg.NewTicker, w.cfg.MoveThreads = nil, threads
 			lc := commitlog.DefaultConfig()
 			lc.SegmentBytes = 2000

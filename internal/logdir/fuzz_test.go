@@ -49,7 +49,7 @@ func FuzzCleanMark(f *testing.F) {
 	})
 }
 
-func TestCleanMarkContent(t *testing.T) {
+func TestCleanShutdownFileContent(t *testing.T) {
 	for content, want := range map[string]int64{"": -1, "{}": -1, `{"version":0,"brokerEpoch":105}`: 105,
 		`{"version":1,"brokerEpoch":105}`: -1, "garbage": -1, `{"version":0,"brokerEpoch":-7}`: -1} {
 		if got := parseCleanShutdown([]byte(content)); got != want {

@@ -7,15 +7,14 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// Waiter is notified when a log was synced. Synced is called without a lock of this package
-// and must return quickly.
+// Waiter is notified when a log has been synced. Synced is called without any of this package's locks held and must
+// return quickly.
 type Waiter interface {
 	Synced(err error)
 }
 
-// groupCommit syncs the logs of one directory on request. All requests that arrive during one
-// round are served by the next one, so that the disk is busy with as few syncs as possible. It
-// is for log.durability=fsync.
+// groupCommit syncs the logs of one directory on request, for log.durability=fsync. All requests that arrive during one
+// round are served by the next, which minimizes the number of fsyncs.
 type groupCommit struct {
 	mu      sync.Mutex
 	next    []commitRequest
@@ -29,17 +28,17 @@ type commitRequest struct {
 	to  Waiter
 }
 
-// SyncSoon syncs everything committed in a log and then notifies to, also if the sync fails.
-// For a log that is in no directory or in an offline one, the result is ErrOffline at once.
+// SyncSoon schedules a sync of everything committed to a log, and notifies to of the result. If the log is not in an
+// online directory, it reports ErrOffline immediately.
 func (d *Dirs) SyncSoon(l *commitlog.Log, to Waiter) {
 	dd := d.dirOf(l)
-	if dd == nil || dd.offline() || !dd.commits.ask(d, dd, commitRequest{l, to}) {
+	if dd == nil || dd.offline() || !dd.commits.enqueue(d, dd, commitRequest{l, to}) {
 		to.Synced(ErrOffline)
 	}
 }
 
-// ask queues a request, or returns false after the end.
-func (g *groupCommit) ask(d *Dirs, dd *dataDir, r commitRequest) bool {
+// enqueue queues a request. It returns false after shutdown.
+func (g *groupCommit) enqueue(d *Dirs, dd *dataDir, r commitRequest) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.stopped {
@@ -84,7 +83,7 @@ func (d *Dirs) runCommits(dd *dataDir) {
 	}
 }
 
-// endCommits notifies everybody who still waits.
+// endCommits stops accepting requests and fails the pending ones.
 func (d *Dirs) endCommits(dd *dataDir) {
 	g := &dd.commits
 	g.mu.Lock()
@@ -95,7 +94,7 @@ func (d *Dirs) endCommits(dd *dataDir) {
 	}
 }
 
-// commit syncs the logs of a round, each of them once.
+// commit syncs each distinct log in a round once and notifies the waiters.
 func (d *Dirs) commit(dd *dataDir, round []commitRequest) {
 	for i, r := range round {
 		if r.log == nil {

@@ -9,21 +9,21 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// synced waits for the result of SyncSoon.
+// synced is a Waiter that delivers the result of SyncSoon on a channel.
 type synced chan error
 
 func (s synced) Synced(err error) { s <- err }
 
-// TestGroupCommit: requests that arrive during a sync are served together by the next one.
+// TestGroupCommit verifies that requests that arrive during a sync are served together by the next one.
 func TestGroupCommit(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var syncs atomic.Int32
-	entered, goOn := make(chan struct{}, 100), make(chan struct{})
+	entered, proceed := make(chan struct{}, 100), make(chan struct{})
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 		if op == vfs.OpSync && parentOf(name) == "data/t-0" {
 			syncs.Add(1)
 			entered <- struct{}{}
-			<-goOn
+			<-proceed
 		}
 		return nil
 	})
@@ -38,7 +38,7 @@ func TestGroupCommit(t *testing.T) {
 	for range 10 {
 		d.SyncSoon(l, later)
 	}
-	close(goOn)
+	close(proceed)
 	if err := <-first; err != nil {
 		t.Fatal(err)
 	}
@@ -70,10 +70,10 @@ func parentOf(name string) string {
 	return ""
 }
 
-// TestGroupCommitFails: a failed sync is reported and takes the directory offline, and no
-// later request succeeds.
+// TestGroupCommitFails verifies that a failed sync is reported, takes the directory offline, and fails all later
+// requests.
 func TestGroupCommitFails(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	armed := false
 	w.failUnder("data/t-0", vfs.OpSync, &armed)
 	d := w.open()

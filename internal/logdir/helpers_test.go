@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// world is a machine: a disk, a clock, and the broker's configuration.
-type world struct {
+// testEnv holds the disk, clock and broker configuration for a test.
+type testEnv struct {
 	t     testing.TB
 	mem   *vfs.Mem
 	fs    vfs.FS
@@ -23,25 +23,25 @@ type world struct {
 	ids   byte
 }
 
-func newWorld(t testing.TB, dirs ...string) *world {
+func newTestEnv(t testing.TB, dirs ...string) *testEnv {
 	if len(dirs) == 0 {
 		dirs = []string{"data"}
 	}
-	w := &world{t: t, mem: vfs.NewMem()}
+	w := &testEnv{t: t, mem: vfs.NewMem()}
 	w.fs = w.mem
 	w.nowMs.Store(1_795_400_000_000)
 	lc := commitlog.DefaultConfig()
 	w.cfg = Config{Dirs: dirs, NodeID: 1, ClusterID: "AAAAAAAAAAAAAAAAAAAAAQ", Format: true, Log: &lc,
 		NewID:     func() UUID { w.ids++; return UUID{0xee, 15: w.ids} },
 		OnFailure: func(f Failure) { w.fails = append(w.fails, f) },
-		// Background work only runs if a test wants it to.
+		// Background work runs only when a test triggers it.
 		NewTicker: func(time.Duration) (<-chan time.Time, func()) { return nil, func() {} }}
 	return w
 }
 
-func (w *world) now() int64 { return w.nowMs.Load() }
+func (w *testEnv) now() int64 { return w.nowMs.Load() }
 
-func (w *world) open() *Dirs {
+func (w *testEnv) open() *Dirs {
 	w.t.Helper()
 	d, err := Open(w.cfg, w.fs, w.now)
 	if err != nil {
@@ -51,7 +51,7 @@ func (w *world) open() *Dirs {
 }
 
 // abandon simulates kill -9. The locks are released, and the files stay.
-func (w *world) abandon(d *Dirs) {
+func (w *testEnv) abandon(d *Dirs) {
 	close(d.stop)
 	d.wg.Wait()
 	d.closed = true
@@ -61,7 +61,7 @@ func (w *world) abandon(d *Dirs) {
 }
 
 // loseUnsynced simulates a power failure that loses all unsynced data.
-func (w *world) loseUnsynced() {
+func (w *testEnv) loseUnsynced() {
 	w.mem = w.mem.CrashClone(vfs.CrashOptions{})
 	w.fs = w.mem
 }
@@ -72,7 +72,7 @@ func tp(topic string, partition int32) commitlog.TopicPartition {
 
 func id(n byte) UUID { return UUID{1, 15: n} }
 
-func (w *world) create(d *Dirs, p commitlog.TopicPartition, topicID UUID) *commitlog.Log {
+func (w *testEnv) create(d *Dirs, p commitlog.TopicPartition, topicID UUID) *commitlog.Log {
 	w.t.Helper()
 	l, err := d.Create(p, topicID, Home{}, nil)
 	if err != nil {
@@ -81,7 +81,7 @@ func (w *world) create(d *Dirs, p commitlog.TopicPartition, topicID UUID) *commi
 	return l
 }
 
-func (w *world) get(d *Dirs, p commitlog.TopicPartition) *commitlog.Log {
+func (w *testEnv) get(d *Dirs, p commitlog.TopicPartition) *commitlog.Log {
 	w.t.Helper()
 	l, err := d.Get(p)
 	if err != nil {
@@ -91,7 +91,7 @@ func (w *world) get(d *Dirs, p commitlog.TopicPartition) *commitlog.Log {
 }
 
 // fill appends n records of 100 bytes, one per batch.
-func (w *world) fill(l *commitlog.Log, n int) {
+func (w *testEnv) fill(l *commitlog.Log, n int) {
 	w.t.Helper()
 	for i := range n {
 		b := batch.NewBuilder(batch.NoProducer())
@@ -102,7 +102,7 @@ func (w *world) fill(l *commitlog.Log, n int) {
 	}
 }
 
-func (w *world) end(d *Dirs, p commitlog.TopicPartition, want int64) {
+func (w *testEnv) end(d *Dirs, p commitlog.TopicPartition, want int64) {
 	w.t.Helper()
 	l := w.get(d, p)
 	if err := l.Load(); err != nil {
@@ -116,14 +116,14 @@ func (w *world) end(d *Dirs, p commitlog.TopicPartition, want int64) {
 	}
 }
 
-func (w *world) put(name, data string) {
+func (w *testEnv) put(name, data string) {
 	w.t.Helper()
 	if err := vfs.WriteFile(w.mem, name, []byte(data)); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) readFile(name string) string {
+func (w *testEnv) readFile(name string) string {
 	b, err := vfs.ReadFile(w.mem, name, 1<<20)
 	if err != nil {
 		return "(" + err.Error() + ")"
@@ -131,12 +131,12 @@ func (w *world) readFile(name string) string {
 	return string(b)
 }
 
-func (w *world) exists(name string) bool {
+func (w *testEnv) exists(name string) bool {
 	_, err := w.mem.Stat(name)
 	return err == nil
 }
 
-func (w *world) close(d *Dirs, clean bool) {
+func (w *testEnv) close(d *Dirs, clean bool) {
 	w.t.Helper()
 	if err := d.Close(clean); err != nil {
 		w.t.Fatal(err)

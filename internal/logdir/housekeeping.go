@@ -13,8 +13,8 @@ import (
 // idleAfterMs is how long after its last append a log releases its buffers and descriptors.
 const idleAfterMs = 60_000
 
-// runHousekeeper does the periodic work: checkpoints, retention, removal of deleted files,
-// expiry of producer ids, and quiescing idle logs.
+// runHousekeeper performs the periodic maintenance: checkpointing, retention, removal of deleted files, producer ID
+// expiration, and quiescing of idle logs.
 func (d *Dirs) runHousekeeper() {
 	defer d.wg.Done()
 	tick, stop := d.cfg.NewTicker(d.cfg.CheckpointEvery)
@@ -33,8 +33,8 @@ func (d *Dirs) runHousekeeper() {
 // housekeeper is the state of runHousekeeper between passes.
 type housekeeper struct {
 	d             *Dirs
-	lastRetention int64 // ms
-	lastExpiry    int64 // expiry of producer ids, in ms of uptime
+	lastRetention int64 // Unix time in ms
+	lastExpiry    int64 // uptime of the last producer ID expiration, in ms
 }
 
 // newHousekeeper schedules the first retention check after FirstRetention.
@@ -50,7 +50,7 @@ func (h *housekeeper) pass(nowMs int64) {
 		if dd.offline() {
 			continue
 		}
-		if d.full(dd) { // first, because the checkpoint needs space
+		if d.full(dd) { // free up space first, because the checkpoint needs it
 			anyFull = true
 			d.removeDue(dd, math.MaxInt64)
 		}
@@ -60,7 +60,7 @@ func (h *housekeeper) pass(nowMs int64) {
 		}
 		d.removeDue(dd, nowMs)
 	}
-	h.rest(nowMs)
+	h.quiesceIdle(nowMs)
 	d.removeDeleted(nowMs)
 	if anyFull || nowMs-h.lastRetention >= d.cfg.RetentionInterval.Milliseconds() || nowMs < h.lastRetention {
 		h.lastRetention = nowMs
@@ -82,8 +82,8 @@ func (d *Dirs) expireProducers(uptimeMs int64) {
 	}
 }
 
-// rest makes idle logs release memory.
-func (h *housekeeper) rest(nowMs int64) {
+// quiesceIdle releases the memory and file descriptors of idle logs.
+func (h *housekeeper) quiesceIdle(nowMs int64) {
 	for _, l := range h.d.drainIdle(nowMs - idleAfterMs) {
 		if err := l.Quiesce(); err != nil {
 			h.d.Report(l, err)
@@ -91,8 +91,8 @@ func (h *housekeeper) rest(nowMs int64) {
 	}
 }
 
-// Retain enforces retention on all logs and removes deleted segments whose delay is over. The
-// housekeeper does the same every RetentionInterval.
+// Retain enforces retention on all logs and removes deleted segments whose delay has elapsed. The housekeeper calls it
+// every RetentionInterval.
 func (d *Dirs) Retain(nowMs int64) {
 	d.mu.RLock()
 	watermarks, shortened := d.watermarks, d.shortened
@@ -152,7 +152,7 @@ func (d *Dirs) checkpoint(dd *dataDir) error {
 		if p.log == nil {
 			continue
 		}
-		// Asking for the high watermark of an unloaded log would load it, and it has not moved.
+		// Querying the high watermark of an unloaded log would load it, and the value cannot have changed.
 		if watermarks != nil && p.log.Loaded() {
 			if hw, ok := watermarks(p.tp); ok {
 				marks.add(p.tp, hw)

@@ -10,19 +10,19 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// refusal is the error for a directory that belongs to somebody else, or has no identity yet:
-// the process must not start. All other errors only take the directory offline.
-type refusal struct{ error }
+// fatalError is a fatal startup error for a directory that belongs to another node or process, or is not formatted. Any
+// other error only takes the directory offline.
+type fatalError struct{ error }
 
-func (r refusal) Unwrap() error { return r.error }
+func (r fatalError) Unwrap() error { return r.error }
 
-func isRefusal(err error) bool {
-	var r refusal
+func isFatal(err error) bool {
+	var r fatalError
 	return errors.As(err, &r)
 }
 
-// openDataDir locks a directory and checks its identity. After an error the directory is
-// offline from the start; after a refusal it must not be used at all.
+// openDataDir locks a directory and validates its identity. An ordinary error means that the directory starts offline;
+// a fatalError means that the node must not start.
 func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
 	dd := &dataDir{path: path}
 	unsynced, err := vfs.MakeDir(fsys, path)
@@ -31,7 +31,7 @@ func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
 	}
 	lock, err := fsys.Lock(filepath.Join(path, lockName))
 	if errors.Is(err, vfs.ErrLocked) {
-		return dd, refusal{fmt.Errorf("the data directory %s is used by another process: %w", path, err)}
+		return dd, fatalError{fmt.Errorf("the data directory %s is in use by another process: %w", path, err)}
 	}
 	if err != nil {
 		return dd, err
@@ -48,11 +48,11 @@ func (dd *dataDir) unlock() error {
 	return dd.lock.Close()
 }
 
-// identify reads meta.properties, or writes it into a new directory. It adds what files of
-// older versions lack. unsynced are new directories above this one.
+// identify reads meta.properties, or writes it if the directory is new. It adds a directory ID to files from older
+// versions. unsynced lists the parent directories that still need a sync.
 func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 	if err := CheckNotKafka(fsys, []string{dd.path}); err != nil {
-		return refusal{err}
+		return fatalError{err}
 	}
 	m, err := ReadMetaProperties(fsys, dd.path)
 	isNew := errors.Is(err, ErrNotFormatted)
@@ -66,7 +66,7 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 		return err
 	}
 	if err := m.check(dd.path, cfg); err != nil {
-		return refusal{err}
+		return fatalError{err}
 	}
 	if isNew {
 		m.Version, m.DirectoryID = 1, NewDirectoryID(cfg.NewID)
@@ -85,13 +85,13 @@ func (dd *dataDir) identify(fsys vfs.FS, cfg *Config, unsynced []string) error {
 
 // format writes the identity of a new directory.
 func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) error {
-	// From now on a missing file means that it was lost, not that nothing was ever flushed. The
-	// identity's sync of the directory is this one's too.
+	// Write an empty checkpoint, so that from now on a missing file means that it was lost, not that nothing was ever
+	// flushed. WriteMetaProperties syncs the directory for both files.
 	if err := vfs.ReplaceFile(fsys, filepath.Join(dd.path, recoveryPointName), new(checkpoint).bytes()); err != nil {
 		return err
 	}
 	if unsynced == nil {
-		unsynced = []string{filepath.Dir(dd.path)} // a process may have died before it synced that
+		unsynced = []string{filepath.Dir(dd.path)} // an earlier process may have crashed before syncing the parent
 	}
 	for _, dir := range unsynced {
 		if err := fsys.SyncDir(dir); err != nil {
@@ -101,25 +101,23 @@ func (dd *dataDir) format(fsys vfs.FS, m MetaProperties, unsynced []string) erro
 	return WriteMetaProperties(fsys, dd.path, m)
 }
 
-// mayFormat reports whether a directory without an identity may get one. If it contains logs,
-// the identity was lost, and nobody knows whose logs they are. An empty one may be the mount
-// point of a disk that is not mounted: unless the whole node is new, only a person may format
-// it.
+// mayFormat returns an error unless a directory without meta.properties may be formatted. If it contains logs, the file
+// was lost and their owner is unknown. An empty directory may be the mount point of an unmounted disk, so only an
+// operator may format it, unless the whole node is new.
 func (dd *dataDir) mayFormat(fsys vfs.FS, cfg *Config, notFormatted error) error {
 	holds, err := HoldsLogs(fsys, dd.path)
 	switch {
 	case err != nil:
 		return err
 	case holds:
-		return fmt.Errorf("%s holds logs, but its meta.properties is missing", dd.path)
+		return fmt.Errorf("%s contains logs, but its meta.properties is missing", dd.path)
 	case !cfg.Format:
-		return refusal{notFormatted}
+		return fatalError{notFormatted}
 	}
 	return nil
 }
 
-// HoldsLogs reports whether a directory contains logs, of partitions or of the metadata. A
-// missing directory contains none.
+// HoldsLogs reports whether a directory contains partition logs or a metadata log. A missing directory contains none.
 func HoldsLogs(fsys vfs.FS, dir string) (bool, error) {
 	entries, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -9,17 +9,16 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// The maximum cost of an idle partition. The limits are slightly above the actual cost.
+// Limits on the cost of an idle partition, set slightly above the measured values.
 const (
 	restPartitions = 5000
 	restBytes      = 800 // heap per partition
 )
 
-// TestPartitionsAtRest: idle partitions need little memory, no file descriptors, and no disk
-// access, neither when they are created and checked periodically, nor after a clean stop.
-// After kill -9 each is read once.
-func TestPartitionsAtRest(t *testing.T) {
-	w := newWorld(t)
+// TestIdlePartitionCost verifies that idle partitions use little memory, no file descriptors and no disk I/O, during
+// periodic maintenance and after a clean restart. After kill -9, each is read once.
+func TestIdlePartitionCost(t *testing.T) {
+	w := newTestEnv(t)
 	var ops atomic.Int64
 	w.fs = vfs.NewErrorFS(w.mem, func(_ vfs.Op, name string) error {
 		if strings.HasPrefix(name, "data/a-") {
@@ -34,7 +33,7 @@ func TestPartitionsAtRest(t *testing.T) {
 		w.create(d, tp("a", i), id(1))
 	}
 	ops.Store(0)
-	w.lookAfter(d)
+	w.runMaintenance(d)
 	w.costs(d, "created", before, &ops, 0)
 	for d.makeNext() {
 	}
@@ -43,22 +42,22 @@ func TestPartitionsAtRest(t *testing.T) {
 	before = heap()
 	ops.Store(0)
 	d = w.open()
-	w.lookAfter(d)
+	w.runMaintenance(d)
 	w.costs(d, "after an orderly stop", before, &ops, 0)
 	w.abandon(d)
 
 	before = heap()
 	ops.Store(0)
 	d = w.open()
-	w.lookAfter(d)
+	w.runMaintenance(d)
 	w.costs(d, "after kill -9", before, &ops, restPartitions)
 	w.close(d, true)
 }
 
-// lookAfter does the periodic work for all logs.
-func (w *world) lookAfter(d *Dirs) {
+// runMaintenance runs the periodic maintenance on all logs.
+func (w *testEnv) runMaintenance(d *Dirs) {
 	d.SetHighWatermarks(func(p commitlog.TopicPartition) (int64, bool) {
-		return w.get(d, p).EndOffset(), true // loads the log, like its owner
+		return w.get(d, p).EndOffset(), true // loads the log, as its owner would
 	})
 	h := housekeeper{d: d}
 	h.pass(w.now())
@@ -71,7 +70,7 @@ func (w *world) lookAfter(d *Dirs) {
 	}
 }
 
-func (w *world) costs(d *Dirs, when string, before uint64, ops *atomic.Int64, mostOps int64) {
+func (w *testEnv) costs(d *Dirs, when string, before uint64, ops *atomic.Int64, mostOps int64) {
 	w.t.Helper()
 	if n := ops.Load(); n > mostOps {
 		w.t.Errorf("%s: %d file operations", when, n)

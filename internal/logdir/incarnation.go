@@ -12,20 +12,19 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// incarnation is a file that a broker process keeps in each data directory while it runs.
-// After a crash it lets the next process prove that no acknowledged record is missing. (Kafka
-// can only do that after a clean shutdown, KIP-966.)
+// incarnation is the content of a file that a running broker keeps in each data directory. After a crash, it lets the
+// next process prove that no acknowledged record is missing. Kafka can prove that only after a clean shutdown
+// (KIP-966).
 type incarnation struct {
 	Version     int   `json:"version"`
 	BrokerEpoch int64 `json:"brokerEpoch"`
 	// Machine is the result of Config.Machine for the directory.
 	Machine string `json:"machine"`
-	// Files is dataDir.files at the time; "" from earlier releases.
+	// Files is the value of dataDir.files when the file was written. Earlier releases omit it.
 	Files string `json:"files,omitempty"`
-	// Fsync means that everything acknowledged had been synced before.
+	// Fsync indicates that records were synced before they were acknowledged.
 	Fsync bool `json:"fsync"`
-	// Registering is the incarnation id with which a later process has begun to register, "" if
-	// none has.
+	// Registering is the incarnation ID with which a later process started to register, if any.
 	Registering string `json:"registering,omitempty"`
 }
 
@@ -47,9 +46,8 @@ func readIncarnation(fsys vfs.FS, dir string) (*incarnation, error) {
 	return in, nil
 }
 
-// Registered records the broker epoch of this process, and whether everything is synced before
-// it is acknowledged from now on. In that case the current content of the logs must already be
-// synced. It is called before the broker is unfenced.
+// Registered records the broker epoch of this process, and whether records are synced before they are acknowledged from
+// now on. If fsync is set, the logs must already be synced. It is called before the broker is unfenced.
 func (d *Dirs) Registered(epoch int64, fsync bool) error {
 	d.SetBrokerEpoch(epoch)
 	var errs []error
@@ -76,12 +74,12 @@ func (d *Dirs) SetBrokerEpoch(epoch int64) {
 	d.brokerEpoch = epoch
 }
 
-// intactSince returns the epoch of the last process from which this directory has every
-// acknowledged record, or UnknownBrokerEpoch. That is certain if the process was shut down
-// cleanly, or synced before it acknowledged, or died while the operating system kept running,
-// so that its writes were not lost and SyncAll has synced them.
+// intactSince returns the broker epoch of the previous process if the directory still has every record that it
+// acknowledged, and UnknownBrokerEpoch otherwise. This is guaranteed if that process shut down cleanly or synced before
+// acknowledging. It is also guaranteed if the process crashed without an OS restart and SyncAll has since synced its
+// writes.
 func (d *Dirs) intactSince(dd *dataDir) int64 {
-	last := dd.before
+	last := dd.previous
 	if dd.offline() || dd.replaced {
 		return UnknownBrokerEpoch
 	}
@@ -99,8 +97,8 @@ func (d *Dirs) intactSince(dd *dataDir) int64 {
 	return last.BrokerEpoch
 }
 
-// checkReplaced finds out whether the clean-shutdown or incarnation file of dd describes other files than those beside
-// it, because files were deleted or a copy was restored. It runs after all partitions were found.
+// checkReplaced detects whether files in dd were deleted or restored from a copy, which invalidates its clean shutdown
+// and incarnation files. It runs after all partitions have been found.
 func (d *Dirs) checkReplaced(dd *dataDir) error {
 	info, err := d.fs.Stat(filepath.Join(dd.path, metaName))
 	if err != nil {
@@ -108,14 +106,14 @@ func (d *Dirs) checkReplaced(dd *dataDir) error {
 	}
 	dd.files = vfs.FileIdentity(info)
 	switch {
-	case dd.clean: // which leaves a recovery point checkpoint, and the incarnation file of the same epoch
-		dd.replaced = dd.replaced || dd.points == nil || dd.before != nil && dd.before.BrokerEpoch != dd.brokerEpoch
-	case dd.before != nil && dd.before.Files != "": // a copy of a running broker's directory has the right broker epoch
-		dd.replaced = dd.replaced || dd.before.Files != dd.files
+	case dd.clean: // a clean shutdown leaves a recovery point checkpoint and an incarnation file with the same epoch
+		dd.replaced = dd.replaced || dd.points == nil || dd.previous != nil && dd.previous.BrokerEpoch != dd.brokerEpoch
+	case dd.previous != nil && dd.previous.Files != "": // a copy of a running broker's directory has a valid epoch, so compare file identities
+		dd.replaced = dd.replaced || dd.previous.Files != dd.files
 	}
 	for tp, watermark := range dd.watermarks {
 		if watermark > 0 && d.partitions[tp] == nil && !dd.wasRetired(tp) {
-			d.cfg.Logger.Warn("The directory of a partition is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
+			d.cfg.Logger.Warn("Partition directory is missing", "dir", dd.path, "topic", tp.Topic, "partition", tp.Partition)
 			dd.replaced = true
 		}
 	}
@@ -127,9 +125,8 @@ func (dd *dataDir) wasRetired(tp commitlog.TopicPartition) bool {
 	return !dd.clean && slices.ContainsFunc(dd.removed, func(r removedDir) bool { return strings.HasPrefix(r.name, tp.String()+".") })
 }
 
-// lostRecords reports whether a partition has certainly lost records: it is damaged, or ends below
-// its checkpointed high watermark, or, after a process was killed, recovery has removed more
-// than the one interrupted write.
+// lostRecords reports whether a partition has definitely lost records. That is the case if it is damaged, if it ends
+// below its checkpointed high watermark, or if recovery after a kill removed more than a single torn write.
 func (p *partition) lostRecords(killed bool) bool {
 	if p.err != nil || p.log == nil {
 		return p.err != nil
@@ -156,8 +153,8 @@ func (d *Dirs) PreviousBrokerEpoch() int64 {
 	return epoch
 }
 
-// MarkIncomplete records that a log has lost something, so that the next process claims nothing,
-// however this one ends.
+// MarkIncomplete records that a log has lost data, so that the next process does not report a previous broker epoch,
+// even after a clean shutdown.
 func (d *Dirs) MarkIncomplete() error {
 	d.SetBrokerEpoch(UnknownBrokerEpoch)
 	var errs []error
@@ -174,8 +171,8 @@ func (d *Dirs) MarkIncomplete() error {
 	return errors.Join(errs...)
 }
 
-// removeIncarnation removes the incarnation file: after a failed write or sync nobody knows what the
-// directory has.
+// removeIncarnation removes the incarnation file, because the directory's contents are unknown after a failed write or
+// sync.
 func (d *Dirs) removeIncarnation(dd *dataDir) {
 	_ = d.fs.Remove(filepath.Join(dd.path, incarnationName)) // the directory has already failed
 }

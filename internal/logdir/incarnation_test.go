@@ -6,15 +6,15 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestPreviousBrokerEpochAfterAKill: which data a new process claims to have depends on how
-// the previous one ended and on what has happened since.
+// TestPreviousBrokerEpochAfterAKill verifies that the previous broker epoch depends on how the last process ended and
+// on what has happened since.
 func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 	for name, tc := range map[string]struct {
 		fsync     bool
-		machine   string // of the second process
-		meanwhile func(w *world)
+		machine   string // machine identifier of the second process
+		meanwhile func(w *testEnv)
 		noSync    bool
-		lost      int64 // records
+		lost      int64 // number of records lost
 		want      int64
 	}{
 		"killed":                   {machine: "m", want: 7},
@@ -22,34 +22,34 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 		"another machine":          {machine: "n", want: UnknownBrokerEpoch},
 		"nobody knows the machine": {machine: "", want: UnknownBrokerEpoch},
 		"another machine, fsync":   {machine: "n", fsync: true, want: 7},
-		"power failure, fsync":     {machine: "n", fsync: true, noSync: true, meanwhile: (*world).loseUnsynced, want: 7},
-		"one directory is older": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"power failure, fsync":     {machine: "n", fsync: true, noSync: true, meanwhile: (*testEnv).loseUnsynced, want: 7},
+		"one directory is older": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":6,"machine":"m"}`)
 		}},
-		"one directory says nothing": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"one directory says nothing": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.mem.Remove("b/" + incarnationName)
 		}},
-		"one directory says nonsense": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"one directory says nonsense": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"vers`)
 		}},
-		"one is of a later version": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"one is of a later version": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":2,"brokerEpoch":7,"machine":"m"}`)
 		}},
-		"a write was interrupted": {machine: "m", want: 7, meanwhile: func(w *world) {
+		"a write was interrupted": {machine: "m", want: 7, meanwhile: func(w *testEnv) {
 			b := w.readFile("a/t-0/" + firstLog)
 			w.put("a/t-0/"+firstLog, b+b[:30])
 		}},
-		"a record is damaged": {machine: "m", lost: 1, want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"a record is damaged": {machine: "m", lost: 1, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			b := w.readFile("a/t-0/" + firstLog)
 			w.put("a/t-0/"+firstLog, b[:len(b)-1]+"?")
 		}},
-		"less than the watermark": {machine: "m", fsync: true, want: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"less than the watermark": {machine: "m", fsync: true, want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.put("a/replication-offset-checkpoint", "0\n1\nt 0 4\n")
 		}},
-		"a directory failed meanwhile": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *world) { w.failOnce("b") }},
+		"a directory failed meanwhile": {machine: "m", want: UnknownBrokerEpoch, meanwhile: func(w *testEnv) { w.failOnce("b") }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "a", "b")
+			w := newTestEnv(t, "a", "b")
 			w.cfg.Machine = func(string) string { return "m" }
 			d := w.open()
 			if err := d.Registered(7, tc.fsync); err != nil {
@@ -89,7 +89,7 @@ func TestPreviousBrokerEpochAfterAKill(t *testing.T) {
 const firstLog = "00000000000000000000.log"
 
 // failOnce starts a process whose directory fails and which is then killed.
-func (w *world) failOnce(dir string) {
+func (w *testEnv) failOnce(dir string) {
 	d := w.open()
 	for _, dd := range d.dirs {
 		if dd.path == dir {
@@ -99,9 +99,9 @@ func (w *world) failOnce(dir string) {
 	w.abandon(d)
 }
 
-// TestRegisteredFails: a directory in which the broker epoch cannot be stored goes offline.
+// TestRegisteredFails verifies that a directory goes offline if the broker epoch cannot be written to it.
 func TestRegisteredFails(t *testing.T) {
-	w := newWorld(t, "a", "b")
+	w := newTestEnv(t, "a", "b")
 	w.close(w.open(), true)
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 		if op == vfs.OpSync && parentOf(name) == "b" {

@@ -12,13 +12,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestOneOfSeveralDirectoriesFails: all requests for its partitions, including reads, return
-// that they are offline. The others continue, and new partitions are created on the working
-// disks.
+// TestOneOfSeveralDirectoriesFails verifies that all operations on the partitions of a failed directory, including
+// reads, report it as offline. Other partitions keep working, and new ones are created on the remaining disks.
 func TestOneOfSeveralDirectoriesFails(t *testing.T) {
 	for _, op := range []vfs.Op{vfs.OpWrite, vfs.OpSync, vfs.OpRead} {
 		t.Run(fmt.Sprint("op ", op), func(t *testing.T) {
-			w := newCleanerWorld(t)
+			w := newCleanerEnv(t)
 			var broken atomic.Bool
 			w.fs = vfs.NewErrorFS(w.mem, func(got vfs.Op, name string) error {
 				if broken.Load() && got == op && strings.HasPrefix(name, "d1/") {
@@ -98,11 +97,11 @@ func TestOneOfSeveralDirectoriesFails(t *testing.T) {
 	}
 }
 
-// TestRecreatedTopic: a new topic with the same name has no data of the old one. The old files
-// are deleted after file.delete.delay.ms, even across a restart.
+// TestRecreatedTopic verifies that a recreated topic has no data from the old one, and that the old files are deleted
+// after file.delete.delay.ms, even across a restart.
 func TestRecreatedTopic(t *testing.T) {
 	for _, restart := range []bool{false, true} {
-		w := newCleanerWorld(t)
+		w := newCleanerEnv(t)
 		w.log.FileDeleteDelayMs = 60_000
 		w.open()
 		tp := commitlog.TopicPartition{Topic: "t"}
@@ -151,7 +150,7 @@ func TestRecreatedTopic(t *testing.T) {
 }
 
 // pass advances the time and runs the housekeeper.
-func pass(w *cleanerWorld, ms int64) {
+func pass(w *cleanerEnv, ms int64) {
 	w.nowMs.Add(ms)
 	(&housekeeper{d: w.d, lastRetention: w.nowMs.Load()}).pass(w.nowMs.Load())
 }
@@ -170,10 +169,10 @@ func dirsLike(t *testing.T, fsys vfs.FS, suffix string) (n int) {
 	return n
 }
 
-// TestRetentionRemovesLater: readers cannot see deleted segments any more, but their files are
-// only deleted after file.delete.delay.ms.
+// TestRetentionRemovesLater verifies that deleted segments become unreadable immediately, but that their files are
+// removed only after file.delete.delay.ms.
 func TestRetentionRemovesLater(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.log.Compact, w.log.Delete = false, true
 	w.log.RetentionMs, w.log.FileDeleteDelayMs, w.log.SegmentBytes = 10_000, 5_000, 10_000
 	w.open()
@@ -215,10 +214,10 @@ func TestRetentionRemovesLater(t *testing.T) {
 	}
 }
 
-// TestFlushMs: a log with flush.ms is synced within that time, the others at the broker's
+// TestFlushMs verifies that a log with flush.ms is synced within that time, and other logs at the broker's flush
 // interval.
 func TestFlushMs(t *testing.T) {
-	w := newCleanerWorld(t)
+	w := newCleanerEnv(t)
 	w.log.FlushMs = 3000
 	w.open()
 	soon := w.create("soon")
@@ -243,7 +242,7 @@ func TestFlushMs(t *testing.T) {
 			t.Fatalf("after %d ms more: %d and %d are durable, want %d", step.ms, soon.RecoveryPoint(), late.RecoveryPoint(), step.want)
 		}
 	}
-	w.append(soon, "k", "v") // waits anew
+	w.append(soon, "k", "v") // starts a new flush.ms period
 	w.nowMs.Add(1500)
 	w.d.flush(w.d.drainDirty(false))
 	if soon.RecoveryPoint() != 1 {

@@ -8,22 +8,21 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// atOncePerSecond is how many directories Create makes itself. A user who creates a topic
-// finds its directories at once, but creating thousands of partitions does not wait for the
-// disk.
-const atOncePerSecond = 200
+// syncCreatesPerSecond limits how many partition directories per second Create makes synchronously. The directories of a
+// small topic appear immediately, but creating thousands of partitions does not wait for the disk.
+const syncCreatesPerSecond = 200
 
-// maker is the queue of runMaker.
+// maker is the queue of partitions whose directories runMaker must create.
 type maker struct {
 	wake chan struct{} // capacity 1: signals a new element in queue
 
-	limiter *ratelimit.Limiter // directories that Create makes itself
+	limiter *ratelimit.Limiter // limits synchronous creation
 
 	mu    sync.Mutex
 	queue []*partition // oldest first
 }
 
-// mayMakeNow reports whether Create may make a directory itself.
+// mayMakeNow reports whether Create may create a directory synchronously.
 func (m *maker) mayMakeNow() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -54,8 +53,7 @@ func (m *maker) next() *partition {
 	return p
 }
 
-// runMaker makes the directories of new partitions, in the order in which the partitions were
-// created.
+// runMaker creates the directories of new partitions in the background, in FIFO order.
 func (d *Dirs) runMaker(wake <-chan struct{}) {
 	defer d.wg.Done()
 	for {
@@ -67,14 +65,14 @@ func (d *Dirs) runMaker(wake <-chan struct{}) {
 		for d.makeNext() {
 			select {
 			case <-d.stop:
-				return // the next start makes the rest
+				return // the remaining directories are created after the next start
 			default:
 			}
 		}
 	}
 }
 
-// makeNext makes one directory, and returns false if there is none to make.
+// makeNext creates the next queued directory. It returns false if the queue is empty.
 func (d *Dirs) makeNext() bool {
 	p := d.maker.next()
 	if p == nil {
@@ -86,15 +84,15 @@ func (d *Dirs) makeNext() bool {
 	return true
 }
 
-// makeNow makes the directory of p unless it exists.
+// makeNow creates the directory of p unless it exists.
 func (d *Dirs) makeNow(p *partition) error {
 	d.makeMu.Lock()
 	defer d.makeMu.Unlock()
 	return d.makeLocked(p)
 }
 
-// makeLocked makes the directory of p with its topic id. The caller holds makeMu, so that
-// nobody sees an unfinished directory.
+// makeLocked creates the directory of p and its partition.metadata. The caller holds makeMu, so that a partially
+// created directory is never used.
 func (d *Dirs) makeLocked(p *partition) error {
 	if !p.unmade || p.dir.offline() {
 		return nil
@@ -110,8 +108,8 @@ func (d *Dirs) makeLocked(p *partition) error {
 	return nil
 }
 
-// makeDir is commitlog.Env.MakeDir. If the partition is gone, it was deleted a moment ago, and
-// its log is about to be closed.
+// makeDir implements commitlog.Env.MakeDir. If the partition is unknown, it has just been deleted and its log is about
+// to be closed.
 func (d *Dirs) makeDir(dir string) error {
 	tp, _ := commitlog.ParseTopicPartition(filepath.Base(dir))
 	d.mu.RLock()
@@ -123,8 +121,8 @@ func (d *Dirs) makeDir(dir string) error {
 	return d.makeNow(p)
 }
 
-// cancelMake removes a deleted partition from the queue and reports whether its directory was
-// never made.
+// cancelMake cancels the pending creation of a deleted partition's directory, and reports whether the directory was
+// never created.
 func (d *Dirs) cancelMake(p *partition) bool {
 	d.makeMu.Lock()
 	defer d.makeMu.Unlock()

@@ -12,18 +12,18 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-const many = 3 * atOncePerSecond
+const many = 3 * syncCreatesPerSecond
 
-// TestManyAreMadeLater: the directories of many new partitions are created in the background,
-// with their topic ids. A partition that is used earlier gets its directory immediately.
-func TestManyAreMadeLater(t *testing.T) {
+// TestDirectoriesAreCreatedInBackground verifies that the directories of many new partitions are created in the background, with their
+// topic IDs, and that a partition that is used earlier gets its directory immediately.
+func TestDirectoriesAreCreatedInBackground(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		var hold atomic.Bool
 		hold.Store(true)
 		gate := make(chan struct{})
 		w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
-			if op == vfs.OpMkdir && hold.Load() && strings.HasSuffix(name, fmt.Sprint("a-", atOncePerSecond)) {
+			if op == vfs.OpMkdir && hold.Load() && strings.HasSuffix(name, fmt.Sprint("a-", syncCreatesPerSecond)) {
 				hold.Store(false)
 				<-gate
 			}
@@ -33,8 +33,8 @@ func TestManyAreMadeLater(t *testing.T) {
 		for i := range int32(many) {
 			w.create(d, tp("a", i), id(1))
 		}
-		synctest.Wait() // the background task is at its first directory
-		if w.exists(fmt.Sprint("data/a-", atOncePerSecond)) || !w.exists(fmt.Sprint("data/a-", atOncePerSecond-1)) {
+		synctest.Wait() // the background goroutine has reached its first directory
+		if w.exists(fmt.Sprint("data/a-", syncCreatesPerSecond)) || !w.exists(fmt.Sprint("data/a-", syncCreatesPerSecond-1)) {
 			t.Error("the wrong directories are there")
 		}
 		close(gate)
@@ -55,25 +55,24 @@ func TestManyAreMadeLater(t *testing.T) {
 	})
 }
 
-// blocked is a world whose background task is blocked, so that no directory after the first is
-// created.
-func blocked(t *testing.T) (*world, *Dirs, []commitlog.TopicPartition) {
-	w := newWorld(t)
+// blocked returns a test environment in which background directory creation is blocked.
+func blocked(t *testing.T) (*testEnv, *Dirs, []commitlog.TopicPartition) {
+	w := newTestEnv(t)
 	d := w.open()
-	d.maker.wake = nil // the task is not notified of new partitions
+	d.maker.wake = nil // the goroutine is never notified of new partitions
 	var unmade []commitlog.TopicPartition
 	for i := range int32(many) {
 		w.create(d, tp("a", i), id(1))
-		if i >= atOncePerSecond {
+		if i >= syncCreatesPerSecond {
 			unmade = append(unmade, tp("a", i))
 		}
 	}
 	return w, d, unmade
 }
 
-// TestDeletedBeforeItWasMade: a partition that is deleted before its directory was created
-// leaves nothing behind, and can be created again with another id.
-func TestDeletedBeforeItWasMade(t *testing.T) {
+// TestDeletedBeforeDirectoryExists verifies that a partition deleted before its directory was created leaves no files, and
+// can be recreated with another topic ID.
+func TestDeletedBeforeDirectoryExists(t *testing.T) {
 	w, d, unmade := blocked(t)
 	old := w.get(d, unmade[0])
 	for _, p := range unmade[:2] {
@@ -97,9 +96,9 @@ func TestDeletedBeforeItWasMade(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestKilledBeforeItWasMade: after a kill, missing partitions are created again from the
-// metadata.
-func TestKilledBeforeItWasMade(t *testing.T) {
+// TestKilledBeforeDirectoryExists verifies that partitions whose directories were never created can be recreated from the
+// metadata after a kill.
+func TestKilledBeforeDirectoryExists(t *testing.T) {
 	w, d, unmade := blocked(t)
 	w.fill(w.get(d, unmade[1]), 3)
 	w.abandon(d)
@@ -113,11 +112,11 @@ func TestKilledBeforeItWasMade(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestMakingFails: an error takes the directory offline, whoever was creating the partition's
-// directory.
-func TestMakingFails(t *testing.T) {
+// TestDirectoryCreationFails verifies that a failure to create a partition directory takes the data directory offline, on every
+// code path.
+func TestDirectoryCreationFails(t *testing.T) {
 	for _, byUse := range []bool{true, false} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		var broken atomic.Bool
 		w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
 			if broken.Load() && op == vfs.OpMkdir {

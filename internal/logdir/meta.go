@@ -13,7 +13,7 @@ import (
 
 // MetaProperties is the identity of a data directory.
 type MetaProperties struct {
-	Version     int // 1; 0 was written by brokers with ZooKeeper
+	Version     int // 1, or 0 if written by a ZooKeeper-based broker
 	NodeID      int32
 	ClusterID   string
 	DirectoryID UUID // zero if the file has none (before Kafka 3.7)
@@ -24,9 +24,9 @@ var ErrNotFormatted = errors.New("data directory is not formatted")
 
 const (
 	maxMetaFile = 64 << 10
-	// formatKey is the format version of everything else in the directory, if it differs from
-	// Kafka's original format. A release that writes what its predecessor cannot read raises
-	// knownFormat and writes the key. Without it the version is 1.
+	// formatKey is the property that holds the on-disk format version of the directory. If it is absent, the version is
+	// 1, Kafka's format. A release that writes data its predecessor cannot read must raise knownFormat and write this
+	// key.
 	formatKey   = "brolga.format"
 	knownFormat = 1
 )
@@ -36,11 +36,11 @@ func ReadMetaProperties(fsys vfs.FS, dir string) (MetaProperties, error) {
 	path := filepath.Join(dir, metaName)
 	b, err := vfs.ReadFile(fsys, path, maxMetaFile)
 	if errors.Is(err, fs.ErrNotExist) {
-		// Some earlier builds postponed the syncs of a first start and kept this marker until they were done.
-		// Any other file in such a directory may be incomplete, so it must not be formatted as it is.
+		// Some earlier builds deferred the syncs of a first start and kept this marker until they completed. Any file
+		// in such a directory may be incomplete, so it must not be formatted as is.
 		if _, err := fsys.Stat(filepath.Join(dir, firstStartName)); err == nil {
-			return MetaProperties{}, fmt.Errorf("the data directory %s has %s but no %s: its first start was interrupted "+
-				"before any change was acknowledged to a client; empty the directory and start again", dir, firstStartName, metaName)
+			return MetaProperties{}, fmt.Errorf("the data directory %s contains %s but no %s: its first start was interrupted before any "+
+				"change was acknowledged to a client; empty the directory and restart", dir, firstStartName, metaName)
 		}
 		return MetaProperties{}, fmt.Errorf("%s: %w", dir, ErrNotFormatted)
 	}
@@ -68,12 +68,12 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	case "1":
 		m.Version = 1
 	default:
-		return m, refusal{fmt.Errorf("a newer release has written this file: it has version %s, and this release knows 1; "+
-			"start the newer release again", version)}
+		return m, fatalError{fmt.Errorf("the file was written by a newer release (version %s; this release supports version 1); start the "+
+			"newer release again", version)}
 	}
 	id, err := strconv.ParseInt(props[idKey], 10, 32)
 	if err != nil || id < 0 {
-		return m, fmt.Errorf("%s is %q, not a node id", idKey, props[idKey])
+		return m, fmt.Errorf("invalid node ID in %s: %q", idKey, props[idKey])
 	}
 	m.NodeID = int32(id)
 	if m.ClusterID = props["cluster.id"]; m.ClusterID == "" {
@@ -81,13 +81,13 @@ func parseMeta(b []byte) (MetaProperties, error) {
 	}
 	if text, ok := props[formatKey]; ok {
 		if format, err := strconv.Atoi(text); err != nil || format > knownFormat {
-			return m, refusal{fmt.Errorf("a newer release has written this directory: its logs have format %s, and this release knows %d; "+
+			return m, fatalError{fmt.Errorf("the directory was written by a newer release (log format %s; this release supports format %d); "+
 				"start the newer release again", text, knownFormat)}
 		}
 	}
 	if text, ok := props["directory.id"]; ok {
 		if m.DirectoryID, ok = ParseID(text); !ok || reservedID(m.DirectoryID) {
-			return m, fmt.Errorf("directory.id %q is not usable", text)
+			return m, fmt.Errorf("invalid directory.id %q", text)
 		}
 	}
 	return m, nil
@@ -108,7 +108,7 @@ func parseProperties(b []byte) map[string]string {
 	return props
 }
 
-// WriteMetaProperties writes and syncs m as the identity of dir, in version 1.
+// WriteMetaProperties durably writes m to the meta.properties file of dir, in version 1 format.
 func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
 	var b strings.Builder
 	b.WriteString("#\n")
@@ -120,20 +120,20 @@ func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, metaName), []byte(b.String()))
 }
 
-// check compares the identity of a directory with this node's.
+// check verifies that a directory belongs to this cluster and node.
 func (m *MetaProperties) check(dir string, cfg *Config) error {
 	if cfg.ClusterID != "" && m.ClusterID != cfg.ClusterID {
-		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; "+
-			"point log.dirs to the right directory, or empty this one if its data is not needed", dir, m.ClusterID, cfg.ClusterID)
+		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; point log.dirs to the correct "+
+			"directory, or empty this one if its data is not needed", dir, m.ClusterID, cfg.ClusterID)
 	}
 	if m.NodeID != cfg.NodeID {
-		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; "+
-			"set node.id=%d, or point log.dirs to the right directory", dir, m.NodeID, cfg.NodeID, m.NodeID)
+		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; set node.id=%d, or point log.dirs to the correct "+
+			"directory", dir, m.NodeID, cfg.NodeID, m.NodeID)
 	}
 	return nil
 }
 
-// NewDirectoryID returns a random id that is not reserved.
+// NewDirectoryID returns a random directory ID that is not reserved.
 func NewDirectoryID(random func() UUID) UUID {
 	for {
 		if id := random(); !reservedID(id) {

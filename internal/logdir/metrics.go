@@ -6,7 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 )
 
-// EachLog returns the metrics of each log. It loads none: for an unloaded log, they come from its directory and the checkpoints.
+// EachLog iterates over the metrics of each log without loading any. The values for an unloaded log come from its
+// directory listing and the checkpoints.
 func (d *Dirs) EachLog() iter.Seq[metrics.OneLog] {
 	return func(yield func(metrics.OneLog) bool) {
 		for _, tp := range d.All() {
@@ -22,7 +23,7 @@ func (d *Dirs) EachLog() iter.Seq[metrics.OneLog] {
 	}
 }
 
-// cleanerCounts returns what the cleaner has done.
+// cleanerCounts returns the cleaner metrics.
 func (d *Dirs) cleanerCounts() metrics.CleanerCounts {
 	s := d.Cleaner()
 	c := metrics.CleanerCounts{

@@ -9,14 +9,13 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// movedName is a file that marks a partition's directory as the target of a move. If the
-// partition is in two directories, the marked one is valid: nothing was written to the other
-// one after the mark.
+// movedName is a marker file that identifies a partition directory as the target of a move. If the partition exists in
+// two directories, the marked one is valid, because nothing is written to the source after the marker is created.
 const movedName = "moved"
 
-var errMoveEnded = errors.New("the move has ended")
+var errMoveEnded = errors.New("partition move was canceled")
 
-// runMover moves partitions, one after the other.
+// runMover moves partitions, one at a time.
 func (d *Dirs) runMover() {
 	for {
 		select {
@@ -28,12 +27,12 @@ func (d *Dirs) runMover() {
 			if err := d.move(f); err != nil {
 				select {
 				case <-d.stop:
-					return // the next start begins again
+					return // the move restarts after the next start
 				default:
 				}
 				d.moveFailed(f, err)
 			}
-			d.futures.leave(f)
+			d.futures.release(f)
 		}
 	}
 }
@@ -49,15 +48,14 @@ func (d *Dirs) move(f *future) error {
 	}
 }
 
-// moveFailed ends a move after an error. If the source directory has failed, the copy stays
-// for the next start.
+// moveFailed aborts a move after an error. If the source directory has failed, the copy is kept until the next start.
 func (d *Dirs) moveFailed(f *future, err error) {
 	select {
 	case <-f.cancel:
 		return
 	default:
 	}
-	d.cfg.Logger.Error("Moving a partition to another data directory failed", "topic", f.tp.Topic,
+	d.cfg.Logger.Error("Failed to move partition to another data directory", "topic", f.tp.Topic,
 		"partition", f.tp.Partition, "to", f.dir.path, "err", err)
 	switch {
 	case errors.Is(err, commitlog.ErrTarget):
@@ -77,11 +75,11 @@ func (d *Dirs) moveFailed(f *future, err error) {
 	}
 }
 
-// takeOver makes the copy the partition's log. After a crash, openAll finds one of these:
+// takeOver makes the copy the partition's log. After a crash, openAll finds one of these states:
 //
-//	no mark, or the copy with its old name   the copy starts again
-//	the partition in both directories        the marked one is kept
-//	the partition in the new directory only
+//	no marker, or the copy has its old name   the move restarts
+//	the partition is in both directories      the marked one is kept
+//	the partition is only in the target       the move is complete
 func (d *Dirs) takeOver(f *future) error {
 	defer d.exclusive(f.tp)()
 	d.mu.RLock()
@@ -90,7 +88,7 @@ func (d *Dirs) takeOver(f *future) error {
 	if p == nil || d.futures.of(f.tp) != f {
 		return errMoveEnded
 	}
-	// Rows of an earlier partition with this name must not apply to the new one.
+	// Drop any checkpoint entries of an earlier partition with the same name.
 	if err := d.writeRecoveryPoints(f.dir, nil); err != nil {
 		return errors.Join(commitlog.ErrTarget, err)
 	}
@@ -118,24 +116,22 @@ func (d *Dirs) takeOver(f *future) error {
 	return nil
 }
 
-// switchDirectory switches everybody to the partition's new directory, which has failed if err is
-// set.
+// switchDirectory publishes the partition in its new directory. If err is set, that directory is taken offline.
 func (d *Dirs) switchDirectory(f *future, p *partition, err error) {
 	moved := &partition{tp: p.tp, dir: f.dir, log: p.log, written: commitlog.Unknown, cleaned: p.cleanedTo()}
 	d.mu.Lock()
 	moved.topicID, moved.idKnown, moved.watermark = p.topicID, p.idKnown, p.watermark
 	d.setLocked(p.tp, moved)
 	d.mu.Unlock()
-	p.dir.counted(-1)
-	f.dir.counted(+1)
+	p.dir.addCount(-1)
+	f.dir.addCount(+1)
 	d.futures.forget(f)
 	if err != nil {
 		d.fail(f.dir, err)
 	}
 }
 
-// finishMove saves what the checkpoints know about the partition, and then removes the old
-// directory.
+// finishMove writes the partition's checkpoint entries in the new directory and then deletes the old copy.
 func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	for _, write := range []func(*dataDir) error{
 		func(dd *dataDir) error { return d.writeRecoveryPoints(dd, nil) }, d.checkpoint, d.writeCleanerPoints,
@@ -162,17 +158,17 @@ func (d *Dirs) finishMove(f *future, p *partition, old, live string) {
 	} else if err := d.unmark(live); err != nil {
 		d.fail(f.dir, err)
 	}
-	d.cfg.Logger.Info("Moved a partition to another data directory", "topic", f.tp.Topic,
+	d.cfg.Logger.Info("Moved partition to another data directory", "topic", f.tp.Topic,
 		"partition", f.tp.Partition, "from", p.dir.path, "to", f.dir.path)
 	d.futures.mu.Lock()
-	told := d.futures.onMoved
+	onMoved := d.futures.onMoved
 	d.futures.mu.Unlock()
-	if told != nil {
-		told(f.tp)
+	if onMoved != nil {
+		onMoved(f.tp)
 	}
 }
 
-// unmark durably removes the mark of an earlier move.
+// unmark durably removes the marker file of an earlier move.
 func (d *Dirs) unmark(dir string) error {
 	err := d.fs.Remove(filepath.Join(dir, movedName))
 	if errors.Is(err, fs.ErrNotExist) {

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// All file names in a data directory are built and parsed here.
+// Names and suffixes of the files in a data directory.
 const (
 	lockName              = ".lock"
 	metaName              = "meta.properties"
@@ -19,12 +19,12 @@ const (
 	logStartName          = "log-start-offset-checkpoint"
 	highWatermarkName     = "replication-offset-checkpoint"
 	cleanerOffsetName     = "cleaner-offset-checkpoint"
-	replacedName          = ".brolga_replaced" // the old directory of a partition while its rebuild finishes
-	partitionNameFile     = "partition.name"   // in that directory
+	replacedName          = ".brolga_replaced" // a partition's old directory while a rebuild is being completed
+	partitionNameFile     = "partition.name"   // inside replacedName; holds the partition's name
 	clusterMetadataPrefix = "__cluster_metadata-"
 	metadataLogName       = clusterMetadataPrefix + "0"
-	kafkaVoteName         = "quorum-state" // in the metadata log of Apache Kafka
-	ownVoteName           = "raft-state"   // in ours
+	kafkaVoteName         = "quorum-state" // in the metadata log directory of Apache Kafka
+	ownVoteName           = "raft-state"   // in the metadata log directory of brolga
 	remoteIndexCacheName  = "remote-log-index-cache"
 
 	deleteSuffix = "-delete"
@@ -35,8 +35,8 @@ const (
 // maxDirName is the longest file name that file systems allow.
 const maxDirName = 255
 
-// retiredName returns the new name of a partition's directory that is no longer in use:
-// "<topic>-<partition>.<32 hex><suffix>", with the topic cut to fit.
+// retiredName returns the name for a partition directory that is not live: "<topic>-<partition>.<32 hex
+// digits><suffix>", with the prefix truncated to fit.
 func retiredName(tp commitlog.TopicPartition, id UUID, suffix string) string {
 	tail := retiredTail(id, suffix)
 	name := tp.String()
@@ -45,15 +45,15 @@ func retiredName(tp commitlog.TopicPartition, id UUID, suffix string) string {
 
 func retiredTail(id UUID, suffix string) string { return "." + hex.EncodeToString(id[:]) + suffix }
 
-// dirKind is the kind of a sub-directory, by its name.
+// dirKind classifies a subdirectory by its name.
 type dirKind uint8
 
 const (
 	otherDir   dirKind = iota
 	liveDir            // a partition
-	deleteDir          // a deleted partition that waits for its removal
+	deleteDir          // a deleted partition awaiting removal
 	futureDir          // the copy of a partition that is moving here
-	retiredDir         // -stray: kept, not opened
+	retiredDir         // a stray partition: kept, but not opened
 )
 
 func parseDirName(name string) (commitlog.TopicPartition, dirKind) {
@@ -86,10 +86,10 @@ func isHexID(s string) bool {
 	return err == nil && len(b) == 16
 }
 
-// FormatID returns an id as 22 characters of base64url.
+// FormatID encodes an ID as 22 characters of base64url.
 func FormatID(id UUID) string { return base64.RawURLEncoding.EncodeToString(id[:]) }
 
-// ParseID is the reverse of FormatID.
+// ParseID is the inverse of FormatID.
 func ParseID(s string) (id UUID, ok bool) {
 	if len(s) != 22 {
 		return id, false
@@ -101,8 +101,7 @@ func ParseID(s string) (id UUID, ok bool) {
 	return UUID(b), true
 }
 
-// reservedID reports whether id is one of the hundred with a special meaning (UNASSIGNED,
-// LOST, MIGRATING and reserved ones).
+// reservedID reports whether id is one of the 100 reserved directory IDs, which include UNASSIGNED, LOST and MIGRATING.
 func reservedID(id UUID) bool {
 	for _, b := range id[:15] {
 		if b != 0 {

@@ -13,14 +13,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Open locks and checks the data directories, opens or recovers all their logs, and starts the
-// background work. now returns ms since 1970.
+// Open locks and validates the data directories, opens or recovers all their logs, and starts the background work. now
+// returns the Unix time in ms.
 //
-// It returns an error for a directory with another identity, for one that is locked by another
-// process, and for one without an identity that may not get one (Config.Format). A directory
-// with another problem is offline from the start, as if it had failed later; it is an error
-// only if no directory is left. Logs with damage below their recovery point stay closed; see
-// Damaged.
+// Open fails if a directory belongs to another node or cluster, is locked by another process, or is unformatted and
+// Config.Format is not set. A directory with any other problem starts offline, which is an error only if no directory
+// remains online. Logs that are damaged below their recovery point stay closed; see Damaged.
 func Open(cfg Config, fsys vfs.FS, now func() int64) (*Dirs, error) {
 	d := newDirs(cfg, fsys, now)
 	if err := d.openAll(d.findLogs, d.checkReplaced, d.openLogs); err != nil {
@@ -40,7 +38,7 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 		deletesDue:  map[*commitlog.Log]int64{},
 		brokerEpoch: UnknownBrokerEpoch}
 	d.futures = newFutures(d.newLimiter(ratelimit.Unlimited, d.cfg.MoveWindow))
-	d.maker.limiter = d.newLimiter(atOncePerSecond, time.Second)
+	d.maker.limiter = d.newLimiter(syncCreatesPerSecond, time.Second)
 	d.env = commitlog.Env{FS: fsys, Now: now, FDs: commitlog.NewFDCache(d.cfg.MaxOpenFiles),
 		ProducerIDExpirationMs: cfg.ProducerIDExpirationMs, LowerRecoveryPoint: d.lowerRecoveryPoint, Dirty: d.markDirty,
 		Rolled: d.markRolled, DeleteDue: d.markDeleteDue, MakeDir: d.makeDir}
@@ -53,11 +51,11 @@ func newDirs(cfg Config, fsys vfs.FS, now func() int64) *Dirs {
 
 func (d *Dirs) unlockAll() {
 	for _, dd := range d.dirs {
-		_ = dd.unlock() // nothing was written that the lock protects
+		_ = dd.unlock() // nothing was written, so the error is irrelevant
 	}
 }
 
-// startBackground starts the goroutines that the package comment lists.
+// startBackground starts the background goroutines.
 func (d *Dirs) startBackground() {
 	if d.cfg.Stepped {
 		d.steps = &steps{housekeeper: newHousekeeper(d), lastFlushMs: d.now()}
@@ -83,7 +81,7 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 	for i, path := range d.cfg.Dirs {
 		dd, err := openDataDir(d.fs, path, &d.cfg)
 		d.dirs = append(d.dirs, dd)
-		if isRefusal(err) {
+		if isFatal(err) {
 			return err
 		}
 		broken[i] = err
@@ -102,7 +100,7 @@ func (d *Dirs) openAll(steps ...func(*dataDir) error) error {
 		}
 	}
 	if !slices.ContainsFunc(d.dirs, func(dd *dataDir) bool { return !dd.offline() }) {
-		return fmt.Errorf("no data directory can be used: %w", errors.Join(broken...))
+		return fmt.Errorf("no usable data directory: %w", errors.Join(broken...))
 	}
 	return nil
 }
@@ -111,7 +109,7 @@ func (d *Dirs) checkDirectoryIDs() error {
 	seen := map[UUID]string{}
 	for _, dd := range d.dirs {
 		if dd.id == (UUID{}) {
-			continue // it could not be read
+			continue // meta.properties could not be read
 		}
 		if other, ok := seen[dd.id]; ok {
 			return fmt.Errorf("the data directories %s and %s have the same directory.id %s: one is a copy of the other",
@@ -147,7 +145,7 @@ func (d *Dirs) findLogs(dd *dataDir) error {
 	return nil
 }
 
-// openLogs opens the partitions of a directory with a few workers.
+// openLogs opens the partitions of a directory in parallel.
 func (d *Dirs) openLogs(dd *dataDir) error {
 	work := make(chan *partition)
 	errs := make(chan error, d.cfg.RecoveryThreads)
@@ -184,8 +182,8 @@ func (dd *dataDir) newPartition(tp commitlog.TopicPartition) *partition {
 		cleaned: lookup(dd.cleaned, tp)}
 }
 
-// recoveryPoint returns 0 for a partition that is missing from a valid checkpoint: nothing of
-// it was ever flushed.
+// recoveryPoint returns the checkpointed recovery point of tp. It is 0 for a partition that is missing from a valid
+// checkpoint, because that partition was never flushed.
 func (dd *dataDir) recoveryPoint(tp commitlog.TopicPartition) int64 {
 	if point := lookup(dd.points, tp); point != commitlog.Unknown || dd.points == nil {
 		return point
@@ -200,8 +198,7 @@ func lookup(o offsets, tp commitlog.TopicPartition) int64 {
 	return commitlog.Unknown
 }
 
-// openLog opens the log of p. Damage is recorded in p; the returned error is a failure of the
-// directory.
+// openLog opens the log of p. Corruption is recorded in p.err; a returned error means that the directory has failed.
 func (d *Dirs) openLog(p *partition) error {
 	log, err := commitlog.Open(filepath.Join(p.dir.path, p.tp.String()), commitlog.Options{
 		Env:            &d.env,
@@ -214,7 +211,7 @@ func (d *Dirs) openLog(p *partition) error {
 		err = log.Load()
 	}
 	if errors.Is(err, commitlog.ErrCorrupt) {
-		d.cfg.Logger.Error("partition is damaged below its recovery point and stays closed",
+		d.cfg.Logger.Error("Failed to open log: it is corrupt below its recovery point",
 			"topic", p.tp.Topic, "partition", p.tp.Partition, "err", err)
 		p.err = err
 		return nil
@@ -233,10 +230,10 @@ func (d *Dirs) logRecovery(tp commitlog.TopicPartition, log *commitlog.Log) {
 		return
 	}
 	if r := log.Recovered(); r.LostTo > r.LostFrom {
-		d.cfg.Logger.Warn("Salvaged a corrupt log as requested", "topic", tp.Topic, "partition", tp.Partition,
+		d.cfg.Logger.Warn("Salvaged corrupt log as requested", "topic", tp.Topic, "partition", tp.Partition,
 			"lostFrom", r.LostFrom, "lostTo", r.LostTo)
 	} else if r.TruncatedBytes > 0 {
-		d.cfg.Logger.Warn("cut a torn tail that was never flushed", "topic", tp.Topic, "partition", tp.Partition,
+		d.cfg.Logger.Warn("Truncated invalid unflushed data at the end of the log", "topic", tp.Topic, "partition", tp.Partition,
 			"bytes", r.TruncatedBytes, "reason", r.TruncatedReason, "endOffset", log.EndOffset())
 	}
 }

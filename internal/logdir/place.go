@@ -10,44 +10,42 @@ import (
 
 // Home is the location of a partition according to the metadata (KIP-858).
 type Home struct {
-	// Dir is the id of a directory, or one of the reserved ids.
+	// Dir is a directory ID, or one of the reserved IDs.
 	Dir UUID
-	// Old is set if the partition may have been here, with records that count, before this process
-	// started.
+	// Old is set if this broker may have held committed records of the partition before this process started.
 	Old bool
 }
 
-// lostDir is DirectoryId.LOST: the partition's directory failed before its id was reported.
+// lostDir is Kafka's DirectoryId.LOST: the partition's directory failed before its ID was reported.
 var lostDir = UUID{15: 2}
 
-// place chooses the directory for a partition that no online directory has. It returns
-// ErrOffline if the partition may be in an offline one, because the metadata says so or does
-// not know (Partition.createLogInAssignedDirectoryId; Kafka assumes a new replica if the
-// directory is unknown).
+// place chooses the directory for a partition that is not in any online directory. It returns ErrOffline if the
+// partition may be in an offline one, either because the metadata assigns it there or because its assignment is
+// unknown. Kafka's Partition.createLogInAssignedDirectoryId instead treats an unknown assignment as a new replica.
 func (d *Dirs) place(tp commitlog.TopicPartition, home Home) (*dataDir, error) {
-	named := d.withID(home.Dir)
+	assigned := d.withID(home.Dir)
 	elsewhere := home.Dir == lostDir || home.Old || !reservedID(home.Dir)
-	if named == nil && elsewhere && d.anyOffline() {
-		return nil, fmt.Errorf("%s may be in a directory that is offline: %w", tp, ErrOffline)
+	if assigned == nil && elsewhere && d.anyOffline() {
+		return nil, fmt.Errorf("%s may be in an offline directory: %w", tp, ErrOffline)
 	}
 	if dd := d.futures.removePreferred(tp); dd != nil {
 		return dd, nil
 	}
-	if named != nil {
-		return named, nil
+	if assigned != nil {
+		return assigned, nil
 	}
 	dd := d.leastUsed()
 	if dd == nil {
 		return nil, ErrOffline
 	}
 	if !reservedID(home.Dir) {
-		d.cfg.Logger.Warn("A partition was in a directory that is not in log.dirs any more, and begins anew without its records",
+		d.cfg.Logger.Warn("The partition's assigned directory is no longer in log.dirs; creating an empty log",
 			"topic", tp.Topic, "partition", tp.Partition, "directoryId", FormatID(home.Dir), "dir", dd.path)
 	}
 	return dd, nil
 }
 
-// withID returns the online directory with that id, or nil.
+// withID returns the online directory with the given ID, or nil.
 func (d *Dirs) withID(id UUID) *dataDir {
 	if reservedID(id) {
 		return nil
@@ -65,9 +63,8 @@ func (d *Dirs) full(dd *dataDir) bool { return !d.cfg.Admit(filepath.Clean(dd.pa
 
 func (d *Dirs) anyOffline() bool { return slices.ContainsFunc(d.dirs, (*dataDir).offline) }
 
-// leastUsed returns the online directory with the fewest partitions that is neither cordoned nor full. If
-// there is none, one of them is used anyway: whoever placed a partition on this broker did
-// not know (KIP-1066).
+// leastUsed returns the online directory with the fewest partitions that is neither cordoned nor full. If all are
+// cordoned or full, it still returns one, because the partition has already been assigned to this broker (KIP-1066).
 func (d *Dirs) leastUsed() *dataDir {
 	var best *dataDir
 	bestCount, bestCordoned := 0, true
@@ -90,11 +87,11 @@ func (d *Dirs) leastUsed() *dataDir {
 // KIP-1066). It reports whether that changes anything.
 func (d *Dirs) SetCordoned(paths []string) (changed bool) {
 	for _, dd := range d.dirs {
-		is := slices.Contains(paths, dd.path) || slices.Contains(paths, everyDir)
+		is := slices.Contains(paths, dd.path) || slices.Contains(paths, allDirs)
 		changed = dd.cordoned.Swap(is) != is || changed
 	}
 	return changed
 }
 
-// everyDir stands for all directories in cordoned.log.dirs.
-const everyDir = "*"
+// allDirs is the wildcard in cordoned.log.dirs that matches all directories.
+const allDirs = "*"

@@ -7,13 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestPlace: where a partition is created that no online directory contains, depending on the
-// metadata.
+// TestPlace verifies how the metadata determines the placement of a partition that is not in any online directory.
 func TestPlace(t *testing.T) {
 	unknown := UUID{0xdd}
 	for name, c := range map[string]struct {
 		home     func(d *Dirs) Home
-		offline  bool // directory one was unusable at start
+		offline  bool // directory one is unusable at startup
 		cordoned []string
 		want     string // "" for ErrOffline
 	}{
@@ -33,7 +32,7 @@ func TestPlace(t *testing.T) {
 		"it is named and cordoned":                  {func(d *Dirs) Home { return Home{Dir: d.dirs[1].id} }, false, []string{"*"}, "two"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "one", "two", "three")
+			w := newTestEnv(t, "one", "two", "three")
 			w.close(w.open(), true)
 			w.failUnder("one", vfs.OpReadDir, &c.offline)
 			d := w.open()
@@ -51,9 +50,9 @@ func TestPlace(t *testing.T) {
 	}
 }
 
-// TestCordonedDirectoryTakesNoMoves, and is listed as cordoned.
+// TestCordonedDirectoryTakesNoMoves verifies that a cordoned directory rejects moves and is reported as cordoned.
 func TestCordonedDirectoryTakesNoMoves(t *testing.T) {
-	w := newWorld(t, "one", "two")
+	w := newTestEnv(t, "one", "two")
 	d := w.open()
 	w.create(d, tp("a", 0), id(1))
 	if !d.SetCordoned([]string{"two"}) || d.SetCordoned([]string{"two"}) || d.Dirs()[0].Cordoned || !d.Dirs()[1].Cordoned {

@@ -11,11 +11,11 @@ import (
 )
 
 // ErrMoved means that a partition was deleted or moved to another data directory during its rebuild.
-var ErrMoved = errors.New("the partition has left its data directory")
+var ErrMoved = errors.New("the partition was deleted or moved to another data directory")
 
-// BeginRebuild returns an empty log that is to replace the log of a partition, in the same data
-// directory. The partition keeps its log until FinishRebuild. The caller must end with FinishRebuild or
-// CancelRebuild. The new directory is named like a deleted partition's, so a restart removes it.
+// BeginRebuild creates an empty replacement for the log of a partition, in the same data directory. The caller must
+// later call FinishRebuild or CancelRebuild; until then the partition keeps its current log. The new directory is named
+// like a deleted partition, so a restart removes it.
 func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error) {
 	defer d.exclusive(tp)()
 	old, err := d.Get(tp)
@@ -39,23 +39,24 @@ func (d *Dirs) BeginRebuild(tp commitlog.TopicPartition) (*commitlog.Log, error)
 	return commitlog.Open(path, commitlog.Options{Env: &d.env, Config: old.Config(), CleanShutdown: true})
 }
 
-// CancelRebuild discards a log that BeginRebuild has returned.
+// CancelRebuild discards a log returned by BeginRebuild.
 func (d *Dirs) CancelRebuild(replacement *commitlog.Log) {
 	d.closeQuietly(replacement)
 	d.dirOf(replacement).removeLater(filepath.Base(replacement.Dir()), d.now())
 }
 
-// closeQuietly closes a log without syncing it, and waits for a running sync, which writes files by path.
+// closeQuietly closes a log without syncing it, and waits for any sync in progress, because a sync accesses files by
+// path.
 func (d *Dirs) closeQuietly(l *commitlog.Log) {
 	l.Close(false)
 	_ = l.Sync() // returns ErrClosed
 	d.forgetDirty(l)
 }
 
-// FinishRebuild makes a log that BeginRebuild has returned the partition's log, and closes both. Get
-// returns a new Log afterwards. The old files are deleted after file.delete.delay.ms. After a crash the
-// partition has the complete old log or the complete new one. On an error the replacement is discarded,
-// and either the old log is still usable or the data directory is offline.
+// FinishRebuild replaces the partition's log with one returned by BeginRebuild, and closes both. Afterwards, Get
+// returns a new Log. The old files are deleted after file.delete.delay.ms. After a crash, the partition has either the
+// complete old log or the complete new one. On error, the replacement is discarded, and either the old log is still
+// usable or the data directory is offline.
 func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog.Log) error {
 	defer d.exclusive(tp)()
 	d.mu.RLock()
@@ -76,18 +77,18 @@ func (d *Dirs) FinishRebuild(tp commitlog.TopicPartition, replacement *commitlog
 	}
 	if move != nil {
 		if err := d.beginMove(next, move.dir); err != nil {
-			d.cfg.Logger.Error("Restarting the move of a rebuilt partition failed", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+			d.cfg.Logger.Error("Failed to restart the move of a rebuilt partition", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 		}
 	}
 	return nil
 }
 
-// exchange replaces the directory of p by that of the replacement, and returns the new partition.
-// recoverRebuild finds one of these after a crash:
+// exchange swaps the directory of p with that of the replacement, and returns the new partition. After a crash,
+// recoverRebuild finds one of these states:
 //
-//	no replacedName                    the exchange has not begun, or has ended
-//	replacedName, without partition    it is renamed back
-//	replacedName and the partition     it is deleted
+//	no replacedName                    the swap has not started or is complete
+//	replacedName, but no partition     replacedName is renamed back
+//	replacedName and the partition     replacedName is deleted
 func (d *Dirs) exchange(p *partition, replacement *commitlog.Log) (*partition, error) {
 	dd := p.dir
 	dd.rebuildMu.Lock()
@@ -151,7 +152,7 @@ func (d *Dirs) renameDurably(dd *dataDir, from, to string) error {
 	return d.fs.SyncDir(dd.path)
 }
 
-// recoverRebuild completes or undoes an exchange that a crash has interrupted.
+// recoverRebuild completes or rolls back a directory swap that was interrupted by a crash.
 func (d *Dirs) recoverRebuild(dd *dataDir) error {
 	replaced := filepath.Join(dd.path, replacedName)
 	name, err := vfs.ReadFile(d.fs, filepath.Join(replaced, partitionNameFile), maxDirName)
@@ -163,8 +164,8 @@ func (d *Dirs) recoverRebuild(dd *dataDir) error {
 	}
 	tp, ok := commitlog.ParseTopicPartition(string(name))
 	if !ok {
-		return fmt.Errorf("%s does not name a partition: rename the directory to the partition's name if that is missing, "+
-			"and otherwise remove it", filepath.Join(replaced, partitionNameFile))
+		return fmt.Errorf("%s does not contain a valid partition name; if a partition directory is missing, rename this directory to "+
+			"replace it, and otherwise remove this directory", filepath.Join(replaced, partitionNameFile))
 	}
 	to := filepath.Join(dd.path, tp.String())
 	if _, err := d.fs.Stat(to); err == nil {

@@ -11,7 +11,7 @@ import (
 )
 
 // beginRebuild returns a replacement with n records for partition t-0.
-func (w *world) beginRebuild(d *Dirs, n int) *commitlog.Log {
+func (w *testEnv) beginRebuild(d *Dirs, n int) *commitlog.Log {
 	w.t.Helper()
 	l, err := d.BeginRebuild(tp("t", 0))
 	if err != nil {
@@ -21,10 +21,10 @@ func (w *world) beginRebuild(d *Dirs, n int) *commitlog.Log {
 	return l
 }
 
-// TestRebuildSurvivesCrashes: after a power failure at any file operation, the partition has the whole old
-// log or the whole new one. The new one is never paired with the old one's cleaner checkpoint.
+// TestRebuildSurvivesCrashes verifies that after a power failure at any file operation, the partition has the complete
+// old log or the complete new one, and that the new log never inherits the old cleaner checkpoint.
 func TestRebuildSurvivesCrashes(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	var crashes []*vfs.Mem
 	recording := false
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
@@ -72,10 +72,11 @@ func TestRebuildSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// TestRebuildAndDirectoryMove: a pending move continues with the new log. A completed one ends the rebuild.
+// TestRebuildAndDirectoryMove verifies that a pending move continues with the rebuilt log, and that a completed move
+// aborts the rebuild.
 func TestRebuildAndDirectoryMove(t *testing.T) {
 	for _, moved := range []bool{false, true} {
-		w := newWorld(t, "a", "b")
+		w := newTestEnv(t, "a", "b")
 		w.cfg.Stepped = true
 		d := w.open()
 		w.fill(w.create(d, tp("t", 0), id(1)), 5)
@@ -107,10 +108,10 @@ func TestRebuildAndDirectoryMove(t *testing.T) {
 	}
 }
 
-// TestBackgroundWorkDuringRebuild: the cleaner, retention and the scrubber may use the old log while its
-// directory is being exchanged. A missing directory is then no disk failure.
+// TestBackgroundWorkDuringRebuild runs the cleaner, retention and the scrubber on the old log while its directory is
+// being swapped. The missing directory must not be treated as a disk failure.
 func TestBackgroundWorkDuringRebuild(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.Stepped, w.cfg.Cleaner, w.cfg.Log.Compact = true, DefaultCleanerConfig(), true
 	var during func()
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
@@ -127,7 +128,7 @@ func TestBackgroundWorkDuringRebuild(t *testing.T) {
 		during = nil
 		d.StepCleaner()
 		d.Retain(w.now())
-		d.Report(old, errors.Join(commitlog.ErrStorage, fs.ErrNotExist)) // from any reader that was already running
+		d.Report(old, errors.Join(commitlog.ErrStorage, fs.ErrNotExist)) // as an in-flight reader would
 		d.Report(old, old.Verify(func(int) bool { return true }))
 	}
 	if err := d.FinishRebuild(tp("t", 0), w.beginRebuild(d, 8)); err != nil || during != nil || len(w.fails) > 0 {

@@ -8,15 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Registering durably records the incarnation id with which this process is about to register,
-// and returns the one to use. A process may die after the controller has assigned its epoch
-// and before Registered has saved it. It has acknowledged nothing, so the directories still
-// have everything, but the next process could not prove it, because the controller knows a
-// newer epoch by then. So that one registers with the same incarnation id and gets the same
-// epoch.
+// Registering durably records the incarnation ID with which this process is about to register, and returns the ID to
+// use. A process may crash after the controller has assigned its epoch but before Registered has saved it. It has
+// acknowledged nothing, so the directories are still complete, but the next process could not prove that, because the
+// controller has a newer epoch. The next process therefore reuses the incarnation ID and receives the same epoch.
 //
-// A process that cannot claim to have every acknowledged record gives up the claim for good,
-// because its successor would find repaired logs.
+// If this process cannot prove that it has every acknowledged record, it permanently discards the previous epoch,
+// because its successor would find repaired logs that look complete.
 func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	if d.PreviousBrokerEpoch() == UnknownBrokerEpoch {
 		return incarnationID, d.MarkIncomplete()
@@ -26,9 +24,10 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	}
 	var errs []error
 	for _, dd := range d.dirs {
-		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true} // closed cleanly
+		// the values after a clean shutdown
+		claim := incarnation{Version: 1, BrokerEpoch: dd.brokerEpoch, Machine: dd.machine, Files: dd.files, Fsync: true}
 		if !dd.clean {
-			claim = *dd.before
+			claim = *dd.previous
 		}
 		claim.Registering = FormatID(incarnationID)
 		b, err := json.Marshal(claim)
@@ -43,15 +42,15 @@ func (d *Dirs) Registering(incarnationID UUID) (UUID, error) {
 	return incarnationID, errors.Join(errs...)
 }
 
-// registering returns the incarnation id with which a previous process may have registered
-// without saving its epoch. It is zero if there is none, or if the directories disagree.
+// registering returns the incarnation ID with which a previous process may have registered without saving its epoch. It
+// is zero if there is none, or if the directories disagree.
 func (d *Dirs) registering() UUID {
 	var id UUID
 	for i, dd := range d.dirs {
-		if dd.clean || dd.before == nil {
+		if dd.clean || dd.previous == nil {
 			return UUID{}
 		}
-		was, ok := ParseID(dd.before.Registering)
+		was, ok := ParseID(dd.previous.Registering)
 		if !ok || i > 0 && was != id {
 			return UUID{}
 		}

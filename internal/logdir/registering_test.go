@@ -2,13 +2,12 @@ package logdir
 
 import "testing"
 
-// TestRegistering: the incarnation id with which a process registers if the previous one died
-// before it knew its epoch.
+// TestRegistering verifies which incarnation ID a process uses if the previous one crashed before saving its epoch.
 func TestRegistering(t *testing.T) {
 	for name, tc := range map[string]struct {
-		clean     bool // the process before both had ended cleanly
+		clean     bool // the process before those two shut down cleanly
 		machine   string
-		meanwhile func(w *world)
+		meanwhile func(w *testEnv)
 		same      bool
 		claims    int64
 	}{
@@ -16,18 +15,18 @@ func TestRegistering(t *testing.T) {
 		"killed after an orderly end":     {machine: "m", clean: true, same: true, claims: 7},
 		"power lost after an orderly end": {machine: "n", clean: true, same: true, claims: 7},
 		"power lost":                      {machine: "n", claims: UnknownBrokerEpoch},
-		"one directory says nothing": {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *world) {
+		"one directory says nothing": {machine: "m", claims: UnknownBrokerEpoch, meanwhile: func(w *testEnv) {
 			w.mem.Remove("b/" + incarnationName)
 		}},
-		"one directory says another": {machine: "m", claims: 7, meanwhile: func(w *world) {
+		"one directory says another": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":7,"machine":"m","registering":"`+FormatID(UUID{5})+`"}`)
 		}},
-		"one directory does not know yet": {machine: "m", claims: 7, meanwhile: func(w *world) {
+		"one directory does not know yet": {machine: "m", claims: 7, meanwhile: func(w *testEnv) {
 			w.put("b/"+incarnationName, `{"version":1,"brokerEpoch":7,"machine":"m"}`)
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, "a", "b")
+			w := newTestEnv(t, "a", "b")
 			w.cfg.Machine = func(string) string { return "m" }
 			d := w.open()
 			w.registered(d, 7)
@@ -65,10 +64,10 @@ func TestRegistering(t *testing.T) {
 	}
 }
 
-// TestClaimIsGivenUpForGood: if a process may lack records, its successor must not claim to
-// have everything, although it finds repaired logs.
-func TestClaimIsGivenUpForGood(t *testing.T) {
-	w := newWorld(t, "a")
+// TestPreviousEpochIsDiscardedPermanently verifies that if a process may have lost records, its successor does not report a previous
+// epoch, even though it finds repaired logs.
+func TestPreviousEpochIsDiscardedPermanently(t *testing.T) {
+	w := newTestEnv(t, "a")
 	w.cfg.Machine = func(string) string { return "m" }
 	d := w.open()
 	w.registered(d, 7)
@@ -87,14 +86,14 @@ func TestClaimIsGivenUpForGood(t *testing.T) {
 	}
 }
 
-func (w *world) registered(d *Dirs, epoch int64) {
+func (w *testEnv) registered(d *Dirs, epoch int64) {
 	w.t.Helper()
 	if err := d.Registered(epoch, false); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) registering(d *Dirs, id UUID) UUID {
+func (w *testEnv) registering(d *Dirs, id UUID) UUID {
 	w.t.Helper()
 	got, err := d.Registering(id)
 	if err != nil {
@@ -103,8 +102,8 @@ func (w *world) registering(d *Dirs, id UUID) UUID {
 	return got
 }
 
-// reopenSynced opens the directories and syncs them, like a node before it registers.
-func (w *world) reopenSynced() *Dirs {
+// reopenSynced opens and syncs the directories, as a node does before it registers.
+func (w *testEnv) reopenSynced() *Dirs {
 	w.t.Helper()
 	d := w.open()
 	if err := d.SyncAll(); err != nil {

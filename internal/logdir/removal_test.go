@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// TestDeletedSegmentsGoInTime: the files of deleted segments are removed after
-// file.delete.delay.ms, without waiting for the next retention check.
-func TestDeletedSegmentsGoInTime(t *testing.T) {
-	w := newCleanerWorld(t)
+// TestDeletedSegmentsAreRemovedOnTime verifies that the files of deleted segments are removed after file.delete.delay.ms,
+// without waiting for the next retention check.
+func TestDeletedSegmentsAreRemovedOnTime(t *testing.T) {
+	w := newCleanerEnv(t)
 	w.log.Compact, w.log.Delete = false, true
 	w.log.RetentionMs, w.log.FileDeleteDelayMs, w.log.SegmentBytes = 10_000, 60_000, 10_000
 	w.open()

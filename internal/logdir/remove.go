@@ -10,9 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// Delete removes a partition: its directory is renamed durably, and deleted after
-// file.delete.delay.ms. topicID must be the partition's. Deleting a partition that does not
-// exist is no error.
+// Delete removes a partition. Its directory is renamed durably, and deleted after file.delete.delay.ms. topicID must
+// match the partition's topic ID. Deleting a partition that does not exist is not an error.
 func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 	defer d.exclusive(tp)()
 	id, err := d.TopicID(tp)
@@ -23,7 +22,7 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 		return err
 	}
 	if id != topicID && id != (UUID{}) {
-		return fmt.Errorf("%s has topic id %s, not %s: %w", tp, FormatID(id), FormatID(topicID), ErrWrongTopicID)
+		return fmt.Errorf("%s has topic ID %s, expected %s: %w", tp, FormatID(id), FormatID(topicID), ErrWrongTopicID)
 	}
 	name, p, delay, err := d.retire(tp, deleteSuffix)
 	if err != nil || p == nil {
@@ -33,23 +32,22 @@ func (d *Dirs) Delete(tp commitlog.TopicPartition, topicID UUID) error {
 	return nil
 }
 
-// SetAside renames the directory of a partition that does not belong here or whose log is
-// damaged, so that the partition can be created again. It is never deleted: only an
-// administrator can decide that.
+// SetAside marks the directory of an unassigned or damaged partition as stray, so that the partition can be created
+// again. A stray directory is never deleted automatically; that is left to the operator.
 func (d *Dirs) SetAside(tp commitlog.TopicPartition) error {
 	defer d.exclusive(tp)()
 	d.mu.RLock()
-	_, twofold := d.duplicates[tp]
+	_, duplicate := d.duplicates[tp]
 	d.mu.RUnlock()
-	if twofold {
+	if duplicate {
 		return d.setDuplicatesAside(tp, nil)
 	}
 	_, _, _, err := d.retire(tp, straySuffix)
 	return err
 }
 
-// retire closes the log and renames its directory. A partition in an offline directory is only
-// forgotten, so that it can be created elsewhere; it reappears with the directory.
+// retire closes the log and renames its directory. A partition in an offline directory is only unregistered, so that it
+// can be created elsewhere; it reappears when the directory comes back online.
 func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, p *partition, delayMs int64, err error) {
 	d.mu.Lock()
 	p = d.partitions[tp]
@@ -64,7 +62,7 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 	}
 	d.setLocked(tp, nil)
 	d.mu.Unlock()
-	p.dir.counted(-1)
+	p.dir.addCount(-1)
 	p.dir.markStale(tp)
 	if f := d.futures.of(tp); f != nil {
 		d.cancelMove(f)
@@ -77,7 +75,7 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 		d.forgetDirty(p.log)
 	}
 	if p.cleanedTo() != commitlog.Unknown {
-		// Another partition with this name must not count as compacted.
+		// A new partition with the same name must not inherit the cleaner checkpoint.
 		if err := d.writeCleanerPoints(p.dir); err != nil {
 			d.fail(p.dir, err)
 			return "", nil, 0, err
@@ -92,7 +90,7 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 		err = d.fs.SyncDir(p.dir.path)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil, 0, nil // somebody removed it by hand
+		return "", nil, 0, nil // the directory was removed manually
 	}
 	if err != nil {
 		d.fail(p.dir, err)
@@ -101,7 +99,7 @@ func (d *Dirs) retire(tp commitlog.TopicPartition, suffix string) (name string, 
 	return name, p, delayMs, nil
 }
 
-// removeDue removes the deleted partitions of dd whose delay is over.
+// removeDue removes the deleted partitions of dd whose delay has elapsed.
 func (d *Dirs) removeDue(dd *dataDir, nowMs int64) {
 	dd.mu.Lock()
 	var due []removedDir
@@ -131,8 +129,8 @@ func (d *Dirs) markDeleteDue(l *commitlog.Log, atMs int64) {
 	d.dirtyMu.Unlock()
 }
 
-// removeDeleted removes deleted segments whose delay is over, and on a full disk all of them. It only
-// looks at logs that have any.
+// removeDeleted removes deleted segments whose delay has elapsed, or all of them if the disk is full. It visits only
+// logs that have deleted segments.
 func (d *Dirs) removeDeleted(nowMs int64) {
 	full := map[*dataDir]bool{}
 	for _, dd := range d.dirs {
@@ -160,8 +158,8 @@ func (d *Dirs) removeDeleted(nowMs int64) {
 	}
 }
 
-// Damaged returns the partitions whose logs stay closed because flushed data is damaged, with
-// the errors that locate the damage.
+// Damaged returns the partitions whose logs could not be opened because flushed data is corrupt, with errors that
+// locate the corruption.
 func (d *Dirs) Damaged() map[commitlog.TopicPartition]error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -174,8 +172,8 @@ func (d *Dirs) Damaged() map[commitlog.TopicPartition]error {
 	return out
 }
 
-// Salvage opens what is left of a damaged log, and returns what was lost. The removed bytes are
-// kept until commitlog.Log.ReleaseSalvaged.
+// Salvage opens the intact prefix of a damaged log and reports what was lost. The removed bytes are preserved until
+// commitlog.Log.ReleaseSalvaged is called.
 func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.Recovery, error) {
 	defer d.exclusive(tp)()
 	d.mu.RLock()
@@ -194,7 +192,7 @@ func (d *Dirs) Salvage(tp commitlog.TopicPartition) (*commitlog.Log, commitlog.R
 	if err != nil {
 		return nil, commitlog.Recovery{}, err
 	}
-	// A new value: the log of a published partition never changes.
+	// Publish a new value, because the log of a published partition never changes.
 	salvaged := &partition{tp: tp, dir: p.dir, log: log, written: p.written, watermark: p.watermark,
 		cleaned: commitlog.Unknown}
 	d.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-func (w *world) list(dir string) []string {
+func (w *testEnv) list(dir string) []string {
 	entries, err := w.mem.ReadDir(dir)
 	if err != nil {
 		w.t.Fatal(err)
@@ -22,10 +22,10 @@ func (w *world) list(dir string) []string {
 	return names
 }
 
-// TestDelete: a log is deleted by its topic id. It is renamed immediately and durably, and
-// removed after a delay. Meanwhile its name can be used again.
+// TestDelete verifies that a log is deleted by topic ID, renamed immediately and durably, and removed after a delay,
+// and that its name can be reused in the meantime.
 func TestDelete(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	l := w.create(d, tp("a", 0), id(1))
 	w.fill(l, 5)
@@ -64,10 +64,10 @@ func TestDelete(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestDeleteSurvivesRestart: an interrupted deletion is completed, and a power loss either
-// undoes all of it or nothing.
+// TestDeleteSurvivesRestart verifies that an interrupted deletion is completed, and that deletion is atomic across a
+// power loss.
 func TestDeleteSurvivesRestart(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	w.fill(w.create(d, tp("a", 0), id(1)), 5)
 	if err := d.Delete(tp("a", 0), id(1)); err != nil {
@@ -87,10 +87,10 @@ func TestDeleteSurvivesRestart(t *testing.T) {
 	w.close(d, true)
 }
 
-// TestCreateAgain: with the same id the existing log is returned; another id is an error; a
-// missing id is written again.
+// TestCreateAgain verifies that Create returns the existing log for the same topic ID, fails for a different one, and
+// restores a missing one.
 func TestCreateAgain(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	l := w.create(d, tp("a", 0), id(1))
 	if again := w.create(d, tp("a", 0), id(1)); again != l {
@@ -140,10 +140,10 @@ func TestRetiredNames(t *testing.T) {
 	}
 }
 
-// TestDamage: a damaged log stays closed without affecting its directory, and can be renamed
-// or salvaged.
+// TestDamage verifies that a damaged log stays closed without affecting its directory, and can be marked as stray or
+// salvaged.
 func TestDamage(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	damage := func() *Dirs {
 		d := w.open()
 		for _, name := range []string{"bad", "good"} {
@@ -166,7 +166,7 @@ func TestDamage(t *testing.T) {
 	if len(w.fails) != 0 {
 		t.Error("damage to one log took the directory offline")
 	}
-	// This must still be known after another restart.
+	// The damage must still be detected after another restart.
 	d.Flush()
 	w.fill(w.get(d, tp("good", 0)), 1)
 	d.Flush()

@@ -10,7 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// After each of these mistakes the broker must not claim to have every record, although the file that proves it is there.
+// TestReplacedFilesAreNotComplete verifies that the broker reports no previous epoch after files were deleted or
+// restored, even though the clean shutdown or incarnation file is present.
 func TestReplacedFilesAreNotComplete(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("vfs.FileIdentity needs Linux")
@@ -42,7 +43,7 @@ func TestReplacedFilesAreNotComplete(t *testing.T) {
 	} {
 		for _, killed := range []bool{false, true} {
 			dir, backup := filepath.Join(t.TempDir(), "data"), t.TempDir()
-			w := newWorld(t, dir)
+			w := newTestEnv(t, dir)
 			w.fs, w.cfg.Replicated, w.cfg.Machine = vfs.OS, true, func(string) string { return "m" }
 			d := w.open()
 			watch(d)

@@ -7,11 +7,11 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// TestDamageAfterAnOrderlyEnd: if a log was damaged after a clean stop, its broker does not
-// claim to have everything. A standalone broker checks its logs later.
-func TestDamageAfterAnOrderlyEnd(t *testing.T) {
+// TestDamageAfterCleanShutdown verifies that a broker reports no previous epoch if a log was damaged after a clean
+// shutdown. A standalone broker defers the check.
+func TestDamageAfterCleanShutdown(t *testing.T) {
 	for _, replicated := range []bool{true, false} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.Replicated = replicated
 		d := w.open()
 		if err := d.Registered(7, false); err != nil {
@@ -19,7 +19,7 @@ func TestDamageAfterAnOrderlyEnd(t *testing.T) {
 		}
 		w.fill(w.create(d, tp("t", 0), id(1)), 3)
 		w.fill(w.create(d, tp("t", 1), id(1)), 3)
-		w.create(d, tp("t", 2), id(1)) // without a record
+		w.create(d, tp("t", 2), id(1)) // an empty partition
 		w.close(d, true)
 		if d = w.open(); d.PreviousBrokerEpoch() != 7 {
 			t.Error("an orderly end is not believed")

@@ -31,7 +31,7 @@ func TestRetentionIsLogged(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.Logger = slog.New(slog.NewTextHandler(&out, nil))
 			d := w.open()
 			defer d.Close(true)
@@ -60,11 +60,11 @@ func TestRetentionIsLogged(t *testing.T) {
 	}
 }
 
-// TestHangingTransactionIsTold: a transaction that no coordinator will end is counted, and the
-// log explains once how to end it.
-func TestHangingTransactionIsTold(t *testing.T) {
+// TestHangingTransactionIsLogged verifies that a hanging transaction is counted, and logged once with instructions for
+// aborting it.
+func TestHangingTransactionIsLogged(t *testing.T) {
 	var out bytes.Buffer
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.Logger = slog.New(slog.NewTextHandler(&out, nil))
 	w.cfg.LateTransactionMs = 1000
 	d := w.open()
@@ -104,7 +104,7 @@ func TestNoFutureTimestampWarningForCurrentRecords(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.Logger = slog.New(slog.NewTextHandler(&out, nil))
 			w.cfg.Log.RetentionMs = 1000
 			d := w.open()

@@ -7,11 +7,11 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// TestRolledSegmentsCanBeCompactedAtOnce: a full segment is synced without waiting for the
-// periodic flush, and the append that has filled it does not wait for the sync.
-func TestRolledSegmentsCanBeCompactedAtOnce(t *testing.T) {
+// TestRolledSegmentsAreSyncedEarly verifies that a rolled segment is synced before the periodic flush, without
+// blocking the append that rolled it.
+func TestRolledSegmentsAreSyncedEarly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t) // a ticker that never ticks
+		w := newTestEnv(t) // a ticker that never ticks
 		d := w.open()
 		compacted := commitlog.DefaultConfig()
 		compacted.Compact, compacted.SegmentBytes = true, 1000

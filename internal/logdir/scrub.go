@@ -6,12 +6,12 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// scrubBytesPerLog is charged for each log besides its content, so that many small logs are throttled too.
+// scrubBytesPerLog is a fixed cost charged per log in addition to its size, so that many small logs are throttled too.
 const scrubBytesPerLog = 64 << 10
 
-// StartScrubber verifies every log in the background until Close: now, and then once per ScrubInterval, or
-// continuously if a pass takes longer. A disk may have changed old data that no recovery checks.
-// Corruption goes to Replicas.ReportCorrupt.
+// StartScrubber verifies every log in the background until Close, to detect corruption in old data that recovery does
+// not check. It runs immediately and then once per ScrubInterval, or continuously if a pass takes longer. Corruption is
+// reported to Replicas.ReportCorrupt.
 func (d *Dirs) StartScrubber() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -37,7 +37,7 @@ func (d *Dirs) runScrubber() {
 			err = log.Verify(pace)
 			d.reportCorrupt(tp, err)
 			if errors.Is(err, commitlog.ErrStorage) {
-				d.cfg.Logger.Error("Scrubbing could not read a log; check the disk", "topic", tp.Topic, "partition", tp.Partition, "err", err)
+				d.cfg.Logger.Error("Scrubber failed to read log; check the disk", "topic", tp.Topic, "partition", tp.Partition, "err", err)
 			}
 		}
 		select {

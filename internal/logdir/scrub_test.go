@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// fakeReplicas passes on the reports of corruption.
+// fakeReplicas forwards corruption reports to a channel.
 type fakeReplicas struct {
 	corrupt    chan commitlog.TopicPartition
 	catchingUp bool
@@ -19,7 +19,7 @@ func (r *fakeReplicas) ReportCorrupt(tp commitlog.TopicPartition, _ error) { r.c
 func (r *fakeReplicas) CatchingUp(commitlog.TopicPartition, int64) bool    { return r.catchingUp }
 
 // flip changes a bit of a file in place.
-func (w *world) flip(name string, at int64) {
+func (w *testEnv) flip(name string, at int64) {
 	w.t.Helper()
 	f, err := w.mem.Open(name, os.O_RDWR, 0)
 	if err != nil {
@@ -35,11 +35,11 @@ func (w *world) flip(name string, at int64) {
 	}
 }
 
-// TestScrubberRepeatsAtItsRate: a bit that changes after one pass is found by the next one, which takes as
-// long as the rate requires. Intact logs are neither reported nor loaded.
+// TestScrubberRepeatsAtItsRate verifies that a bit flipped after one pass is found by the next, and that each pass is
+// throttled. Intact logs are neither reported nor loaded.
 func TestScrubberRepeatsAtItsRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		d := w.open()
 		w.fill(w.create(d, tp("t", 0), id(1)), 5)
 		w.fill(w.create(d, tp("t", 1), id(1)), 2000)
@@ -73,7 +73,7 @@ func TestScrubberRepeatsAtItsRate(t *testing.T) {
 
 		w.flip(name, 70)
 		w.flip("data/t-0/"+firstLog, 70)
-		w.fill(w.get(d, tp("t", 1)), 6000) // more than one read
+		w.fill(w.get(d, tp("t", 1)), 6000) // requires more than one read
 		w.flip(name, 4*size-1)
 		<-time.After(time.Until(begin.Add(time.Hour)))
 		begin = time.Now()
@@ -83,11 +83,11 @@ func TestScrubberRepeatsAtItsRate(t *testing.T) {
 	})
 }
 
-// TestDisown: a process that knows that data is missing leaves no file behind that claims the
-// opposite.
-func TestDisown(t *testing.T) {
+// TestMarkIncomplete verifies that after MarkIncomplete, no file remains that would let the next process report a previous
+// epoch.
+func TestMarkIncomplete(t *testing.T) {
 	for _, orderly := range []bool{true, false} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.Machine = func(string) string { return "m" }
 		d := w.open()
 		if err := d.Registered(7, true); err != nil {

@@ -6,10 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// TestRetentionTellsWhatItShortened: only logs from which retention has deleted records are
-// reported.
-func TestRetentionTellsWhatItShortened(t *testing.T) {
-	w := newWorld(t)
+// TestRetentionReportsShortenedLogs verifies that only logs from which retention deleted segments are reported.
+func TestRetentionReportsShortenedLogs(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.Log.RetentionMs, w.cfg.Log.SegmentBytes = 1000, 200
 	d := w.open()
 	defer d.Close(false)

@@ -2,11 +2,10 @@ package logdir
 
 import "github.com/brolga-io/brolga/internal/commitlog"
 
-// Rows of checkpoint files outlive their partition until the file is written again.
-// A partition that is made anew under the same name must not find them: after a
-// crash, the recovery point of the old one would call the new one's log damaged.
+// Checkpoint entries outlive their partition until the file is rewritten. A partition that is recreated with the same
+// name must not inherit them: after a crash, the old recovery point would make the new log look corrupt.
 
-// markStale records that the files may contain rows of a deleted partition.
+// markStale records that the checkpoint files may contain entries for a deleted partition.
 func (dd *dataDir) markStale(tp commitlog.TopicPartition) {
 	dd.mu.Lock()
 	defer dd.mu.Unlock()
@@ -16,7 +15,7 @@ func (dd *dataDir) markStale(tp commitlog.TopicPartition) {
 	dd.stale[tp] = struct{}{}
 }
 
-// markUnknownStale records the rows found at start that belong to no partition.
+// markUnknownStale marks the checkpoint entries read at startup as stale if their partition does not exist.
 func (dd *dataDir) markUnknownStale(known func(commitlog.TopicPartition) bool) {
 	for _, rows := range []offsets{dd.points, dd.starts, dd.watermarks} {
 		for tp := range rows {
@@ -27,9 +26,8 @@ func (dd *dataDir) markUnknownStale(known func(commitlog.TopicPartition) bool) {
 	}
 }
 
-// rewriteStale rewrites the checkpoint files if they may contain rows of an older partition
-// called tp. That removes all stale rows, so when many partitions are created again, only the
-// first one causes writes.
+// rewriteStale rewrites the checkpoint files if they may contain entries for an earlier partition named tp. This
+// removes all stale entries, so when many partitions are recreated, only the first causes a write.
 func (d *Dirs) rewriteStale(dd *dataDir, tp commitlog.TopicPartition) error {
 	dd.mu.Lock()
 	_, isStale := dd.stale[tp]

@@ -2,12 +2,12 @@ package logdir
 
 import "testing"
 
-// A partition that is created again does not inherit the checkpoint entries of its
-// predecessor, whether these were written by this process or found at start.
-func TestMadeAnewAfterKill(t *testing.T) {
+// TestRecreatedPartitionAfterKill verifies that a recreated partition does not inherit its predecessor's checkpoint entries,
+// whether they were written by this process or read at startup.
+func TestRecreatedPartitionAfterKill(t *testing.T) {
 	for name, restart := range map[string]bool{"the same process": false, "rows found at start": true} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			d := w.open()
 			old := w.create(d, tp("a", 0), id(1))
 			w.create(d, tp("b", 0), id(2))

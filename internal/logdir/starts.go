@@ -8,16 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// SaveStarts makes the start offsets of logs durable, with one checkpoint file per directory,
-// so that deleted records do not reappear after a crash. The error is commitlog.ErrStorage,
-// and the failed directories are offline. Logs that no longer belong to a partition are
-// skipped.
+// SaveStarts persists the start offsets of logs, with one checkpoint write per directory, so that deleted records do
+// not reappear after a crash. On failure it returns commitlog.ErrStorage and takes the affected directories offline.
+// Logs that no longer belong to a partition are skipped.
 func (d *Dirs) SaveStarts(logs []*commitlog.Log) error {
 	for {
-		homes := d.homesOf(logs)
+		logsByDir := d.groupByDir(logs)
 		var errs []error
 		for _, dd := range d.dirs {
-			if _, ok := homes[dd]; !ok {
+			if _, ok := logsByDir[dd]; !ok {
 				continue
 			}
 			if err := d.saveStarts(dd); err != nil {
@@ -27,9 +26,9 @@ func (d *Dirs) SaveStarts(logs []*commitlog.Log) error {
 		if err := errors.Join(errs...); err != nil {
 			return fmt.Errorf("%w: %w", commitlog.ErrStorage, err)
 		}
-		if again := d.homesOf(logs); sameHomes(homes, again) {
+		if again := d.groupByDir(logs); sameDirs(logsByDir, again) {
 			return nil
-		} // a partition has moved in the meantime, and its row may be in neither file
+		} // a partition moved concurrently and may be in neither checkpoint, so retry
 	}
 }
 
@@ -44,13 +43,13 @@ func (d *Dirs) saveStarts(dd *dataDir) error {
 	return err
 }
 
-// homes maps directories to their logs whose rows have to be in the checkpoint.
-type homes map[*dataDir]map[*commitlog.Log]struct{}
+// logsByDir groups logs by the data directory whose checkpoint must include them.
+type logsByDir map[*dataDir]map[*commitlog.Log]struct{}
 
-func (d *Dirs) homesOf(logs []*commitlog.Log) homes {
-	h := homes{}
+func (d *Dirs) groupByDir(logs []*commitlog.Log) logsByDir {
+	h := logsByDir{}
 	for _, l := range logs {
-		dd := d.homeOf(l)
+		dd := d.dataDirOf(l)
 		if dd == nil {
 			continue
 		}
@@ -62,9 +61,9 @@ func (d *Dirs) homesOf(logs []*commitlog.Log) homes {
 	return h
 }
 
-// homeOf returns the directory of a log, nil if it no longer belongs to a partition. It waits
-// for the end of a move that is about to change that.
-func (d *Dirs) homeOf(l *commitlog.Log) *dataDir {
+// dataDirOf returns the data directory of a log, or nil if it no longer belongs to a partition. If a move is switching
+// directories, it waits for the switch.
+func (d *Dirs) dataDirOf(l *commitlog.Log) *dataDir {
 	tp, ok := commitlog.ParseTopicPartition(filepath.Base(l.Dir()))
 	if !ok {
 		return nil
@@ -83,7 +82,7 @@ func (d *Dirs) homeOf(l *commitlog.Log) *dataDir {
 	}
 }
 
-func sameHomes(a, b homes) bool {
+func sameDirs(a, b logsByDir) bool {
 	for dd, logs := range b {
 		for l := range logs {
 			if _, ok := a[dd][l]; !ok {
@@ -94,8 +93,8 @@ func sameHomes(a, b homes) bool {
 	return true
 }
 
-// writeStarts writes the start offsets of the logs in dd. It collects them under the mutex, so
-// that no older state replaces a newer one.
+// writeStarts checkpoints the start offsets of the logs in dd. It collects them under checkpointMu, so that an older
+// state never overwrites a newer one.
 func (d *Dirs) writeStarts(dd *dataDir) error {
 	dd.checkpointMu.Lock()
 	defer dd.checkpointMu.Unlock()

@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestSavedStartsOutliveAKill: deleted records do not come back after a kill or a power loss,
-// even if the housekeeper has not run since.
+// TestSavedStartsOutliveAKill verifies that deleted records do not reappear after a kill or power loss, even if the
+// housekeeper has not run since.
 func TestSavedStartsOutliveAKill(t *testing.T) {
 	for _, power := range []bool{false, true} {
-		w := newWorld(t, "d1", "d2")
+		w := newTestEnv(t, "d1", "d2")
 		d := w.open()
 		var logs []*commitlog.Log
 		for i := range int32(6) {
@@ -45,10 +45,10 @@ func TestSavedStartsOutliveAKill(t *testing.T) {
 	}
 }
 
-// TestSavedStartsAreOneFile: new start offsets of many partitions are stored with one write
-// per directory, and without any if they are already stored.
+// TestSavedStartsAreOneFile verifies that the start offsets of many partitions are saved with one write per directory,
+// or none if they are unchanged.
 func TestSavedStartsAreOneFile(t *testing.T) {
-	w := newWorld(t, "d1", "d2")
+	w := newTestEnv(t, "d1", "d2")
 	renames := 0
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 		if op == vfs.OpRename && strings.Contains(name, logStartName) {
@@ -83,9 +83,10 @@ func TestSavedStartsAreOneFile(t *testing.T) {
 	}
 }
 
-// TestStartsThatCannotBeSaved: the request fails, and the directory goes offline.
+// TestStartsThatCannotBeSaved verifies that a failed checkpoint write fails the request and takes the directory
+// offline.
 func TestStartsThatCannotBeSaved(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	broken := false
 	w.fs = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
 		if broken && op == vfs.OpSync && strings.Contains(name, logStartName) {

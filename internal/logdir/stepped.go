@@ -2,22 +2,21 @@ package logdir
 
 import "github.com/brolga-io/brolga/internal/commitlog"
 
-// steps is the state of the background work if the owner's calls drive it (Config.Stepped).
-// Otherwise the goroutines have it in local variables.
+// steps holds the state of the background work when the owner drives it (Config.Stepped). Otherwise the goroutines keep
+// this state in local variables.
 type steps struct {
 	housekeeper housekeeper
 	lastFlushMs int64
 	worker      *commitlog.Compactor
 }
 
-// StepFlusher is one tick of the flusher.
+// StepFlusher runs one tick of the flusher.
 func (d *Dirs) StepFlusher() {
 	d.syncEach(d.drainRolled())
 	d.steps.lastFlushMs = d.flushDue(d.steps.lastFlushMs)
 }
 
-// StepHousekeeper is one pass of the housekeeper. It also makes the directories of new
-// partitions.
+// StepHousekeeper runs one pass of the housekeeper. It also creates the directories of new partitions.
 func (d *Dirs) StepHousekeeper() {
 	for d.makeNext() {
 	}
@@ -46,7 +45,7 @@ func (d *Dirs) StepCommits() {
 	}
 }
 
-// CommitsWaiting reports whether StepCommits has something to do.
+// CommitsWaiting reports whether any syncs are waiting for StepCommits.
 func (d *Dirs) CommitsWaiting() bool {
 	for _, dd := range d.dirs {
 		dd.commits.mu.Lock()

@@ -7,13 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// syncAllThreads is how many logs of a directory SyncAll syncs at once, so that the file
-// system commits their metadata together.
+// syncAllThreads is the number of logs per directory that SyncAll syncs concurrently, so that the file system can batch
+// their metadata commits.
 const syncAllThreads = 8
 
-// SyncAll syncs what recovery found above the recovery points, and the names of its files, and
-// then writes the recovery points. If that fails, the directory goes offline and its error is
-// returned.
+// SyncAll syncs the recovered data above the recovery points, including its directory entries, and then checkpoints the
+// recovery points. A directory that fails goes offline, and its error is returned.
 func (d *Dirs) SyncAll() error {
 	var errs []error
 	for _, dd := range d.dirs {
@@ -49,7 +48,7 @@ func (d *Dirs) syncDir(dd *dataDir) error {
 	return d.writeRecoveryPoints(dd, nil)
 }
 
-// syncLogs syncs logs and their directories, several at once.
+// syncLogs syncs logs and their directories concurrently.
 func (d *Dirs) syncLogs(logs []*commitlog.Log) error {
 	work := make(chan *commitlog.Log, len(logs))
 	for _, l := range logs {
@@ -77,5 +76,5 @@ func (d *Dirs) syncLogs(logs []*commitlog.Log) error {
 	}
 	running.Wait()
 	close(errs)
-	return <-errs // nil if there is none
+	return <-errs // nil if there were no errors
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestSyncAll: everything that a dead process has written survives a power failure after
-// SyncAll, including files that it had just created.
+// TestSyncAll verifies that after SyncAll, everything written by a crashed process survives a power failure, including
+// newly created files.
 func TestSyncAll(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	for i := range int32(20) {
 		w.fill(w.create(d, tp("t", i), id(1)), 3)
@@ -31,7 +31,7 @@ func TestSyncAll(t *testing.T) {
 }
 
 func TestSyncAllFails(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	w.fill(w.create(d, tp("t", 0), id(1)), 3)
 	w.abandon(d)

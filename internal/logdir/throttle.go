@@ -7,19 +7,19 @@ import (
 )
 
 const (
-	// ioWindow is the burst size of background I/O, as a time at its rate.
+	// ioWindow is the burst window for throttled background I/O.
 	ioWindow = 300 * time.Millisecond
 	// maxThrottlePause is the longest pause before a throttle checks whether its rate has changed.
 	maxThrottlePause = 500 * time.Millisecond
 )
 
-// newLimiter returns a rate limiter on the clock of d.
+// newLimiter returns a rate limiter that uses d's clock.
 func (d *Dirs) newLimiter(perSecond float64, window time.Duration) *ratelimit.Limiter {
 	return ratelimit.New(func() time.Time { return time.UnixMilli(d.now()) }, perSecond, window)
 }
 
-// throttle charges bytes of I/O to a limiter and pauses until they are within its rate. It returns
-// false once d is closed or cancel, which may be nil, is closed.
+// throttle charges bytes to limiter and sleeps until they are within its rate. It returns false if d or the optional
+// cancel channel is closed.
 func (d *Dirs) throttle(limiter *ratelimit.Limiter, bytes int, cancel <-chan struct{}) bool {
 	delay := limiter.Take(bytes)
 	for ; delay > maxThrottlePause; delay = min(delay-maxThrottlePause, limiter.Delay()) {
@@ -30,7 +30,7 @@ func (d *Dirs) throttle(limiter *ratelimit.Limiter, bytes int, cancel <-chan str
 	return d.pause(delay, cancel)
 }
 
-// pause waits, and returns false once d is closed or cancel is closed.
+// pause sleeps for delay. It returns false if d or cancel is closed.
 func (d *Dirs) pause(delay time.Duration, cancel <-chan struct{}) bool {
 	if delay > 0 {
 		tick, stop := d.cfg.NewTicker(delay)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Cleaner threads and moves share a limiter, whose rate may change while they wait.
+// TestThrottleHoldsForConcurrentWorkers verifies the rate of a limiter that is shared by several workers, including
+// when it changes while they wait.
 func TestThrottleHoldsForConcurrentWorkers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const workers, chunk = 3, 5000

@@ -8,13 +8,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNoLogWithoutTopicID: after a power loss, unsynced data may be gone. The topic id of a
-// log with synced records is always known. Records without a topic id, which have reached the
-// disk by chance, do not count as those of a new topic with the same name.
+// TestNoLogWithoutTopicID verifies that a log with synced records always has its topic ID after a power loss. Unsynced
+// records that survive without a topic ID must not be attributed to a new topic with the same name.
 func TestNoLogWithoutTopicID(t *testing.T) {
 	for name, synced := range map[string]bool{"synced": true, "got to the disk by chance": false} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			d := w.open()
 			w.fill(w.create(d, tp("a", 0), id(1)), 5)
 			if synced {
@@ -45,9 +44,9 @@ func TestNoLogWithoutTopicID(t *testing.T) {
 	}
 }
 
-// TestEmptyLogTakesTopicID: a directory whose creation was interrupted by a crash can be used.
+// TestEmptyLogTakesTopicID verifies that a directory whose creation was interrupted by a crash can be reused.
 func TestEmptyLogTakesTopicID(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	d := w.open()
 	w.create(d, tp("a", 0), id(1))
 	w.abandon(d)

@@ -12,28 +12,27 @@ import (
 // leave such a file; it may be deleted at start.
 const TempSuffix = ".tmp"
 
-// WriteFileAtomic replaces path by data so that a crash leaves either the old
-// or the new content: write a temporary file, fsync it, rename it over path,
-// fsync the directory.
+// WriteFileAtomic replaces the contents of path with data, so that a crash leaves either the old or the new contents.
+// It writes and syncs a temporary file, renames it over path, and syncs the directory.
 func WriteFileAtomic(fsys FS, path string, data []byte) error {
 	if err := ReplaceFile(fsys, path, data); err != nil {
 		return err
 	}
 	if err := fsys.SyncDir(filepath.Dir(path)); err != nil {
-		return fmt.Errorf("sync directory of %s: %w", path, err)
+		return fmt.Errorf("failed to sync the directory of %s: %w", path, err)
 	}
 	return nil
 }
 
-// ReplaceFile is WriteFileAtomic for a caller that syncs the directory later: until then a
-// crash may restore the old file.
+// ReplaceFile is like WriteFileAtomic, but leaves syncing the directory to the caller. Until then, a crash may restore
+// the old file.
 func ReplaceFile(fsys FS, path string, data []byte) error {
 	tmp := path + TempSuffix
 	if err := writeSynced(fsys, tmp, data); err != nil {
 		return err
 	}
 	if err := fsys.Rename(tmp, path); err != nil {
-		return fmt.Errorf("rename %s: %w", tmp, err)
+		return fmt.Errorf("failed to rename %s: %w", tmp, err)
 	}
 	return nil
 }
@@ -41,7 +40,7 @@ func ReplaceFile(fsys FS, path string, data []byte) error {
 func writeSynced(fsys FS, name string, data []byte) error {
 	f, err := fsys.Open(name, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
-		return fmt.Errorf("create %s: %w", name, err)
+		return fmt.Errorf("failed to create %s: %w", name, err)
 	}
 	if _, err = f.WriteAt(data, 0); err == nil {
 		err = f.Sync()
@@ -50,7 +49,7 @@ func writeSynced(fsys FS, name string, data []byte) error {
 		err = cerr
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return fmt.Errorf("failed to write %s: %w", name, err)
 	}
 	return nil
 }
@@ -72,7 +71,7 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 	}
 	b := make([]byte, size)
 	if err := ReadFull(f, b, 0); err != nil {
-		return nil, fmt.Errorf("read %s: %w", name, err)
+		return nil, fmt.Errorf("failed to read %s: %w", name, err)
 	}
 	return b, nil
 }
@@ -81,21 +80,21 @@ func ReadFile(fsys FS, name string, maxBytes int64) ([]byte, error) {
 func WriteFile(fsys FS, path string, data []byte) error {
 	f, err := fsys.Open(path, os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o644)
 	if err != nil {
-		return fmt.Errorf("create %s: %w", path, err)
+		return fmt.Errorf("failed to create %s: %w", path, err)
 	}
 	_, err = f.WriteAt(data, 0)
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
+		return fmt.Errorf("failed to write %s: %w", path, err)
 	}
 	return nil
 }
 
-// MakeDir creates a directory with its missing parents. It returns the directories that have to be
-// synced before the new one survives a crash; that costs next to nothing once something was
-// written into it.
+// MakeDir creates a directory and any missing parents. It returns the directories that must be synced for the new one
+// to survive a crash. The caller can defer those syncs, which are nearly free after another sync on the same file
+// system.
 func MakeDir(fsys FS, dir string) (unsynced []string, err error) {
 	if _, err := fsys.Stat(dir); err == nil || !errors.Is(err, fs.ErrNotExist) {
 		return nil, err

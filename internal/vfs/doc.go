@@ -1,17 +1,27 @@
-// Package vfs separates brolga from the file system: the few file operations that the storage
-// rooms need, behind two small interfaces.
+// Package vfs abstracts the file operations that the storage packages need behind two small interfaces, [FS] and
+// [File].
 //
-// There are five implementations. OS is the real file system. Mem is in memory and can be
-// cloned as it would look after a power failure: only what was synced is certain to survive,
-// and unsynced directory entries survive only if the test says so. ErrorFS wraps another one
-// and fails the operations that a test selects. RetryFS wraps another one and waits while the
-// process or the operating system is out of descriptors or memory, which is not the disk's
-// fault. Watch wraps another one and shows when a disk hangs. Invariant: the storage rooms may
-// rely on nothing after a crash that Mem does not keep.
+// # Implementations
 //
-// Every FS and every File is safe for concurrent use. Reads and writes take explicit offsets,
-// so there is no shared file position.
+//   - [OS] is the real file system.
+//   - [Mem] is an in-memory file system that can simulate a power failure. Only synced data is guaranteed to survive;
+//     the test decides what happens to the rest.
+//   - [ErrorFS] injects errors into the operations that a test selects.
+//   - [RetryFS] retries operations while file descriptors or memory are exhausted, which is not a disk failure.
+//   - [Watch] detects an unresponsive disk.
+//   - [Overlay] is a copy-on-write view for dry runs.
 //
-// It deliberately has no mmap (Go cannot recover from a SIGBUS), no append mode and no path
-// cleaning: names are used as given.
+// # Invariants
+//
+// The storage packages must not rely on anything surviving a crash that Mem does not preserve.
+//
+// # Concurrency
+//
+// Every FS and File is safe for concurrent use. Reads and writes take explicit offsets, so there is no shared file
+// position.
+//
+// # Scope
+//
+// The package does not support mmap, which turns I/O errors into SIGBUS, or append mode. Names are used as given,
+// without cleaning.
 package vfs

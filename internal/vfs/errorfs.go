@@ -38,8 +38,7 @@ func (o Op) Changes() bool {
 	return false
 }
 
-// ErrTorn can be returned by an injector for OpWrite. The write then fails after
-// half of its bytes were written.
+// ErrTorn can be returned by an Injector for OpWrite. The write then fails after writing half of its bytes.
 var ErrTorn = errors.New("torn write")
 
 // Injector is called before each operation; if it returns an error, the operation fails with
@@ -55,8 +54,8 @@ type ErrorFS struct {
 // NewErrorFS wraps base.
 func NewErrorFS(base FS, inject Injector) *ErrorFS { return &ErrorFS{base: base, inject: inject} }
 
-// FailNth returns an Injector that fails only the nth operation, from 1, of kind op whose name
-// match accepts (nil: every name).
+// FailNth returns an Injector that fails only the nth operation (counting from 1) of kind op whose name satisfies
+// match. A nil match accepts every name.
 func FailNth(op Op, nth int64, match func(name string) bool, err error) Injector {
 	var seen atomic.Int64
 	return func(got Op, name string) error {
@@ -150,8 +149,8 @@ func (e *ErrorFS) Lock(name string) (io.Closer, error) {
 	return e.base.Lock(name)
 }
 
-// errorFile is a file of an ErrorFS. It is not a VectorWriter, so each buffer of a gathered
-// write is an operation of its own.
+// errorFile is a file opened through an ErrorFS. It does not implement VectorWriter, so each buffer of a vectored write
+// is a separate operation.
 type errorFile struct {
 	File
 	fs *ErrorFS

@@ -7,11 +7,11 @@ import (
 	"syscall"
 )
 
-// bootIDFile has an id that Linux generates at each boot.
+// bootIDFile contains a random ID that Linux generates at each boot.
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
-// MachineOf identifies the boot of the operating system and the directory's mount, "" if
-// unknown. While both are the same, everything that a process wrote is still there.
+// MachineOf returns an identifier for the current OS boot and the directory's mount, or "" if it is unknown. While the
+// identifier is unchanged, no writes have been lost, even unsynced ones.
 func MachineOf(dir string) string {
 	boot, err := os.ReadFile(bootIDFile)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// Mem is a file system in memory that remembers what was synced, so that a test can see what a
-// power failure would leave (CrashClone).
+// Mem is an in-memory file system that tracks which data has been synced, so that tests can simulate a power failure
+// with CrashClone.
 type Mem struct {
 	now func() time.Time
 
@@ -34,13 +34,13 @@ func NewMem() *Mem {
 type node struct {
 	modTime time.Time
 
-	// For a directory: its current entries, and those after a crash.
+	// For a directory: the current entries and the entries that survive a crash.
 	entries, durable map[string]*node
 
 	// For a file:
 	data []byte   // current content
 	disk []byte   // content at the last Sync
-	ops  []dataOp // changes of data since then, oldest first
+	ops  []dataOp // changes since the last Sync, oldest first
 }
 
 func newDir() *node { return &node{entries: map[string]*node{}, durable: map[string]*node{}} }
@@ -132,7 +132,7 @@ func (m *Mem) MkdirAll(name string, _ fs.FileMode) error {
 	return nil
 }
 
-// Rename implements FS. Both entries change together, also across a crash.
+// Rename implements FS. It is atomic, even across a crash.
 func (m *Mem) Rename(oldName, newName string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -180,7 +180,7 @@ func (m *Mem) RemoveAll(name string) error {
 	return nil
 }
 
-// removeTreeLocked removes children before their parent, as the real one does.
+// removeTreeLocked removes children before their parent, as os.RemoveAll does.
 func (m *Mem) removeTreeLocked(p *node, base, name string) {
 	if n := p.entries[base]; n.isDir() {
 		for _, child := range slices.Sorted(maps.Keys(n.entries)) {

@@ -136,8 +136,8 @@ func TestCrashWithTornWrites(t *testing.T) {
 	}
 }
 
-// TestWriteFileAtomicAtEveryCrash: whatever survives, the file has either the old or the new
-// content.
+// TestWriteFileAtomicAtEveryCrash verifies that the file has either the old or the new contents after a crash at any
+// point.
 func TestWriteFileAtomicAtEveryCrash(t *testing.T) {
 	for nth := int64(1); ; nth++ {
 		m := NewMem()
@@ -184,7 +184,7 @@ func TestLocks(t *testing.T) {
 	}
 }
 
-// TestMemIsLikeOS runs the same random operations with both.
+// TestMemIsLikeOS verifies that Mem and OS return the same results for random operations.
 func TestMemIsLikeOS(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir, err := os.MkdirTemp(t.TempDir(), "r")
@@ -200,7 +200,7 @@ func TestMemIsLikeOS(t *testing.T) {
 			a, aerr := step(OS, kind, name, other, size)
 			b, berr := step(m, kind, name, other, size)
 			if errors.Is(aerr, syscall.ENOTDIR) {
-				continue // using a file as a directory, which nobody does
+				continue // using a file as a directory is not supported
 			}
 			if a != b || (aerr == nil) != (berr == nil) || errors.Is(aerr, fs.ErrNotExist) != errors.Is(berr, fs.ErrNotExist) {
 				rt.Fatalf("op %d %s %s %d: os %q %v, mem %q %v", kind, name, other, size, a, aerr, b, berr)
@@ -264,7 +264,7 @@ func step(fsys FS, kind int, name, other string, size int64) (string, error) {
 	return string(b), err
 }
 
-// A power loss may drop sectors in the middle of a write.
+// TestCrashKeepsSectors verifies that a simulated power loss can drop sectors in the middle of a write.
 func TestCrashKeepsSectors(t *testing.T) {
 	m := NewMem()
 	if err := WriteFile(m, "f", bytes.Repeat([]byte{1}, SectorBytes)); err != nil {

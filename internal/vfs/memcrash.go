@@ -20,12 +20,12 @@ const (
 type Change struct {
 	Op      ChangeOp
 	Name    string // slash-separated, without a leading slash
-	NewName string // of a rename
+	NewName string // set only for a rename
 
 	edits []edit
 }
 
-// edit sets one directory entry; to nil removes it.
+// edit sets one directory entry, or removes it if to is nil.
 type edit struct {
 	dir  *node
 	name string
@@ -38,12 +38,11 @@ type CrashOptions struct {
 	// KeepChange reports whether an unsynced directory change survives. It is called in the order
 	// of the changes.
 	KeepChange func(Change) bool
-	// KeepWrite returns how many bytes survive, 0 to n, of an unsynced write of n bytes at offset
-	// off of the named file.
+	// KeepWrite returns how many bytes (0 to n) of an unsynced n-byte write at offset off in the named file survive.
 	KeepWrite func(name string, off int64, n int) int
-	// KeepSector, if not nil, replaces KeepWrite. It is called for each sector of SectorBytes that
-	// an unsynced write touches, and reports whether the new content survives. The new length
-	// always does: a lost sector has its old content, or zeros.
+	// KeepSector, if set, is used instead of KeepWrite. It is called for each sector that an unsynced write touches,
+	// and reports whether the new contents survive. The new file length always survives; a lost sector has its old
+	// contents, or zeros.
 	KeepSector func(name string, sector int64) bool
 	// KeepTruncate reports whether an unsynced truncation to size survives.
 	KeepTruncate func(name string, size int64) bool
@@ -100,8 +99,8 @@ func (c *Change) makeDurable() {
 	}
 }
 
-// CrashClone returns a new file system with what a power failure at this moment would leave.
-// The original is not affected; the clone has no locks.
+// CrashClone returns a new file system in the state that a power failure at this moment would leave. The original is
+// unaffected, and the clone holds no locks.
 func (m *Mem) CrashClone(o CrashOptions) *Mem {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -139,7 +138,7 @@ func (c *crasher) clone(n *node, name string) *node {
 	dir := newDir()
 	dir.modTime = n.modTime
 	c.clones[n] = dir
-	// In a fixed order, because the options may use a seeded random source.
+	// Iterate in a fixed order, because the options may use a seeded random source.
 	for _, base := range slices.Sorted(maps.Keys(n.durable)) {
 		child := n.durable[base]
 		if to, changed := c.overlay[n][base]; !changed || to == child {

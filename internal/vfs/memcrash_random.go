@@ -2,9 +2,8 @@ package vfs
 
 import "math/rand/v2"
 
-// RandomCrash keeps a random part of what was not synced. A file either keeps its changes up
-// to some moment, in which a write is torn, or lacks random sectors. Any of the directory
-// entries may survive.
+// RandomCrash returns options that keep a random subset of the unsynced state. Each file either keeps its changes up to
+// a torn write, or loses random sectors. Each directory change survives independently.
 func RandomCrash(seed uint64) CrashOptions {
 	r := rand.New(rand.NewPCG(seed, 5))
 	coin := func() bool { return r.IntN(2) == 0 }
@@ -31,8 +30,8 @@ func RandomCrash(seed uint64) CrashOptions {
 	return o
 }
 
-// keepSectors decides once for each sector of each file: all unsynced writes to it were in the
-// same memory page, which did or did not reach the disk.
+// keepSectors makes one decision per sector of each file, because all unsynced writes to a sector share a page, which
+// either reached the disk or did not.
 func keepSectors(coin func() bool) func(name string, sector int64) bool {
 	type place struct {
 		name   string

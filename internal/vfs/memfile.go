@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// maxMemFile limits the size of a file, so that a test that writes at a wrong offset gets an
-// error and does not use up the memory.
+// maxMemFile limits the size of a file, so that a test that writes at a wrong offset gets an error instead of
+// exhausting memory.
 const maxMemFile = 1 << 32
 
 // dataOp is a change of a file's content since the last Sync: a write of data at off or, if
@@ -67,8 +67,7 @@ func (f *memFile) WriteAt(p []byte, off int64) (int, error) {
 	return len(p), nil
 }
 
-// WriteAtv implements VectorWriter. Each buffer is a write of its own, so that a crash can
-// keep some and lose others.
+// WriteAtv implements VectorWriter. Each buffer is a separate write, so that a crash can keep some and lose others.
 func (f *memFile) WriteAtv(bufs [][]byte, off int64) (int, error) {
 	total := 0
 	for _, b := range bufs {

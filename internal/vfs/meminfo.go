@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// memInfo is what Mem knows about a name.
+// memInfo implements fs.FileInfo for Mem.
 type memInfo struct {
 	name    string
 	size    int64

@@ -7,19 +7,20 @@ import (
 
 // memVolume is a subtree of a Mem with a limited size.
 type memVolume struct {
-	dir      string // cleaned
+	dir      string // normalized by clean
 	capacity int64
 }
 
-// Mount limits the files below dir ("/" for all) to capacity bytes; writes beyond that fail with ENOSPC, after writing
-// what fits. Directories take no space. Volumes must not be nested.
+// Mount limits the files under dir ("/" for all) to capacity bytes. A write beyond that writes what fits and fails with
+// ENOSPC. Directories take no space. Volumes must not be nested.
 func (m *Mem) Mount(dir string, capacity int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.volumes = append(m.volumes, memVolume{clean(dir), capacity})
 }
 
-// Space is like the function Space. It returns errors.ErrUnsupported outside the volumes of Mount.
+// Space is the equivalent of the package-level Space function. It returns errors.ErrUnsupported for a name outside the
+// volumes created by Mount.
 func (m *Mem) Space(name string) (Usage, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -25,8 +25,7 @@ func (o *osFile) OSFile() *os.File          { return o.f }
 func (o *osFile) ReadAt(p []byte, off int64) (int, error)  { return retryMemory(o.f.ReadAt, p, off) }
 func (o *osFile) WriteAt(p []byte, off int64) (int, error) { return retryMemory(o.f.WriteAt, p, off) }
 
-// retryMemory reads or writes all of p. If the operating system is out of memory for the moment, the
-// disk has not failed: the rest is retried.
+// retryMemory reads or writes all of p, retrying on ENOMEM, which is transient and not a disk failure.
 func retryMemory(do func([]byte, int64) (int, error), p []byte, off int64) (int, error) {
 	n, err := do(p, off)
 	for errors.Is(err, syscall.ENOMEM) {

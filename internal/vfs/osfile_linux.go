@@ -80,8 +80,7 @@ func (o *osFile) pwritev(bufs [][]byte, off int64) (int, error) {
 	return o.finishShort(bufs, int(n), off)
 }
 
-// finishShort writes what pwritev left, buffer by buffer, which shows the actual error, such
-// as a full disk.
+// finishShort completes a short pwritev buffer by buffer, which surfaces the underlying error, such as a full disk.
 func (o *osFile) finishShort(bufs [][]byte, done int, off int64) (int, error) {
 	skip := done
 	for _, b := range bufs {
@@ -132,8 +131,8 @@ func fallocate(f *os.File, size int64) error {
 	}
 }
 
-// FileIdentity returns a text that differs between a file and any copy of it, even one that was written in its place:
-// its inode number and change time. It also changes with the file's owner or mode. It is "" if unknown.
+// FileIdentity returns a string, built from the inode number and change time, that distinguishes a file from any copy
+// of it, even one written in its place. It also changes with the file's owner or mode. It is "" if unknown.
 func FileIdentity(info os.FileInfo) string {
 	if s, ok := info.Sys().(*syscall.Stat_t); ok {
 		return fmt.Sprintf("%d %d.%09d", s.Ino, s.Ctim.Sec, s.Ctim.Nsec)

@@ -12,7 +12,7 @@ import (
 
 type vecScratch struct{}
 
-// Datasync is a full sync where the system has no fdatasync.
+// Datasync falls back to a full sync on systems without fdatasync.
 func (o *osFile) Datasync() error { return o.f.Sync() }
 
 type flock struct{ f *os.File }
@@ -36,5 +36,5 @@ func lockFile(path string) (io.Closer, error) {
 
 func fallocate(*os.File, int64) error { return errors.ErrUnsupported }
 
-// FileIdentity returns "": it is only known on Linux.
+// FileIdentity returns "", because it is implemented only on Linux.
 func FileIdentity(os.FileInfo) string { return "" }

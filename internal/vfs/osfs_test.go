@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestWriteAtv: more buffers than a system call accepts, some of them empty.
+// TestWriteAtv writes more buffers than one system call accepts, including empty ones.
 func TestWriteAtv(t *testing.T) {
 	for _, n := range []int{1, 2, 1024, 3000} {
 		f, err := OS.Open(filepath.Join(t.TempDir(), "f"), os.O_CREATE|os.O_RDWR, 0o644)

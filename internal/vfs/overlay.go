@@ -32,7 +32,7 @@ func NewOverlay(base FS) *Overlay {
 type overlayNode struct {
 	origin  string // path in the base; "" if the node was created in the Overlay
 	dir     bool
-	entries map[string]*overlayNode // those looked up so far; a nil value is a removed entry
+	entries map[string]*overlayNode // entries looked up so far; nil marks a removed entry
 
 	size   int64
 	kept   int64    // length of the prefix that comes from origin
@@ -74,7 +74,7 @@ func (o *Overlay) childLocked(dir *overlayNode, name string) (*overlayNode, erro
 	return dir.entries[name], nil
 }
 
-// walkLocked returns the node of a path. With mkdir it creates what is missing, as directories.
+// walkLocked returns the node of a path. If mkdir is set, it creates missing path elements as directories.
 func (o *Overlay) walkLocked(name string, mkdir bool) (*overlayNode, error) {
 	n := o.roots["."]
 	if filepath.IsAbs(name) {
@@ -108,7 +108,7 @@ func (o *Overlay) setLocked(name string, n *overlayNode) error {
 	return err
 }
 
-// Open implements FS. A file of the base is opened for reading, whatever the flags.
+// Open implements FS. A file in the base is opened read-only, regardless of flag.
 func (o *Overlay) Open(name string, flag int, _ fs.FileMode) (File, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -229,8 +229,8 @@ func (o *Overlay) SyncDir(dir string) error {
 	return err
 }
 
-// Lock implements FS. If the file exists in the base, the base's lock is taken, which changes nothing. Otherwise no
-// other process can hold it.
+// Lock implements FS. If the file exists in the base, Lock takes the real lock, which does not modify the base.
+// Otherwise no other process can be holding it.
 func (o *Overlay) Lock(path string) (io.Closer, error) {
 	if _, err := o.base.Stat(path); err == nil {
 		return o.base.Lock(path)

@@ -8,28 +8,28 @@ import (
 	"time"
 )
 
-// RetryFS passes operations to another FS. It waits while the operating system is temporarily
-// out of descriptors (EMFILE, ENFILE) or memory (ENOMEM): nothing was done then and no disk
-// has failed, but the storage rooms treat every error as a failed disk.
+// RetryFS wraps an FS and retries operations while file descriptors (EMFILE, ENFILE) or memory (ENOMEM) are exhausted.
+// Such an operation had no effect and the disk is healthy, but the storage packages treat every error as a disk
+// failure.
 //
-// Only operations that open files or change names wait. A failed fsync is final whatever the
-// error is, because the data may be lost.
+// Only operations on paths are retried. A failed fsync is never retried, regardless of the error, because the data may
+// be lost.
 type RetryFS struct {
 	FS
 	// Waiting is called once for each operation that has to wait.
 	Waiting func(name string, err error)
-	// Sleep is time.Sleep if nil.
+	// Sleep defaults to time.Sleep.
 	Sleep func(time.Duration)
 }
 
-// The pause between attempts doubles from the first of these to the second.
+// Bounds of the exponential backoff between attempts.
 const (
 	minRetryPause = time.Millisecond
 	maxRetryPause = 250 * time.Millisecond
 )
 
-// exhausted reports whether an operation failed because a resource of the process or the
-// system was used up, and not because of the disk. SyncDir opens before it syncs.
+// exhausted reports whether an operation failed because of resource exhaustion rather than a disk error. For SyncDir,
+// that applies only to opening the directory, not to the sync.
 func exhausted(err error) bool {
 	var path *fs.PathError
 	if errors.As(err, &path) && path.Op == "sync" {

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// TestPatient: an operation is retried if the system has no descriptors or memory left, but
-// not after a disk error.
-func TestPatient(t *testing.T) {
+// TestRetryFS verifies that an operation is retried if descriptors or memory are exhausted, but not after a disk error.
+func TestRetryFS(t *testing.T) {
 	for name, c := range map[string]struct {
 		op    Op
 		err   error
@@ -52,9 +51,9 @@ func TestPatient(t *testing.T) {
 	}
 }
 
-// TestPatientWithSync: a failed fsync is never retried, because the data may be gone although
-// a second one succeeds.
-func TestPatientWithSync(t *testing.T) {
+// TestRetryFSDoesNotRetrySync verifies that a failed fsync is never retried, because the data may be lost even if a second one
+// succeeds.
+func TestRetryFSDoesNotRetrySync(t *testing.T) {
 	err := &os.PathError{Op: "sync", Path: "dir", Err: syscall.ENOMEM}
 	p := &RetryFS{FS: failingSync{err: err}, Sleep: func(time.Duration) { t.Fatal("a failed sync was tried again") }}
 	if got := p.SyncDir("dir"); got != err {

@@ -9,7 +9,7 @@ import (
 
 // Usage describes the volume that contains a directory.
 type Usage struct {
-	// Volume is the same for all directories of a volume.
+	// Volume identifies the volume. It is the same for all directories on it.
 	Volume uint64
 	// Total is the size in bytes, and Usable the bytes that an unprivileged user can still write.
 	Total, Usable int64
@@ -26,8 +26,8 @@ func Space(dir string) (Usage, error) {
 	return Usage{Volume: uint64(st.Dev), Total: int64(s.Blocks) * size, Usable: int64(s.Bavail) * size}, nil
 }
 
-// IsNoSpace reports whether err means that a volume or a quota is full. An fsync that fails in this way is as final as
-// any other.
+// IsNoSpace reports whether err indicates a full volume or an exceeded quota. An fsync that fails with such an error
+// must still not be retried.
 func IsNoSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

@@ -6,20 +6,18 @@ import (
 	"os"
 )
 
-// FS is the set of file system operations that the storage rooms use. Errors of the operating
-// system are returned unchanged, so errors.Is works with fs.ErrNotExist and fs.ErrExist.
+// FS is the set of file system operations that the storage packages use. Operating system errors are returned
+// unchanged, so errors.Is works with fs.ErrNotExist and fs.ErrExist.
 type FS interface {
-	// Open opens name with the os.O_ flags of flag; perm is used for files
-	// that O_CREATE makes.
+	// Open opens name with the given os.O_* flags. perm applies to files created by O_CREATE.
 	Open(name string, flag int, perm fs.FileMode) (File, error)
 	// MkdirAll creates path and its missing parents.
 	MkdirAll(path string, perm fs.FileMode) error
-	// Rename replaces newName if it exists. It is durable only after SyncDir
-	// of the parent.
+	// Rename renames oldName, replacing newName if it exists. It is durable only after SyncDir on the parent directory.
 	Rename(oldName, newName string) error
 	// Remove deletes one file or one empty directory.
 	Remove(name string) error
-	// RemoveAll deletes a tree; a missing one is no error.
+	// RemoveAll deletes a directory tree. A missing path is not an error.
 	RemoveAll(path string) error
 	// ReadDir lists dir sorted by name.
 	ReadDir(dir string) ([]fs.DirEntry, error)
@@ -27,8 +25,8 @@ type FS interface {
 	Stat(name string) (fs.FileInfo, error)
 	// SyncDir makes the entries of dir (creations, renames, removals) durable.
 	SyncDir(dir string) error
-	// Lock takes an exclusive lock on path and creates the file. If the lock is already held, it
-	// fails at once. Closing the result releases it.
+	// Lock takes an exclusive lock on path, creating the file if necessary. It fails immediately if the lock is already
+	// held. Closing the result releases the lock.
 	Lock(path string) (io.Closer, error)
 }
 
@@ -47,21 +45,18 @@ type File interface {
 	Size() (int64, error)
 	// Name returns the name the file was opened by.
 	Name() string
-	// OSFile returns the real file, or nil when there is none; without it
-	// sendfile is not possible.
+	// OSFile returns the underlying *os.File, which sendfile requires, or nil if there is none.
 	OSFile() *os.File
 }
 
 // VectorWriter is implemented by files that can write several buffers with
 // one system call.
 type VectorWriter interface {
-	// WriteAtv writes all of bufs one after the other from offset off. A
-	// result shorter than the sum comes with an error.
+	// WriteAtv writes bufs contiguously, starting at offset off. A short write always returns an error.
 	WriteAtv(bufs [][]byte, off int64) (int, error)
 }
 
-// WriteAtv writes bufs one after the other from offset off, with one system
-// call where the file can.
+// WriteAtv writes bufs contiguously, starting at offset off, with a single system call if f supports it.
 func WriteAtv(f File, bufs [][]byte, off int64) (int, error) {
 	if len(bufs) == 1 {
 		return f.WriteAt(bufs[0], off)

@@ -7,47 +7,45 @@ import (
 	"sync/atomic"
 )
 
-// Watch passes operations to another FS and measures how long the oldest one has been running,
-// so that a hanging disk is noticed although it returns no error. The cost per operation is
-// two atomic additions; no clock is read.
+// Watch wraps an FS and tracks how long the oldest operation has been running, so that an unresponsive disk is detected
+// even though it returns no error. Each operation costs two atomic additions and no clock reads.
 type Watch struct {
 	base FS
-	// syncs are the fsyncs of files, which may take long if there is much to write; others is
-	// everything else.
-	syncs, others underWay
+	// syncs tracks file fsyncs, which can be slow if there is a lot to write. others tracks all other operations.
+	syncs, others opTracker
 }
 
-// NewWatch watches base.
+// NewWatch returns a Watch that wraps base.
 func NewWatch(base FS) *Watch { return &Watch{base: base} }
 
-// Look is called at regular intervals, by one goroutine at a time. It returns for how many
-// calls the oldest fsync, and the oldest other operation, have been running.
-func (w *Watch) Look() (syncs, others int) { return w.syncs.look(), w.others.look() }
+// Look returns the ages of the oldest running fsync and of the oldest other operation, measured in calls to Look. It
+// must be called at regular intervals, and not concurrently.
+func (w *Watch) Look() (syncs, others int) { return w.syncs.poll(), w.others.poll() }
 
-// underWay counts running operations in two generations. New ones join the young generation;
-// when the old one is empty, the two swap. So an operation that is in the old one after n
-// looks has been running for at least n looks.
-type underWay struct {
+// opTracker counts running operations in two generations. New operations join the young generation, and the generations
+// swap when the old one is empty. An operation that is still in the old generation after n polls has therefore been
+// running for at least n intervals.
+type opTracker struct {
 	young atomic.Uint32 // index of the young generation
 	count [2]atomic.Int64
-	looks int // since the generations were swapped; used by look only
+	polls int // polls since the generations were swapped; accessed only by the poller
 }
 
-func (u *underWay) begin() (generation uint32) {
+func (u *opTracker) begin() (generation uint32) {
 	generation = u.young.Load()
 	u.count[generation].Add(1)
 	return generation
 }
 
-func (u *underWay) end(generation uint32) { u.count[generation].Add(-1) }
+func (u *opTracker) end(generation uint32) { u.count[generation].Add(-1) }
 
-func (u *underWay) look() int {
+func (u *opTracker) poll() int {
 	young := u.young.Load()
 	if u.count[1-young].Load() > 0 {
-		u.looks++
-		return u.looks
+		u.polls++
+		return u.polls
 	}
-	u.looks = 0
+	u.polls = 0
 	u.young.Store(1 - young)
 	return 0
 }

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// An operation that hangs is reported for as long as it does, however many others start and
-// end in the meantime.
-func TestWatchNoticesWhatHangs(t *testing.T) {
+// TestWatchDetectsBlockedOperation verifies that a blocked operation is reported for as long as it blocks, regardless of other
+// operations.
+func TestWatchDetectsBlockedOperation(t *testing.T) {
 	held := make(chan struct{})
 	entered := make(chan struct{})
 	w := NewWatch(NewErrorFS(NewMem(), func(op Op, name string) error {
@@ -73,7 +73,7 @@ func TestWatchNoticesWhatHangs(t *testing.T) {
 	}
 }
 
-// Watching must not slow down an append.
+// TestWatchAllocatesNothing verifies that Watch adds no allocations to the append path.
 func TestWatchAllocatesNothing(t *testing.T) {
 	w := NewWatch(OS)
 	f, err := w.Open(t.TempDir()+"/f", os.O_CREATE|os.O_RDWR, 0o644)
