@@ -9,10 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestStoredAsItCame: only the base offset and leader epoch of a produced batch change,
-// whatever its codec.
-func TestStoredAsItCame(t *testing.T) {
-	w := newWorld(t)
+// TestAppendStoresBatchVerbatim verifies that an append changes only the base offset and leader epoch of a batch, for every codec.
+func TestAppendStoresBatchVerbatim(t *testing.T) {
+	w := newTestEnv(t)
 	l := w.open()
 	w.append(l, 0, records(1, 1, w.nowMs))
 	for codec := batch.None; codec <= batch.Zstd; codec++ {
@@ -39,7 +38,7 @@ func TestStoredAsItCame(t *testing.T) {
 }
 
 func TestLogAppendTime(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.LogAppendTime = true
 	l := w.open()
 	info := w.append(l, 0, produced(1, 0, 0, 2, 5))
@@ -58,9 +57,10 @@ func TestLogAppendTime(t *testing.T) {
 	w.checked(l)
 }
 
-// TestRefusedAppends: each reason for rejecting a batch. A rejected batch changes nothing.
-func TestRefusedAppends(t *testing.T) {
-	w := newWorld(t)
+// TestRejectedAppends covers each reason for rejecting a batch and verifies that a rejected batch leaves the log
+// unchanged.
+func TestRejectedAppends(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.MaxMessageBytes, w.cfg.SegmentBytes = 500, 400
 	l := w.open()
 	w.append(l, 3, records(1, 1, w.nowMs))
@@ -89,10 +89,9 @@ func TestRefusedAppends(t *testing.T) {
 	}
 }
 
-// TestGatheredCommit: batches staged by several callers become readable with a single commit,
-// in the order of their offsets.
-func TestGatheredCommit(t *testing.T) {
-	w := newWorld(t)
+// TestCommitWritesAllStagedBatches verifies that a single commit makes batches staged by several callers readable, in offset order.
+func TestCommitWritesAllStagedBatches(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 1000
 	l := w.open()
 	for i := range 20 {
@@ -113,12 +112,12 @@ func TestGatheredCommit(t *testing.T) {
 	w.checked(l)
 }
 
-// TestRolls: new segments because of size, age, index size and offset range.
+// TestRolls verifies that segments roll on size, age, index size and offset range.
 func TestRolls(t *testing.T) {
 	const hour = 3600_000
 	count := func(l *Log) int { return len(l.segmentList()) }
 	t.Run("age", func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentMs = hour
 		l := w.open()
 		w.append(l, 0, records(1, 1, w.nowMs))
@@ -132,7 +131,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("due", func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentMs = hour
 		l := w.open()
 		if err := l.RollIfDue(w.nowMs + 10*hour); err != nil || count(l) != 0 {
@@ -147,7 +146,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("index", func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.IndexIntervalBytes, w.cfg.SegmentIndexBytes = 0, 80
 		l := w.open()
 		for range 30 {
@@ -159,7 +158,7 @@ func TestRolls(t *testing.T) {
 		w.checked(l)
 	})
 	t.Run("offsets", func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.open()
 		far := func(base int64) []byte {
 			o := batch.NoProducer()
@@ -182,7 +181,7 @@ func TestRolls(t *testing.T) {
 		}
 	})
 	t.Run("jitter", func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentMs, w.cfg.SegmentJitterMs = hour, hour/2
 		l := w.open()
 		seen := map[int64]bool{}
@@ -199,9 +198,9 @@ func TestRolls(t *testing.T) {
 	})
 }
 
-// TestFlushMessages: with flush.messages, an append returns after its records are synced.
+// TestFlushMessages verifies that an append that reaches flush.messages returns only after its records are synced.
 func TestFlushMessages(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.FlushMessages = 3
 	l := w.open()
 	for i, want := range []int64{0, 4, 4, 8} {
@@ -216,10 +215,10 @@ func TestFlushMessages(t *testing.T) {
 	}
 }
 
-// TestFollower: batches are checked and stored unchanged. If one batch of a response is
-// invalid, none is stored.
+// TestFollower verifies that fetched batches are validated and stored unchanged, and that none is stored if any is
+// invalid.
 func TestFollower(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 500
 	leader := w.open()
 	for i := range 12 {
@@ -227,7 +226,7 @@ func TestFollower(t *testing.T) {
 	}
 	fetched := readAll(t, leader, 0, 1<<20)
 
-	fw := newWorld(t)
+	fw := newTestEnv(t)
 	fw.cfg.SegmentBytes = 300
 	follower := fw.open()
 	flipped := bytes.Clone(fetched)
@@ -264,14 +263,14 @@ func TestFollower(t *testing.T) {
 	}
 }
 
-// TestFollowerOfATrimmedLeader: the leader's log may start inside a batch.
+// TestFollowerOfATrimmedLeader verifies replication from a leader whose log starts inside a batch.
 func TestFollowerOfATrimmedLeader(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	leader := w.open()
 	w.append(leader, 0, records(5, 1, w.nowMs))
 	w.append(leader, 0, records(5, 1, w.nowMs))
 	fetched := readAll(t, leader, 3, 1<<20)
-	fw := newWorld(t)
+	fw := newTestEnv(t)
 	f := fw.open()
 	if err := f.TruncateFullyAndStartAt(3); err != nil {
 		t.Fatal(err)

@@ -13,9 +13,9 @@ import (
 // maxCheckErrors limits the errors that Check reports for one log.
 const maxCheckErrors = 20
 
-// Check reads the whole log and compares everything that is derived from the batches with
-// them: CRCs, order, offset and time index, leader epochs, transaction index and producer
-// state. It is for tests and the storage tool; appends wait while it runs.
+// Check reads the whole log and verifies all derived state against the batches: CRCs, ordering, the offset and time
+// indexes, leader epochs, the transaction index and producer state. It is intended for tests and the storage tool, and
+// blocks appends while it runs.
 func (l *Log) Check() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -28,7 +28,7 @@ func (l *Log) Check() error {
 	c := &checker{l: l, epochs: epochCache{loaded: true}}
 	for i, s := range l.segmentList() {
 		if i > 0 && s.base < c.next {
-			c.add(fmt.Errorf("segment %d begins below the end %d of the one before it", s.base, c.next))
+			c.add(fmt.Errorf("segment %d starts below the previous segment's end offset %d", s.base, c.next))
 		}
 		c.next = s.base
 		if err := c.segment(s); err != nil {
@@ -36,7 +36,7 @@ func (l *Log) Check() error {
 		}
 	}
 	if list := l.segmentList(); len(list) > 0 && c.next != l.next {
-		c.add(fmt.Errorf("batches end at %d, the log at %d", c.next, l.next))
+		c.add(fmt.Errorf("last batch ends at offset %d, but the log end offset is %d", c.next, l.next))
 	}
 	c.checkEpochs()
 	if err := c.checkProducers(); err != nil {
@@ -45,7 +45,7 @@ func (l *Log) Check() error {
 	return errors.Join(c.errs...)
 }
 
-// checker collects the errors of a log.
+// checker accumulates the errors found by Check.
 type checker struct {
 	l      *Log
 	next   int64
@@ -59,7 +59,7 @@ func (c *checker) add(err error) {
 	}
 }
 
-// indexedBatch is what the indexes of a segment are compared with.
+// indexedBatch holds the properties of a batch that index entries are verified against.
 type indexedBatch struct {
 	pos        int64
 	base, last int64
@@ -95,7 +95,7 @@ func (c *checker) segment(s *segment) error {
 			return c.l.storage("read segment in", err)
 		}
 		if !batch.CheckCRC(raw) || checkOrder(s.base, c.next, &head) != nil {
-			return c.l.corrupt(s, pos, c.next, "batch out of order or with a wrong CRC")
+			return c.l.corrupt(s, pos, c.next, "batch is out of order or has an invalid CRC")
 		}
 		largest = max(largest, head.MaxTimestamp)
 		batches = append(batches, indexedBatch{pos, head.BaseOffset, head.LastOffset(), largest, head.MaxTimestamp})
@@ -122,18 +122,18 @@ func (c *checker) indexes(s *segment, batches []indexedBatch) error {
 	for _, e := range offsets {
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.pos == int64(e.pos) })
 		if i < 0 || batches[i].last > s.base+int64(e.rel) {
-			c.add(fmt.Errorf("segment %d: index entry (%d, %d) is about no batch", s.base, s.base+int64(e.rel), e.pos))
+			c.add(fmt.Errorf("segment %d: offset index entry (%d, %d) does not point to a batch", s.base, s.base+int64(e.rel), e.pos))
 		}
 	}
 	for _, e := range times {
 		at := s.base + int64(e.rel)
 		i := slices.IndexFunc(batches, func(b indexedBatch) bool { return b.base <= at && at <= b.last })
 		if i < 0 || batches[i].maxSoFar != e.timestamp || batches[i].max != e.timestamp {
-			c.add(fmt.Errorf("segment %d: time index entry (%d, %d) is wrong", s.base, e.timestamp, at))
+			c.add(fmt.Errorf("segment %d: time index entry (%d, %d) does not match its batch", s.base, e.timestamp, at))
 		}
 	}
 	if n := len(batches); n > 0 && ix.max.timestamp != batches[n-1].maxSoFar {
-		c.add(fmt.Errorf("segment %d: largest timestamp %d, batches say %d", s.base, ix.max.timestamp, batches[n-1].maxSoFar))
+		c.add(fmt.Errorf("segment %d: indexed max timestamp is %d, expected %d", s.base, ix.max.timestamp, batches[n-1].maxSoFar))
 	}
 	return nil
 }
@@ -156,8 +156,8 @@ func (l *Log) entries(s *segment, ix *indexes) (offsets []offsetEntry, times []t
 	return append(offsets, ix.offsets.pending...), append(times, ix.times.pending...), nil
 }
 
-// checkEpochs compares the epoch cache with the batches. Only the cache has epochs without
-// batches, and the start of an epoch whose first segments were deleted.
+// checkEpochs compares the epoch cache with the batches. The cache may also contain epochs without batches, and the
+// start of an epoch whose first segments were deleted.
 func (c *checker) checkEpochs() {
 	if err := c.l.loadEpochsLocked(); err != nil {
 		c.add(err)
@@ -168,12 +168,12 @@ func (c *checker) checkEpochs() {
 			continue
 		}
 		if got, ok := c.l.epochs.at(e.start); !ok || got != e.epoch {
-			c.add(fmt.Errorf("epoch at offset %d is %d, the batch there has %d", e.start, got, e.epoch))
+			c.add(fmt.Errorf("cached leader epoch at offset %d is %d, but the batch has epoch %d", e.start, got, e.epoch))
 		}
 	}
 	for i, e := range c.l.epochs.entries {
 		if e.start > c.l.next || i > 0 && e.start < c.l.start.Load() {
-			c.add(fmt.Errorf("epoch %d begins at %d, outside of the log", e.epoch, e.start))
+			c.add(fmt.Errorf("leader epoch %d starts at offset %d, outside the log", e.epoch, e.start))
 		}
 	}
 }
@@ -194,8 +194,7 @@ func (c *checker) checkProducers() error {
 		return err
 	}
 	if from < list[0].base {
-		// The batches between that snapshot and the start of the log are gone: compare only what
-		// is there.
+		// The batches between the snapshot and the log start were deleted, so compare only the remaining ones.
 		ps = newProducers(l.env.maxProducers())
 	}
 	r := replay{l: l, ps: ps, from: from}
@@ -210,17 +209,17 @@ func (c *checker) checkProducers() error {
 	for id, p := range l.producers.byID {
 		q := ps.byID[id]
 		if q == nil {
-			continue // its batches are gone, or it is only in a later snapshot
+			continue // its batches were deleted, or it appears only in a later snapshot
 		}
 		if !sameProducer(p, q, l.Config().Compact) {
-			c.add(fmt.Errorf("producer %d: state %+v, batches say %+v", id, *p, *q))
+			c.add(fmt.Errorf("producer %d: state is %+v, but replaying the log yields %+v", id, *p, *q))
 		}
 	}
 	return nil
 }
 
-// sameProducer reports whether q, which comes from the batches, fits the state p. Compaction
-// removes markers without records, and with them what they said about epochs.
+// sameProducer reports whether the replayed state q is consistent with the current state p. Compaction removes markers
+// that have no records left, so in a compacted log the replayed epochs may be lower.
 func sameProducer(p, q *producer, compacted bool) bool {
 	if compacted && q.epoch < p.epoch {
 		return true

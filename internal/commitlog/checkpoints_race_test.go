@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// TestCheckpointsWhileALogLoads: the housekeeper may read the values for checkpoints at any
-// time, while another goroutine loads the log. This is a test for the race detector.
+// TestCheckpointsWhileALogLoads verifies, under the race detector, that Checkpoints can be called while another
+// goroutine loads the log.
 func TestCheckpointsWhileALogLoads(t *testing.T) {
 	for range 20 {
-		l, err := newWorld(t).tryOpen(cleanAt(0))
+		l, err := newTestEnv(t).tryOpen(cleanAt(0))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -6,10 +6,9 @@ import (
 	"math"
 )
 
-// Close closes the log; every later call returns ErrClosed. With clean, everything is synced
-// first, so that the next Open finds the end of the log without reading batches. The index
-// files are completed too, because a Kafka that opens the directory takes a segment without
-// them for a crashed one.
+// Close closes the log; all later calls return ErrClosed. If clean is set, the log is synced first, so that the next
+// Open can find the log end without reading batches. The index files are also completed, because Kafka runs recovery on
+// a segment that lacks them.
 func (l *Log) Close(clean bool) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
@@ -31,42 +30,42 @@ func (l *Log) Close(clean bool) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.loaded.Load() {
-		// What Checkpoints returns from now on.
+		// Save the values that Checkpoints returns after the log is closed.
 		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
 		if clean && err == nil && !l.closed {
 			err = l.completeIndexesLocked()
 		}
 		if clean && err == nil && !l.closed {
-			// The next start does not load this log and would not find them.
+			// Remove deleted segments now: the next start does not load this log, so it would not find them.
 			err = l.removeDeletedLocked(math.MaxInt64)
 		}
 	}
 	l.closed = true
 	l.loaded.Store(false)
-	if l.inUse != nil {
+	if l.loadedState != nil {
 		l.staged = staged{}
 	}
-	// Another log may take the directory's name, so running readers must not open files any more.
+	// Another log may reuse the directory name, so in-flight readers must not open any more files.
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 	for _, s := range l.segmentList() {
 		l.retireSegment(s)
 	}
-	l.seen.clear()
+	l.readHints.clear()
 	return err
 }
 
-// unlessClosed returns ErrClosed instead of an error of a reader that Close has overtaken. The files may
-// have been renamed since, which is no failure of the disk.
-func (l *Log) unlessClosed(err error) error {
+// mapClosedError converts the error of a read that raced with Close to ErrClosed. The files may have been renamed since,
+// which is not a disk failure.
+func (l *Log) mapClosedError(err error) error {
 	if errors.Is(err, fs.ErrNotExist) && l.Closed() {
 		return ErrClosed
 	}
 	return err
 }
 
-// Quiesce releases the memory and descriptors that only a busy log needs. The owner calls it
-// for idle logs; the next use costs a few more reads.
+// Quiesce releases the memory and file descriptors that only an active log needs. The owner calls it on idle logs; the
+// next use costs a few extra reads.
 func (l *Log) Quiesce() error {
 	if !l.loaded.Load() {
 		return nil
@@ -82,7 +81,7 @@ func (l *Log) Quiesce() error {
 		return err
 	}
 	l.staged = staged{}
-	l.seen.clear()
+	l.readHints.clear()
 	if err := l.completeIndexesLocked(); err != nil {
 		return err
 	}
@@ -92,8 +91,8 @@ func (l *Log) Quiesce() error {
 	return nil
 }
 
-// completeIndexesLocked writes the index entries of every segment, including the last time
-// entry of the active one, which more batches may follow (as Kafka's LogSegment.close does).
+// completeIndexesLocked writes the index entries of every segment. Like Kafka's LogSegment.close, it includes the final
+// time index entry of the active segment, even though more batches may follow.
 func (l *Log) completeIndexesLocked() error {
 	for _, s := range l.segmentList() {
 		ix := s.ix.Load()

@@ -7,13 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Commit writes everything that was staged, by any caller, with a single gathered write, and
-// makes it readable. An error is final for this log: nothing that was staged may be
-// acknowledged.
+// Commit writes all staged batches, from any caller, with a single vectored write and makes them readable. An error
+// fails the log permanently, and no staged batch may be acknowledged.
 func (l *Log) Commit() error {
 	l.mu.Lock()
 	err := l.commitLocked()
-	syncNow := err == nil && l.inUse != nil && l.flush.records >= l.Config().FlushMessages
+	syncNow := err == nil && l.loadedState != nil && l.flush.records >= l.Config().FlushMessages
 	l.mu.Unlock()
 	if syncNow {
 		return l.Sync()
@@ -21,7 +20,7 @@ func (l *Log) Commit() error {
 	return err
 }
 
-// Append is Stage and Commit.
+// Append calls Stage and then Commit.
 func (l *Log) Append(epoch int32, b []byte, check AppendCheck) (AppendInfo, error) {
 	info, err := l.Stage(epoch, b, check)
 	if err != nil {
@@ -34,7 +33,7 @@ func (l *Log) commitLocked() error {
 	switch {
 	case l.failed != nil:
 		return l.failed
-	case l.inUse == nil || len(l.staged.bufs) == 0:
+	case l.loadedState == nil || len(l.staged.bufs) == 0:
 		return nil
 	}
 	list := l.segmentList()
@@ -49,8 +48,8 @@ func (l *Log) commitLocked() error {
 	if err != nil {
 		return l.failLocked("append to", err)
 	}
-	// Before the end moves, so that a read_committed reader that sees the marker also finds the
-	// aborted transaction.
+	// Update the transaction index before advancing the log end, so that a read_committed reader that sees the marker
+	// also finds the aborted transaction.
 	for i := range l.staged.aborted {
 		if err := l.appendTxnLocked(s, &l.staged.aborted[i]); err != nil {
 			return err
@@ -64,7 +63,7 @@ func (l *Log) commitLocked() error {
 	size += l.staged.bytes
 	l.staged.reset()
 	l.publish(l.next, s, size)
-	if ix := s.ix.Load(); ix.buffered() {
+	if ix := s.ix.Load(); ix.shouldFlush() {
 		if err := l.writeIndexes(s, ix, false); err != nil {
 			return l.failLocked("write index in", err)
 		}
@@ -75,9 +74,8 @@ func (l *Log) commitLocked() error {
 // maxSegmentBytes is the largest segment that 32-bit positions can address.
 const maxSegmentBytes = math.MaxInt32
 
-// makeRoomLocked rolls the active segment if the batch h, whose last offset
-// will be lastOffset, has to go into a new one.
-func (l *Log) makeRoomLocked(cfg *Config, h *batch.Header, lastOffset int64) error {
+// maybeRollLocked rolls the active segment if it cannot take batch h, whose last offset will be lastOffset.
+func (l *Log) maybeRollLocked(cfg *Config, h *batch.Header, lastOffset int64) error {
 	s, err := l.activeLocked()
 	if err != nil {
 		return err
@@ -92,13 +90,13 @@ func (l *Log) makeRoomLocked(cfg *Config, h *batch.Header, lastOffset int64) err
 	}
 	base := l.next
 	if _, ok := relative(base, lastOffset); !ok {
-		base = lastOffset - int64(h.LastOffsetDelta) // a gap in a follower's log, left by compaction
+		base = lastOffset - int64(h.LastOffsetDelta) // compaction left a gap in the follower's log
 	}
 	return l.rollLocked(base)
 }
 
-// segmentAge returns the age of the segment when a batch with this timestamp arrives, by the
-// records' own timestamps if they have any.
+// segmentAge returns the age of the segment when a batch with the given timestamp arrives. It uses record timestamps if
+// the segment has any.
 func (l *Log) segmentAge(ix *indexes, cfg *Config, timestampMs int64) int64 {
 	if cfg.LogAppendTime {
 		timestampMs = l.env.Now()
@@ -109,8 +107,8 @@ func (l *Log) segmentAge(ix *indexes, cfg *Config, timestampMs int64) int64 {
 	return l.env.Now() - ix.createdMs
 }
 
-// segmentMs returns segment.ms minus a part of segment.jitter.ms that depends on the segment,
-// so that logs created together do not all roll at the same time.
+// segmentMs returns segment.ms minus a per-segment fraction of segment.jitter.ms, so that logs created together do not
+// all roll at the same time.
 func (l *Log) segmentMs(base int64, cfg *Config) int64 {
 	segmentMs := cfg.maxSegmentMs()
 	jitter := min(cfg.SegmentJitterMs, segmentMs)

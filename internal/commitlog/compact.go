@@ -8,49 +8,47 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// Reasons why a compaction ended early. Readers notice none of them.
+// Errors that abort a compaction. None of them affects readers.
 var (
-	// ErrOvertaken: retention or a truncation deleted segments that were being compacted. The next
-	// attempt starts from what is left.
+	// ErrOvertaken indicates that retention or truncation deleted segments while they were being compacted. The next
+	// attempt starts from the remaining segments.
 	ErrOvertaken = errors.New("segments changed during compaction")
-	// ErrKeyMapTooSmall: the map cannot hold the keys of a single batch
-	// (log.cleaner.dedupe.buffer.size).
-	ErrKeyMapTooSmall = errors.New("the cleaner's key map cannot hold the keys of one batch")
+	// ErrKeyMapTooSmall indicates that the key map cannot hold the keys of a single batch (see
+	// log.cleaner.dedupe.buffer.size).
+	ErrKeyMapTooSmall = errors.New("the cleaner's key map is too small for the keys of a single batch")
 )
 
 const (
-	// compactChunk is how much a compaction reads and writes at once if it is not told.
+	// compactChunk is the default size of a compaction's reads and writes.
 	compactChunk = 1 << 20
-	// minCompactChunk keeps a compaction from asking the system for every few records.
+	// minCompactChunk is the minimum I/O size, which avoids a system call for every few records.
 	minCompactChunk = 4 << 10
 )
 
 // CompactorOptions limits the resources of a Compactor.
 type CompactorOptions struct {
-	MapBytes int64   // log.cleaner.dedupe.buffer.size, of one thread
+	MapBytes int64   // log.cleaner.dedupe.buffer.size, per cleaner thread
 	MapLoad  float64 // log.cleaner.io.buffer.load.factor
-	// Chunk is how much is read and written at once; 0 = 1 MiB. A larger batch is read
-	// whole all the same.
+	// Chunk is the size of each read and write; 0 means 1 MiB. A larger batch is still read in one piece.
 	Chunk int
-	// Pace, if set, is called after bytes were read or written. It may wait, and its error ends
-	// the compaction.
+	// Pace, if set, is called after each read or write. It may block, and an error aborts the compaction.
 	Pace func(bytes int) error
 }
 
-// Compactor compacts one log after the other. One goroutine uses it.
+// Compactor compacts logs one at a time. It is not safe for concurrent use.
 type Compactor struct {
 	keys   *keyMap
 	pace   func(int) error
 	chunk  int64
 	read   []byte
-	write  []byte // becomes cleaned.buf
-	kept   []byte // remaining records of a batch
-	built  []byte // a batch without its removed records
+	write  []byte // backing storage for cleaned.buf
+	kept   []byte // retained records of the current batch
+	built  []byte // the current batch, rebuilt from the retained records
 	walker batch.Walker
 	ahead  *ahead
 }
 
-// NewCompactor returns a Compactor. Large buffers are allocated when they are needed.
+// NewCompactor returns a new Compactor. Large buffers are allocated on demand.
 func NewCompactor(o CompactorOptions) *Compactor {
 	if o.Pace == nil {
 		o.Pace = func(int) error { return nil }
@@ -63,25 +61,25 @@ func NewCompactor(o CompactorOptions) *Compactor {
 
 // Compaction is the result of a compaction.
 type Compaction struct {
-	Next         int64 // first offset that is not compacted now
-	MapBytes     int64 // read to collect the keys
-	ReadBytes    int64 // read from the segments
+	Next         int64 // first offset that has not been compacted
+	MapBytes     int64 // bytes read to build the key map
+	ReadBytes    int64 // bytes read from the source segments
 	WrittenBytes int64
-	Records      int64 // examined
+	Records      int64 // records examined
 	Kept         int64
-	Keyless      int64 // dropped because they have no key
+	Keyless      int64 // records dropped because they have no key
 	Before       int   // number of replaced segments
 	After        int   // number of new segments
 	MapUsed      float64
 }
 
-// Compact removes the records of l below d.To that a later one with the same key replaces
-// (Kafka's Cleaner). It reads the keys in [d.From, d.To), as many as fit into the map, and
-// then copies all segments below without the replaced records, group by group. After a crash
-// each group is either unchanged or compacted. Offsets never change.
+// Compact removes records below d.To that are superseded by a later record with the same key, like Kafka's Cleaner. It
+// builds a map of the keys in [d.From, d.To), or of as many as fit, and then rewrites the segments up to that point
+// group by group, omitting superseded records. After a crash, each group is either unchanged or fully compacted.
+// Offsets never change.
 //
-// Only one compaction of a log may run at a time. Errors: ErrOvertaken, ErrKeyMapTooSmall,
-// ErrCorrupt, ErrStorage, ErrClosed, that of Pace.
+// Only one compaction may run on a log at a time. Compact returns ErrOvertaken, ErrKeyMapTooSmall, ErrCorrupt,
+// ErrStorage, ErrClosed or the error from Pace.
 func (c *Compactor) Compact(l *Log, d Dirt, nowMs int64) (Compaction, error) {
 	cut, cuts := l.truncatedTo.Load(), l.truncations.Load()
 	p := &pass{Compactor: c, l: l, dirt: d, nowMs: nowMs, cfg: l.Config()}
@@ -108,7 +106,7 @@ func (c *Compactor) releaseBuffers() {
 	}
 }
 
-// pass is one compaction of a log.
+// pass holds the state of one compaction run.
 type pass struct {
 	*Compactor
 	l      *Log
@@ -117,9 +115,9 @@ type pass struct {
 	nowMs  int64
 	latest int64 // last offset whose key is in the map
 	txns   *cleanedTxns
-	last   map[int64]lastOfProducer
-	rest   int64 // bytes of the group that are still to be read
-	purged int64 // offset after the last tombstone or marker that was purged from the group; 0 for none
+	last   map[int64]producerTail
+	rest   int64 // bytes of the group that remain to be read
+	purged int64 // offset after the last tombstone or marker purged from the group, or 0
 	done   Compaction
 }
 
@@ -135,7 +133,7 @@ func (p *pass) run() error {
 	if p.latest < p.dirt.From {
 		return fmt.Errorf("%w, at offset %d", ErrKeyMapTooSmall, p.dirt.From)
 	}
-	// Also what follows in the segment at which the map was full.
+	// Collect up to dirt.To, which covers the rest of the segment in which the map filled up.
 	aborted, err := p.l.AbortedTxns(sources[0].base, p.dirt.To)
 	if err != nil {
 		return err
@@ -158,7 +156,7 @@ func (p *pass) run() error {
 // source is a sealed segment to be compacted.
 type source struct {
 	*segment
-	next int64 // offset after it
+	next int64 // base offset of the next segment
 }
 
 // sources returns the segments below dirt.To.
@@ -171,8 +169,8 @@ func (p *pass) sources() []source {
 	return out
 }
 
-// group returns how many of the first sources are merged into one segment, so that compaction
-// does not leave thousands of small files.
+// group returns how many leading sources to merge into one segment. Merging prevents compaction from leaving thousands
+// of small files.
 func (p *pass) group(sources []source) (int, error) {
 	bytes := int64(0)
 	offsets, times := int64(0), int64(0)
@@ -201,8 +199,8 @@ func (p *pass) replace(group []source) error {
 		return nil
 	}
 	var err error
-	// Recomputed for each group: producers that have expired in the meantime need no batch kept.
-	if p.last, err = p.l.lastOfProducers(); err != nil {
+	// Recompute for each group, because the last batch of a producer that has since expired need not be retained.
+	if p.last, err = p.l.producerTails(); err != nil {
 		return err
 	}
 	p.rest, p.purged = 0, 0

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// BenchmarkCompact compacts one million records with values of 100 bytes in batches of 100,
-// each time from the start. cpu-ns/record is the CPU time for both passes and the copy.
+// BenchmarkCompact compacts one million records with 100-byte values, in batches of 100, starting from scratch in each
+// iteration. cpu-ns/record is the CPU time of both passes, including the copy.
 func BenchmarkCompact(b *testing.B) {
 	const records = 1_000_000
 	for _, keys := range []int{10_000, 1_000_000} {

@@ -9,20 +9,20 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// compactLife is a run of a script with compactions, and everything it has ever appended.
-type compactLife struct {
-	*world
-	kills
+// compactRun tracks one run of a compaction script, including every record it has appended.
+type compactRun struct {
+	*testEnv
+	crashChecker
 	l          *Log
 	epoch      int32
-	ever       map[string]kv // by "offset/epoch"
+	ever       map[string]kv // keyed by "offset/epoch"
 	order      []appended    // the expected log, without compaction
 	aborted    map[int64]bool
-	synced     int64 // everything before it was synced
+	synced     int64 // all offsets below this were synced
 	durable    int64 // recovery point in the checkpoint file
-	start      int64 // start of the log; after a power loss it may be lower
+	start      int64 // log start offset; may be lower after a power loss
 	startSaved int64 // start offset in the checkpoint file
-	checkpoint int64 // the cleaner's checkpoint; if it was lost, it is older
+	checkpoint int64 // the cleaner's checkpoint; may be older after a crash
 }
 
 type appended struct {
@@ -30,9 +30,9 @@ type appended struct {
 	kv
 }
 
-func newCompactLife(t testing.TB) *compactLife {
-	f := &compactLife{
-		world: newCompactWorld(t), ever: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1,
+func newCompactRun(t testing.TB) *compactRun {
+	f := &compactRun{
+		testEnv: newCompactEnv(t), ever: map[string]kv{}, aborted: map[int64]bool{}, startSaved: Unknown, checkpoint: Unknown, epoch: 1,
 	}
 	f.cfg.DeleteRetentionMs = 1000
 	f.env.FS = f.on(f.mem)
@@ -44,7 +44,7 @@ func newCompactLife(t testing.TB) *compactLife {
 	return f
 }
 
-func (f *compactLife) add(raw []byte, recs ...kv) error {
+func (f *compactRun) add(raw []byte, recs ...kv) error {
 	base := f.l.EndOffset()
 	// Even if the append is reported as failed, the batch may survive.
 	for i, r := range recs {
@@ -55,7 +55,7 @@ func (f *compactLife) add(raw []byte, recs ...kv) error {
 	return err
 }
 
-func (f *compactLife) some(n, keys int) error {
+func (f *compactRun) some(n, keys int) error {
 	for i := range n {
 		recs := []kv{put(fmt.Sprint("k", i%keys), fmt.Sprint("v", f.ops, ".", i)), put("often", fmt.Sprint(f.ops))}
 		if i%4 == 3 {
@@ -68,7 +68,7 @@ func (f *compactLife) some(n, keys int) error {
 	return nil
 }
 
-func (f *compactLife) txn(commit bool) error {
+func (f *compactRun) txn(commit bool) error {
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = 9, 0, 0, true
 	recs := []kv{put("k1", fmt.Sprint("commit=", commit, " ", f.ops)), put("t", fmt.Sprint(f.ops))}
@@ -81,9 +81,9 @@ func (f *compactLife) txn(commit bool) error {
 	return f.add(batch.BuildMarker(9, 0, batch.EndTxnMarker{Commit: commit, CoordinatorEpoch: 1}, f.nowMs))
 }
 
-func (f *compactLife) seal() error {
+func (f *compactRun) seal() error {
 	f.l.mu.Lock()
-	err := f.l.changeableLocked()
+	err := f.l.checkWritableLocked()
 	if err == nil {
 		err = f.l.rollLocked(f.l.next)
 	}
@@ -98,7 +98,7 @@ func (f *compactLife) seal() error {
 	return err
 }
 
-func (f *compactLife) compact() error {
+func (f *compactRun) compact() error {
 	if err := f.seal(); err != nil {
 		return err
 	}
@@ -109,9 +109,9 @@ func (f *compactLife) compact() error {
 	return err
 }
 
-func (f *compactLife) truncate(to int64) error {
+func (f *compactRun) truncate(to int64) error {
 	f.synced = min(f.synced, to)
-	// Until this is done, the log may still contain anything up to its old end.
+	// Until the truncation completes, the log may still contain records up to its old end offset.
 	if err := f.l.TruncateTo(to); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (f *compactLife) truncate(to int64) error {
 	return f.l.AssignEpoch(f.epoch, f.l.EndOffset())
 }
 
-func (f *compactLife) script() error {
+func (f *compactRun) script() error {
 	var err error
 	if f.l, err = f.tryOpen(recoveryPoint(0)); err != nil {
 		return err
@@ -149,8 +149,7 @@ func (f *compactLife) script() error {
 		f.compact,
 		func() error { f.nowMs += 600; return f.some(2, 2) },
 		f.compact,
-		// Only what is above the high watermark is ever truncated, and that
-		// Only records above the high watermark are ever truncated, and these were not compacted.
+		// Only records above the high watermark are ever truncated, and those have not been compacted.
 		func() error { cut = f.l.EndOffset(); return f.some(4, 5) },
 		func() error { return f.txn(false) },
 		f.seal,
@@ -168,15 +167,14 @@ func (f *compactLife) script() error {
 	return nil
 }
 
-// checkpoints returns the content of the checkpoint files.
-func (f *compactLife) checkpoints(o *Options) {
+// checkpoints sets the options that come from the checkpoint files.
+func (f *compactRun) checkpoints(o *Options) {
 	o.RecoveryPoint, o.LogStartOffset = f.durable, f.startSaved
 }
 
-// recovered opens the files after a power loss. Every live key must have its last value. No
-// offset may have changed, nothing that was synced may be missing, and nothing may be there
-// that was never written.
-func (f *compactLife) recovered(w *world, what string) *Log {
+// recovered opens the log after a power loss. Every live key must have its latest value, no offset may have changed, no
+// synced record may be missing, and every record must have been written before.
+func (f *compactRun) recovered(w *testEnv, what string) *Log {
 	f.t.Helper()
 	l, err := w.tryOpen(f.checkpoints)
 	if err != nil {
@@ -189,10 +187,10 @@ func (f *compactLife) recovered(w *world, what string) *Log {
 	return l
 }
 
-// verify opens the files after a power loss and continues with them.
-func (f *compactLife) verify(mem *vfs.Mem, what string) {
+// verify opens the log after a power loss and checks that it is still usable.
+func (f *compactRun) verify(mem *vfs.Mem, what string) {
 	f.t.Helper()
-	w := *f.world
+	w := *f.testEnv
 	w.mem = mem
 	w.env = &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l := f.recovered(&w, what)
@@ -217,7 +215,7 @@ func (f *compactLife) verify(mem *vfs.Mem, what string) {
 }
 
 // seal is like roll, but returns the error.
-func (w *world) seal(l *Log) error {
+func (w *testEnv) seal(l *Log) error {
 	if l.EndOffset() == 0 {
 		return nil
 	}
@@ -231,7 +229,7 @@ func (w *world) seal(l *Log) error {
 }
 
 // compare replays the committed records of l and of the model up to the same end.
-func (f *compactLife) compare(l *Log, what string) {
+func (f *compactRun) compare(l *Log, what string) {
 	f.t.Helper()
 	if err := l.Check(); err != nil {
 		f.t.Fatalf("%s: %v", what, err)
@@ -330,13 +328,13 @@ func replayBatches(b []byte, txns *cleanedTxns, state map[string]string, visit f
 	})
 }
 
-// TestPowerLossAtEveryOperationOfCompactions simulates a power loss at each modifying file
-// operation of the script, and examines several possible states of the disk.
+// TestPowerLossAtEveryOperationOfCompactions simulates a power loss at each mutating file operation of a compaction
+// script, and checks several possible disk states.
 func TestPowerLossAtEveryOperationOfCompactions(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
-	f := newCompactLife(t)
+	f := newCompactRun(t)
 	if err := f.script(); err != nil {
 		t.Fatal(err)
 	}
@@ -345,7 +343,7 @@ func TestPowerLossAtEveryOperationOfCompactions(t *testing.T) {
 	t.Logf("%d operations", f.ops)
 }
 
-func (f *compactLife) losePower(op int) {
+func (f *compactRun) losePower(op int) {
 	f.t.Helper()
 	for what, disk := range disksAfter(op, 2) {
 		f.verify(f.mem.CrashClone(disk), what)
@@ -357,11 +355,11 @@ func (f *compactLife) losePower(op int) {
 }
 
 // losePowerAgain simulates another power loss at every operation of the recovery.
-func (f *compactLife) losePowerAgain(base *vfs.Mem, op int) {
+func (f *compactRun) losePowerAgain(base *vfs.Mem, op int) {
 	f.t.Helper()
-	w := *f.world
+	w := *f.testEnv
 	w.mem = base
-	again := kills{look: func(second int) {
+	again := crashChecker{look: func(second int) {
 		for seed := range uint64(2) {
 			f.verify(base.CrashClone(someKept(uint64(second), seed)), fmt.Sprintf("operation %d, then %d of recovery, seed %d", op, second, seed))
 		}

@@ -2,16 +2,15 @@ package commitlog
 
 import "github.com/brolga-io/brolga/internal/batch"
 
-// batch decides what to keep of a batch (in Kafka checkBatchRetention and
-// MemoryRecords.filterTo).
+// batch filters one batch (Kafka's checkBatchRetention and MemoryRecords.filterTo).
 func (o *cleaned) batch(h *batch.Header, raw []byte) error {
 	p := o.p
 	p.rest -= int64(len(raw))
 	p.done.ReadBytes += int64(len(raw))
 	p.done.Records += int64(h.Count)
-	// Of a segment's last batch at least the header stays, to tell the end of the segment from a
+	// Always retain the header of a segment's last batch, so that the end of the segment can be distinguished from a
 	// lost tail.
-	keepEmpty := p.rest == 0 || h.HasProducerID() && o.isLastOfProducer(h)
+	keepEmpty := p.rest == 0 || h.HasProducerID() && o.isProducerTail(h)
 	if h.IsControl() {
 		return o.control(h, raw, keepEmpty)
 	}
@@ -24,13 +23,13 @@ func (o *cleaned) batch(h *batch.Header, raw []byte) error {
 	return o.filter(h, raw, keepEmpty)
 }
 
-func (o *cleaned) isLastOfProducer(h *batch.Header) bool {
+func (o *cleaned) isProducerTail(h *batch.Header) bool {
 	last, ok := o.p.last[h.ProducerID]
 	return ok && last.needs(h)
 }
 
-// control copies a control batch, unless its marker has had no records for
-// delete.retention.ms.
+// control copies a control batch, unless it is a marker whose records were all removed at least delete.retention.ms
+// ago.
 func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 	p := o.p
 	idle, marked, err := p.txns.control(h, raw)
@@ -61,7 +60,7 @@ func (o *cleaned) control(h *batch.Header, raw []byte, keepEmpty bool) error {
 	return o.verbatim(h, raw)
 }
 
-// filter copies the records of a batch that no later record replaces.
+// filter copies the records of a batch that are not superseded by a later record.
 func (o *cleaned) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 	p := o.p
 	w := &p.walker
@@ -92,7 +91,7 @@ func (o *cleaned) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 	if to.Count == 0 {
 		return o.empty(h, raw, keepEmpty)
 	}
-	// Whatever the next compaction begins with gets its delete horizon then.
+	// A batch that extends beyond the key map gets its delete horizon in the next compaction.
 	horizon := tombstones && !h.HasDeleteHorizon() && h.LastOffset() <= p.latest
 	if to.Count == h.Count && !horizon {
 		return o.verbatim(h, raw)
@@ -103,7 +102,7 @@ func (o *cleaned) filter(h *batch.Header, raw []byte, keepEmpty bool) error {
 	return o.rewritten(h, raw, to, horizon)
 }
 
-// keep reports whether the record r of the batch h stays.
+// keep reports whether record r of batch h is retained.
 func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
 	offset := h.BaseOffset + int64(r.OffsetDelta)
 	switch {
@@ -118,7 +117,7 @@ func (p *pass) keep(h *batch.Header, r *batch.Brief, key keyHash) bool {
 	return r.HasValue || !p.purge(h)
 }
 
-// purge reports whether a tombstone or marker of the batch h is removed now, and records that.
+// purge reports whether a tombstone or marker in batch h is due for removal and, if so, records the purged offset.
 func (p *pass) purge(h *batch.Header) bool {
 	if p.dirt.NoPurge || !h.HasDeleteHorizon() || p.nowMs < h.BaseTimestamp {
 		return false
@@ -145,8 +144,8 @@ func (o *cleaned) empty(h *batch.Header, raw []byte, keep bool) error {
 	return o.addBuilt()
 }
 
-// rewritten replaces raw by a batch with the header to and the records p.kept. With horizon,
-// its tombstones or its marker may be removed delete.retention.ms from now.
+// rewritten replaces raw with a batch built from the header to and the records in p.kept. If horizon is set, the batch
+// gets a delete horizon of delete.retention.ms from now.
 func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizon bool) error {
 	p := o.p
 	records := p.kept
@@ -158,7 +157,7 @@ func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizo
 	}
 	p.built = batch.AppendBatch(p.built[:0], to, records, batch.DefaultLevel)
 	if len(p.built) > len(raw) && o.size+int64(len(p.built))+p.rest > maxSegmentBytes {
-		// Positions have 32 bits: rather keep what could be removed.
+		// Positions are 32 bits wide, so keep the original batch rather than overflow the segment.
 		return o.verbatim(h, raw)
 	}
 	if err := o.change(); err != nil {
@@ -172,7 +171,7 @@ func (o *cleaned) rewritten(h *batch.Header, raw []byte, to batch.Header, horizo
 func (o *cleaned) addBuilt() error {
 	h, err := batch.ParseHeader(o.p.built)
 	if err != nil {
-		panic("BUG: compaction built a batch that cannot be read: " + err.Error())
+		panic("BUG: compaction built an unparsable batch: " + err.Error())
 	}
 	return o.add(&h, o.p.built)
 }

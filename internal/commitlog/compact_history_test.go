@@ -9,14 +9,14 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestKAFKA7322RetentionDuringCompactionRestoresNoRecords: retention deletes segments while they are being compacted. The compaction
-// must notice, and no deleted record may come back.
+// TestKAFKA7322RetentionDuringCompactionRestoresNoRecords deletes segments by retention while they are being compacted.
+// The compaction must detect this, and no deleted record may reappear.
 func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 	for _, tc := range []struct {
 		name string
-		act  func(w *world, l *Log) error
+		act  func(w *testEnv, l *Log) error
 	}{
-		{"retention", func(w *world, l *Log) error {
+		{"retention", func(w *testEnv, l *Log) error {
 			cfg := w.cfg
 			cfg.Delete, cfg.RetentionBytes = true, 0
 			l.SetConfig(&cfg)
@@ -26,12 +26,12 @@ func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 			}
 			return err
 		}},
-		{"truncation", func(_ *world, l *Log) error { return l.TruncateTo(2) }},
-		{"start over", func(_ *world, l *Log) error { return l.TruncateFullyAndStartAt(100) }},
-		{"close", func(_ *world, l *Log) error { return l.Close(true) }},
+		{"truncation", func(_ *testEnv, l *Log) error { return l.TruncateTo(2) }},
+		{"start over", func(_ *testEnv, l *Log) error { return l.TruncateFullyAndStartAt(100) }},
+		{"close", func(_ *testEnv, l *Log) error { return l.Close(true) }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := newCompactWorld(t)
+			w := newCompactEnv(t)
 			l := w.open()
 			for i := range 30 {
 				w.append(l, 1, keyed(w.nowMs, put("a", fmt.Sprint(i))))
@@ -80,11 +80,11 @@ func TestKAFKA7322RetentionDuringCompactionRestoresNoRecords(t *testing.T) {
 	}
 }
 
-// TestKAFKA9826CompactionHandlesLogStartInActiveSegment: DeleteRecords moves the start of the log, and with it the first dirty offset,
-// into the active segment or into a batch.
+// TestKAFKA9826CompactionHandlesLogStartInActiveSegment verifies compaction after DeleteRecords moves the log start
+// offset, and with it the first dirty offset, into the active segment or into a batch.
 func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 	for start := int64(1); start <= 9; start++ {
-		w := newCompactWorld(t)
+		w := newCompactEnv(t)
 		l := w.open()
 		w.append(l, 1, keyed(w.nowMs, put("a", "1"), put("b", "1"), put("a", "2")))
 		w.roll(l)
@@ -121,10 +121,10 @@ func TestKAFKA9826CompactionHandlesLogStartInActiveSegment(t *testing.T) {
 	}
 }
 
-// TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog: the cleaner's checkpoint is above the end of a truncated log, or above
-// records that were appended after the truncation.
+// TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog verifies compaction when the cleaner's checkpoint is above
+// the end of a truncated log, or above records appended after the truncation.
 func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	l := w.open()
 	for i := range 20 {
 		w.append(l, 1, keyed(w.nowMs, put(fmt.Sprint("k", i%4), fmt.Sprint(i))))
@@ -146,8 +146,7 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	w.roll(l)
 	w.compact(l, done.Next) // as if the checkpoint had never been lowered
 	wantContent(t, l, "16 k0=16", "17 k1=17", "26 k2=new 8")
-	// After a restart the truncation is no longer known. An offset above the end of the log is
-	// meaningless.
+	// The truncation is not remembered across a restart, but a checkpoint above the log end offset is ignored.
 	end := l.EndOffset()
 	if err := l.Close(true); err != nil {
 		t.Fatal(err)
@@ -158,10 +157,10 @@ func TestKAFKA3330CompactionHandlesCheckpointAboveTruncatedLog(t *testing.T) {
 	}
 }
 
-// TestFullMapKeepsAbortedTransactions: the map is full before an aborted transaction in the
-// same segment, whose index entry must be kept.
+// TestFullMapKeepsAbortedTransactions verifies that the index entry of an aborted transaction is retained if the key
+// map fills up earlier in the same segment.
 func TestFullMapKeepsAbortedTransactions(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.SegmentBytes = 1 << 20
 	l := w.open()
 	for i := range 9 {
@@ -196,7 +195,7 @@ func TestFullMapKeepsAbortedTransactions(t *testing.T) {
 // TestCompactUnderLoad appends, reads, searches and deletes while the log is repeatedly
 // compacted.
 func TestCompactUnderLoad(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.SegmentBytes = 2000
 	l := w.open()
 	done := make(chan struct{})

@@ -5,30 +5,29 @@ import (
 	"math/bits"
 )
 
-// keySlotSize is the memory of one slot of a keyMap, as in Kafka's
-// SkimpyOffsetMap.
+// keySlotSize is the size of a keyMap slot in bytes, as in Kafka's SkimpyOffsetMap.
 const keySlotSize = 24
 
-// Sizes in slots. The first table fits into a CPU cache, because most compacted logs have few
+// Table sizes, in slots. The initial table fits in the CPU cache, which suits most compacted logs because they have few
 // keys.
 const (
 	firstKeySlots = 1 << 15
 	keyGrowth     = 8
 )
 
-// keyMap maps each key, by a hash of 128 bits, to its last offset. If two keys had the same
-// hash, one would lose its record, so the seeds are random and nobody can construct such keys.
+// keyMap maps the 128-bit hash of each key to the key's last offset. A hash collision would lose a record, so the seeds
+// are random to prevent clients from constructing colliding keys.
 type keyMap struct {
 	seeds    [2]maphash.Seed
 	slots    []keySlot
 	n        int // used slots
-	full     int // limit for n in this table
+	full     int // maximum n for the current table
 	load     float64
-	maxSlots int64 // of all tables together
-	mostKeys int64 // upper bound for the number of keys
+	maxSlots int64 // limit across all tables
+	maxKeys  int64 // upper bound on the number of keys
 }
 
-// keySlot is empty if next is 0.
+// keySlot is a slot of the hash table. It is empty if next is 0.
 type keySlot struct {
 	keyHash
 	next int64 // last offset of the key, plus one
@@ -39,11 +38,11 @@ func newKeyMap(maxBytes int64, load float64) *keyMap {
 		load: load, maxSlots: max(maxBytes/keySlotSize, 2)}
 }
 
-// reset empties the map for a range with at most mostKeys keys.
-func (m *keyMap) reset(mostKeys int64) {
-	m.mostKeys = mostKeys
+// reset empties the map for a range with at most maxKeys keys.
+func (m *keyMap) reset(maxKeys int64) {
+	m.maxKeys = maxKeys
 	if len(m.slots) != firstKeySlots {
-		m.slots = nil // large tables are not kept between logs
+		m.slots = nil // do not retain a large table between logs
 		m.slots = make([]keySlot, min(firstKeySlots, m.maxSlots))
 	}
 	clear(m.slots)
@@ -57,8 +56,7 @@ func (m *keyMap) release() {
 	}
 }
 
-// capacity returns how many slots of a table may be used. One always stays empty, which ends
-// every search.
+// capacity returns the number of usable slots in a table. One slot always stays empty, so that probing terminates.
 func (m *keyMap) capacity(slots int) int {
 	return min(int(float64(slots)*m.load), slots-1)
 }
@@ -70,18 +68,16 @@ func (m *keyMap) hash(key []byte) keyHash {
 	return keyHash{maphash.Bytes(m.seeds[0], key), maphash.Bytes(m.seeds[1], key)}
 }
 
-// touch reads the first slot for each key. The result only keeps the compiler from removing
-// the reads.
-func (m *keyMap) touch(keys []keyHash) (sum int64) {
+// prefetch prefetches the home slot of each key. The result exists only to stop the compiler from eliminating the reads.
+func (m *keyMap) prefetch(keys []keyHash) (sum int64) {
 	slots := m.slots
 	for i := range keys {
-		sum += slots[place(keys[i], len(slots))].next
+		sum += slots[homeSlot(keys[i], len(slots))].next
 	}
 	return sum
 }
 
-// put sets the last offset of key, which must be larger than all before. It returns false if
-// there is no room for another key.
+// put sets the last offset of key. Offsets must be increasing. It returns false if the key is new and the map is full.
 func (m *keyMap) put(key keyHash, offset int64) bool {
 	s := m.find(key)
 	if s.next == 0 {
@@ -101,15 +97,15 @@ func (m *keyMap) put(key keyHash, offset int64) bool {
 // last returns the last offset of key, or -1.
 func (m *keyMap) last(key keyHash) int64 { return m.find(key).next - 1 }
 
-// place returns the slot at which the search for a key begins.
-func place(key keyHash, slots int) int {
+// homeSlot returns the slot at which probing for key starts.
+func homeSlot(key keyHash, slots int) int {
 	at, _ := bits.Mul64(key.a, uint64(slots))
 	return int(at)
 }
 
-// find returns the slot of a key, or the empty one where it belongs.
+// find returns the slot that holds key, or the empty slot where it would be inserted.
 func (m *keyMap) find(key keyHash) *keySlot {
-	for i := place(key, len(m.slots)); ; {
+	for i := homeSlot(key, len(m.slots)); ; {
 		s := &m.slots[i]
 		if s.next == 0 || s.keyHash == key {
 			return s
@@ -120,15 +116,15 @@ func (m *keyMap) find(key keyHash) *keySlot {
 	}
 }
 
-// grow moves to a larger table. Old and new table together stay within the limit, so the
-// second-largest one is never full when it is replaced.
+// grow rehashes into a larger table and reports whether it could. The old and new tables together must stay within
+// maxSlots, so the largest table is smaller than the limit.
 func (m *keyMap) grow() bool {
 	have := int64(len(m.slots))
 	want := have * keyGrowth
 	if want > m.maxSlots/4 {
 		want = m.maxSlots - have
 	}
-	want = min(want, int64(float64(m.mostKeys)/m.load)+2)
+	want = min(want, int64(float64(m.maxKeys)/m.load)+2)
 	if m.capacity(int(want)) <= m.full {
 		return false
 	}

@@ -13,7 +13,7 @@ import (
 // compactModel is a compacted log with its expected content: the state of every key, and every
 // record that was ever appended.
 type compactModel struct {
-	*world
+	*testEnv
 	l          *Log
 	checkpoint int64
 	records    []modelRecord
@@ -157,11 +157,11 @@ func (m *compactModel) check(t *rapid.T) {
 
 func TestCompactionAgainstAMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m := &compactModel{world: newCompactWorld(t), checkpoint: Unknown, open: map[int64]int{}, seq: map[int64]int32{}}
+		m := &compactModel{testEnv: newCompactEnv(t), checkpoint: Unknown, open: map[int64]int{}, seq: map[int64]int32{}}
 		m.cfg.SegmentBytes = rapid.Int64Range(400, 3000).Draw(rt, "segment.bytes")
 		m.cfg.DeleteRetentionMs = rapid.Int64Range(0, 3000).Draw(rt, "delete.retention.ms")
 		m.mapSlots = rapid.Int64Range(8, 40).Draw(rt, "map slots")
-		m.l = m.world.open()
+		m.l = m.testEnv.open()
 		rt.Repeat(map[string]func(*rapid.T){
 			"append":  m.append,
 			"append2": m.append,

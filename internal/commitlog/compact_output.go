@@ -9,15 +9,15 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// ErrNoSpaceToCompact means that the disk has no space for a compacted segment. The log is unharmed.
-var ErrNoSpaceToCompact = errors.New("no space for a compacted segment")
+// ErrNoSpaceToCompact indicates that there is not enough disk space for a compacted segment. The log is unaffected.
+var ErrNoSpaceToCompact = errors.New("not enough disk space for the compacted segment")
 
-// IsCompactionOutput reports whether a file is a segment that a compaction is writing. A write to it may fail for lack
-// of space; see ErrNoSpaceToCompact.
+// IsCompactionOutput reports whether name is a segment file being written by a compaction. Writes to such a file may
+// fail for lack of space; see ErrNoSpaceToCompact.
 func IsCompactionOutput(name string) bool { return strings.HasSuffix(name, logSuffix+cleanedSuffix) }
 
-// cleaned is the segment that replaces a group of segments. Its file has the suffix .cleaned
-// until swapIn. Nothing is written while the only source turns out to be unchanged.
+// cleaned is the output segment that replaces a group of segments. Its file has the suffix .cleaned until swapIn. If
+// the group has a single segment, nothing is written until the output first differs from it.
 type cleaned struct {
 	p       *pass
 	l       *Log
@@ -26,11 +26,11 @@ type cleaned struct {
 
 	f       vfs.File // nil until changed
 	size    int64    // size of the segment so far
-	written int64    // part of it that is in the file
-	buf     []byte   // the rest, not in the file yet
+	written int64    // bytes written to the file
+	buf     []byte   // bytes not yet written
 	ix      *indexes
-	aborted []AbortedTxn // of the remaining markers
-	txns    bool         // a transaction index was written
+	aborted []AbortedTxn // aborted transactions whose markers are retained
+	txns    bool         // whether a transaction index was written
 }
 
 func newCleaned(p *pass, group []source) *cleaned {
@@ -38,14 +38,14 @@ func newCleaned(p *pass, group []source) *cleaned {
 	return o
 }
 
-// add appends a batch, changed or not.
+// add appends a batch to the output.
 func (o *cleaned) add(h *batch.Header, raw []byte) error {
 	if len(o.group) > 1 {
 		if err := o.change(); err != nil {
 			return err
 		}
 	}
-	o.ix.note(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
+	o.ix.addBatch(o.group[0].base, h, o.size, o.p.cfg.IndexIntervalBytes)
 	o.size += int64(len(raw))
 	if !o.changed {
 		return nil
@@ -59,8 +59,8 @@ func (o *cleaned) add(h *batch.Header, raw []byte) error {
 	return nil
 }
 
-// change is called before the first difference from the source. It copies what was identical
-// so far.
+// change is called before the output first differs from the source. It creates the file and copies the identical
+// prefix.
 func (o *cleaned) change() error {
 	if o.changed {
 		return nil
@@ -92,8 +92,8 @@ func (o *cleaned) change() error {
 	return nil
 }
 
-// create creates the file. Not after Close: the directory may have been renamed, and another
-// one may have its name.
+// create creates the output file. It fails after Close, because the directory may have been renamed and its name
+// reused.
 func (o *cleaned) create() error {
 	o.l.layoutMu.RLock()
 	defer o.l.layoutMu.RUnlock()
@@ -128,7 +128,7 @@ func (o *cleaned) flush() error {
 	return o.p.pace(n)
 }
 
-// finish syncs the files.
+// finish flushes and syncs the output files.
 func (o *cleaned) finish() error {
 	if err := o.flush(); err != nil {
 		return err
@@ -175,8 +175,8 @@ func (o *cleaned) writeTxns() error {
 	return err
 }
 
-// discard deletes what was written, if the directory still belongs to the log. Errors are
-// ignored: they have been reported or will show again.
+// discard deletes the output if the directory still belongs to the log. Errors are ignored, because they have either
+// been reported already or will recur.
 func (o *cleaned) discard() {
 	if o.f == nil {
 		return

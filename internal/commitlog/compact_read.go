@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// eachBatch checks order and CRC of the batches of s from a position on, and calls visit for
-// each. Its arguments are valid during the call only.
+// eachBatch verifies the order and CRC of each batch in s from position pos, and calls visit for it. The arguments to
+// visit are valid only during the call.
 func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw []byte) error) error {
 	f, err := p.l.openLog(s)
 	if err != nil {
@@ -31,7 +31,7 @@ func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw 
 		for len(b) >= batch.HeaderSize {
 			h, err := batch.ParseHeader(b)
 			if err != nil || checkOrder(s.base, next, &h) != nil || int64(h.Size()) > size-pos {
-				return p.l.corrupt(s, pos, next, "no valid batch follows")
+				return p.l.corrupt(s, pos, next, "invalid batch header")
 			}
 			if h.Size() > len(b) {
 				want = max(want, int64(h.Size()))
@@ -42,7 +42,7 @@ func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw 
 				return p.l.corrupt(s, pos, next, "CRC mismatch")
 			}
 			if err := visit(&h, raw); err != nil {
-				return p.damage(s, pos, err)
+				return p.decodeError(s, pos, err)
 			}
 			b, pos, next = b[h.Size():], pos+int64(h.Size()), h.NextOffset()
 		}
@@ -53,7 +53,7 @@ func (p *pass) eachBatch(s *segment, pos int64, visit func(h *batch.Header, raw 
 	return nil
 }
 
-// buffer returns the read buffer with n bytes.
+// buffer returns the read buffer, resized to n bytes.
 func (p *pass) buffer(n int64) []byte {
 	if int64(cap(p.read)) < n {
 		p.read = make([]byte, max(n, p.chunk))
@@ -61,20 +61,21 @@ func (p *pass) buffer(n int64) []byte {
 	return p.read[:n]
 }
 
-// damage adds the position to the error of a batch that cannot be decoded.
-func (p *pass) damage(s *segment, pos int64, err error) error {
+// decodeError adds the file position to a batch decoding error.
+func (p *pass) decodeError(s *segment, pos int64, err error) error {
 	if e := (*batch.Error)(nil); errors.As(err, &e) {
-		// Its CRC is valid, so every replica has the same batch: MarkCorrupt must not start a repair.
+		// The CRC is valid, so every replica has the same batch. Leave seg unset, so that MarkCorrupt does not start a
+		// repair.
 		return &CorruptError{File: p.l.path(s.base, logSuffix), Position: pos, Offset: s.base, Reason: e.Message}
 	}
 	return err
 }
 
-// errMapFull ends the first pass when the map has no room for another key.
+// errMapFull ends the first pass when the key map is full.
 var errMapFull = errors.New("key map full")
 
-// mapKeys reads the keys of the dirty records. It ends early when the map is full; the next
-// compaction continues from there.
+// mapKeys builds the key map from the dirty records. It stops early if the map fills up; the next compaction continues
+// from there.
 func (p *pass) mapKeys(sources []source) error {
 	d := &p.dirt
 	aborted, err := p.l.AbortedTxns(d.From, d.To)
@@ -108,7 +109,7 @@ func (p *pass) mapKeys(sources []source) error {
 		} else if err != nil {
 			return err
 		}
-		p.latest = s.next - 1 // also if compaction left a gap before it
+		p.latest = s.next - 1 // skip any gap that compaction left at the end of the segment
 	}
 	p.done.MapUsed = float64(p.keys.n) / float64(max(len(p.keys.slots), 1))
 	return nil

@@ -4,36 +4,36 @@ import (
 	"slices"
 )
 
-// swapIn replaces the sources by the compacted segment. After a crash finishSwaps completes or
-// undoes its steps:
+// swapIn replaces the source segments with the compacted segment. After a crash, finishSwaps rolls the steps back or
+// forward:
 //
-//	.cleaned files, synced                 undone
-//	log file renamed to .swap, synced      completed from here on
+//	.cleaned files written and synced      rolled back
+//	log file renamed to .swap, synced      rolled forward from here on
 //	sources removed, synced
 //	log file renamed to .log, synced
 //	transaction index renamed
 //
-// Appends continue in the meantime. Readers that have a source open finish with it. Others
-// find the new segment through an open descriptor, whatever the file is called.
+// Appends continue during the swap. Readers that have a source open finish reading it. Other readers access the new
+// segment through an open descriptor, so the renames do not affect them.
 func (l *Log) swapIn(group []source, o *cleaned) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
-	if err := l.stillThere(group); err != nil {
+	if err := l.checkGroupPresent(group); err != nil {
 		return err
 	}
 	base := group[0].base
-	if err := l.nameSwap(o); err != nil {
+	if err := l.renameToSwap(o); err != nil {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		return l.failLocked("compact", err)
 	}
 	s := newSegment(base, o.size)
 	s.ix.Store(o.ix)
-	h := l.env.FDs.add(o.f) // our reference keeps it open until it has its final name
+	h := l.env.FDs.add(o.f) // this reference keeps the file open until it has its final name
 	o.f = nil
 	s.log.p.Store(h)
 	defer h.release()
-	if err := l.exchange(group, s, o.p.purged); err != nil {
+	if err := l.replaceGroup(group, s, o.p.purged); err != nil {
 		return err
 	}
 	err := l.completeSwap(group, o)
@@ -48,9 +48,9 @@ func (l *Log) swapIn(group []source, o *cleaned) error {
 	return l.pruneSnapshotsLocked()
 }
 
-// stillThere reports whether the group's segments are still part of the log. Nothing can
-// remove them while layoutMu is held.
-func (l *Log) stillThere(group []source) error {
+// checkGroupPresent returns an error unless the group's segments are still part of the log. They cannot be removed while
+// layoutMu is held.
+func (l *Log) checkGroupPresent(group []source) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -72,9 +72,9 @@ func (l *Log) stillThere(group []source) error {
 	return nil
 }
 
-// nameSwap gives the files their .swap names, the log file last: until then all of them count
-// as unfinished.
-func (l *Log) nameSwap(o *cleaned) error {
+// renameToSwap renames the output files to .swap. The log file is renamed last, because until then recovery treats all of
+// them as incomplete.
+func (l *Log) renameToSwap(o *cleaned) error {
 	base := o.group[0].base
 	if o.txns {
 		if err := l.env.FS.Rename(o.path(txnSuffix), l.path(base, txnSuffix+swapSuffix)); err != nil {
@@ -87,15 +87,15 @@ func (l *Log) nameSwap(o *cleaned) error {
 	return l.env.FS.SyncDir(l.Dir())
 }
 
-// exchange replaces the group by s in the list that readers use, and detaches the old segments
-// from their file names. purged is pass.purged.
-func (l *Log) exchange(group []source, s *segment, purged int64) error {
+// replaceGroup replaces the group with s in the segment list and retires the old segments, so that they cannot reopen their
+// files. purged is the value of pass.purged.
+func (l *Log) replaceGroup(group []source, s *segment, purged int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed != nil {
 		return l.failed
 	}
-	// The indexes of the sources must not be loaded or written any more.
+	// The indexes of the source segments must no longer be loaded or written.
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
 	old := l.segmentList()
@@ -113,7 +113,8 @@ func (l *Log) exchange(group []source, s *segment, purged int64) error {
 	return nil
 }
 
-// completeSwap does what completeSwaps does after a crash.
+// completeSwap removes the source files and gives the .swap files their final names, as completeSwaps does after a
+// crash.
 func (l *Log) completeSwap(group []source, o *cleaned) error {
 	base := group[0].base
 	for _, g := range group {
@@ -138,8 +139,8 @@ func (l *Log) completeSwap(group []source, o *cleaned) error {
 	return l.env.FS.SyncDir(l.Dir())
 }
 
-// writeSealed writes the indexes of a new sealed segment. They are not synced, because what is
-// missing is rebuilt from the batches.
+// writeSealed writes the indexes of a new sealed segment. They are not synced, because missing entries are rebuilt from
+// the batches.
 func (l *Log) writeSealed(s *segment) error {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// newCompactWorld has a compacted topic with tiny segments.
-func newCompactWorld(t testing.TB) *world {
-	w := newWorld(t)
+// newCompactEnv returns a test environment for a compacted topic with tiny segments.
+func newCompactEnv(t testing.TB) *testEnv {
+	w := newTestEnv(t)
 	w.cfg.Compact, w.cfg.Delete = true, false
 	w.cfg.SegmentBytes, w.cfg.IndexIntervalBytes, w.cfg.FileDeleteDelayMs = 500, 100, 0
 	return w
@@ -40,10 +40,10 @@ func keyed(timestampMs int64, recs ...kv) []byte {
 }
 
 // roll starts a new segment and syncs the log.
-func (w *world) roll(l *Log) {
+func (w *testEnv) roll(l *Log) {
 	w.t.Helper()
 	l.mu.Lock()
-	err := l.changeableLocked()
+	err := l.checkWritableLocked()
 	if err == nil {
 		err = l.rollLocked(l.next)
 	}
@@ -56,11 +56,11 @@ func (w *world) roll(l *Log) {
 	}
 }
 
-// compactors are reused, like a cleaner's.
+// compactors pools Compactors, so that the tests reuse them as the cleaner does.
 var compactors = sync.Pool{New: func() any { return NewCompactor(CompactorOptions{MapBytes: 1 << 16, MapLoad: 0.9}) }}
 
-// compact compacts everything that is allowed, starting at checkpoint.
-func (w *world) compact(l *Log, checkpoint int64) Compaction {
+// compact compacts the whole cleanable range, starting at checkpoint.
+func (w *testEnv) compact(l *Log, checkpoint int64) Compaction {
 	w.t.Helper()
 	done, err := tryCompact(l, checkpoint, w.nowMs)
 	if err != nil {
@@ -124,7 +124,7 @@ func wantContent(t testing.TB, l *Log, want ...string) {
 }
 
 func TestCompactKeepsLastValues(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	l := w.open()
 	w.append(l, 1, keyed(w.nowMs, put("a", "1"), put("b", "1"), put("a", "2")))
 	w.append(l, 1, keyed(w.nowMs, put("c", "1")))
@@ -147,7 +147,7 @@ func TestCompactKeepsLastValues(t *testing.T) {
 func TestCompactLeavesUntouchedBatchesVerbatim(t *testing.T) {
 	for _, codec := range []batch.Codec{batch.None, batch.Gzip, batch.Snappy, batch.LZ4, batch.Zstd} {
 		t.Run(codec.String(), func(t *testing.T) {
-			w := newCompactWorld(t)
+			w := newCompactEnv(t)
 			w.cfg.SegmentBytes = 1 << 20
 			o := batch.NoProducer()
 			o.Codec = codec
@@ -176,8 +176,8 @@ func TestCompactLeavesUntouchedBatchesVerbatim(t *testing.T) {
 }
 
 func TestCompactDoesNotRewriteCleanSegments(t *testing.T) {
-	w := newCompactWorld(t)
-	w.cfg.SegmentBytes = 150 // no two of them fit into one
+	w := newCompactEnv(t)
+	w.cfg.SegmentBytes = 150 // too small to merge any two segments
 	l := w.open()
 	w.append(l, 1, keyed(w.nowMs, put("a", "1"), put("b", "1")))
 	w.roll(l)
@@ -192,7 +192,7 @@ func TestCompactDoesNotRewriteCleanSegments(t *testing.T) {
 }
 
 func TestCompactTombstones(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.DeleteRetentionMs = 1000
 	for _, codec := range []batch.Codec{batch.None, batch.LZ4} {
 		o := batch.NoProducer()
@@ -217,7 +217,7 @@ func TestCompactTombstones(t *testing.T) {
 		w.nowMs += 999
 		w.append(l, 1, batchOf(o, w.nowMs, put("x", "1")))
 		w.roll(l)
-		done = w.compact(l, done.Next) // not due
+		done = w.compact(l, done.Next) // the delete horizon has not passed yet
 		wantContent(t, l, "2 c=1", "3 a", "5 b=2", "6 x=1")
 		w.nowMs++
 		w.append(l, 1, batchOf(o, w.nowMs, put("y", "1")))
@@ -231,7 +231,7 @@ func TestCompactTombstones(t *testing.T) {
 }
 
 func TestCompactKeepsLastBatchOfProducer(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	l := w.open()
 	w.append(l, 1, produced(7, 0, 0, 2, w.nowMs))
 	w.append(l, 1, produced(7, 0, 2, 2, w.nowMs))
@@ -251,7 +251,7 @@ func TestCompactKeepsLastBatchOfProducer(t *testing.T) {
 	if fmt.Sprint(empty) != "[2 4]" {
 		t.Fatalf("empty batches at %d", empty)
 	}
-	// Without its snapshots, the log still knows the last batches of both producers.
+	// Even without snapshots, the state of both producers can be rebuilt from the log.
 	end := l.EndOffset()
 	if err := l.Close(true); err != nil {
 		t.Fatal(err)
@@ -280,7 +280,7 @@ func TestCompactKeepsLastBatchOfProducer(t *testing.T) {
 }
 
 func TestCompactGroupsSmallSegments(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.SegmentBytes = 2000
 	l := w.open()
 	for i := range 60 {
@@ -292,7 +292,7 @@ func TestCompactGroupsSmallSegments(t *testing.T) {
 	w.append(l, 1, keyed(w.nowMs, put("active", "")))
 	before := len(l.segmentList())
 	done := w.compact(l, Unknown)
-	for i := range 3 { // segments that one compaction leaves small are merged by the next
+	for i := range 3 { // each compaction merges the small segments left by the previous one
 		w.roll(l)
 		w.append(l, 1, keyed(w.nowMs, put("active", fmt.Sprint(i))))
 		w.roll(l)
@@ -336,8 +336,8 @@ func TestCompactGroupsSmallSegments(t *testing.T) {
 	}
 }
 
-func TestCompactWithAFullMapGoesOnLater(t *testing.T) {
-	w := newCompactWorld(t)
+func TestCompactResumesAfterFullMap(t *testing.T) {
+	w := newCompactEnv(t)
 	l := w.open()
 	for i := range 100 {
 		w.append(l, 1, keyed(w.nowMs, put(fmt.Sprint("k", i%50), fmt.Sprint(i))))
@@ -383,7 +383,7 @@ func TestCompactWithAFullMapGoesOnLater(t *testing.T) {
 }
 
 func TestDirtBounds(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.MinCompactionLagMs, w.cfg.MaxCompactionLagMs = 1000, 50_000
 	l := w.open()
 	t0 := w.nowMs
@@ -418,7 +418,7 @@ func TestDirtBounds(t *testing.T) {
 	if d.Ratio() < 0.66 || d.Ratio() > 0.67 {
 		t.Errorf("two of three segments are dirty, ratio %v", d.Ratio())
 	}
-	// Unsynced records are left alone.
+	// Unsynced records are not cleanable.
 	w.append(l, 1, keyed(t0, put("a", "1")))
 	l.mu.Lock()
 	err := l.rollLocked(l.next)
@@ -429,7 +429,7 @@ func TestDirtBounds(t *testing.T) {
 }
 
 func TestMaxTimestampOfAnEmptiedBatch(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	l := w.open()
 	w.append(l, 1, keyed(w.nowMs+5, put("a", "1")))
 	w.append(l, 1, produced(7, 0, 0, 1, w.nowMs+100)) // k0, with the largest timestamp

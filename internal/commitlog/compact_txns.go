@@ -7,11 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// cleanedTxns tracks the transactions while a compaction reads the batches in order (Kafka's
-// CleanedTransactionMetadata). It knows which batches were aborted, and which markers no
-// longer have any records.
+// cleanedTxns tracks transactions while a compaction reads batches in order (Kafka's CleanedTransactionMetadata). It
+// determines which batches were aborted and which markers have no records left.
 type cleanedTxns struct {
-	aborted   []AbortedTxn // still ahead, by first offset
+	aborted   []AbortedTxn // not yet reached, sorted by first offset
 	open      map[int64]*abortedSeen
 	committed map[int64]struct{} // producers with records since their last marker
 }
@@ -19,7 +18,7 @@ type cleanedTxns struct {
 // abortedSeen is an aborted transaction that began before the current offset.
 type abortedSeen struct {
 	txn   AbortedTxn
-	batch bool // one of its batches was found
+	batch bool // whether any of its batches has been seen
 }
 
 func newCleanedTxns(aborted []AbortedTxn) *cleanedTxns {
@@ -37,7 +36,7 @@ func (c *cleanedTxns) enter(offset int64) {
 	}
 }
 
-// data processes a batch of records and reports whether it was aborted.
+// data processes a data batch and reports whether it was aborted.
 func (c *cleanedTxns) data(h *batch.Header) (aborted bool) {
 	c.enter(h.LastOffset())
 	if !h.IsTransactional() {
@@ -51,17 +50,17 @@ func (c *cleanedTxns) data(h *batch.Header) (aborted bool) {
 	return false
 }
 
-// control processes the control batch b. discard is true if the transaction has no records
-// left; otherwise kept is the transaction if it was aborted.
+// control processes control batch b. discard is true if the transaction has no records left. Otherwise, if the
+// transaction was aborted, it is returned as kept.
 func (c *cleanedTxns) control(h *batch.Header, b []byte) (discard bool, kept *AbortedTxn, err error) {
 	c.enter(h.LastOffset())
 	if h.Count == 0 {
-		return true, nil, nil // an earlier compaction kept it for the producer's epoch
+		return true, nil, nil // an earlier compaction retained the header to preserve the producer epoch
 	}
 	m, _, ok, err := batch.ParseMarker(b)
 	switch {
 	case err != nil || !ok:
-		return false, nil, err // other kinds of control records stay
+		return false, nil, err // other control records are retained
 	case m.Commit:
 		_, met := c.committed[h.ProducerID]
 		delete(c.committed, h.ProducerID)
@@ -75,23 +74,23 @@ func (c *cleanedTxns) control(h *batch.Header, b []byte) (discard bool, kept *Ab
 	return true, nil, nil
 }
 
-// lastOfProducer is what compaction must keep of a producer: its last data
-// batch, or the last marker if there is none.
-type lastOfProducer struct {
-	dataOffset int64 // Unknown without data
+// producerTail identifies the batch that compaction must retain for a producer: its last data batch or, if it has
+// none, its last marker.
+type producerTail struct {
+	dataOffset int64 // Unknown if there is no data batch
 	epoch      int16
 }
 
-// lastOfProducers returns the entry of every active producer.
-func (l *Log) lastOfProducers() (map[int64]lastOfProducer, error) {
+// producerTails returns a producerTail for every active producer.
+func (l *Log) producerTails() (map[int64]producerTail, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.loadProducersLocked(); err != nil {
 		return nil, err
 	}
-	out := make(map[int64]lastOfProducer, len(l.producers.byID))
+	out := make(map[int64]producerTail, len(l.producers.byID))
 	for id, p := range l.producers.byID {
-		last := lastOfProducer{dataOffset: Unknown, epoch: p.epoch}
+		last := producerTail{dataOffset: Unknown, epoch: p.epoch}
 		if m := p.last(); m != nil {
 			last.dataOffset = m.lastOffset
 		}
@@ -101,7 +100,7 @@ func (l *Log) lastOfProducers() (map[int64]lastOfProducer, error) {
 }
 
 // needs reports whether the batch h holds the state of an active producer.
-func (p lastOfProducer) needs(h *batch.Header) bool {
+func (p producerTail) needs(h *batch.Header) bool {
 	if p.dataOffset != Unknown {
 		return h.LastOffset() == p.dataOffset
 	}

@@ -2,8 +2,8 @@ package commitlog
 
 import "math"
 
-// Config holds the settings of a log, named like Kafka's topic settings. It must not change
-// once a log has it, so many logs can share one.
+// Config holds the settings of a log, named after Kafka's topic configs. It is immutable once passed to a log, so many
+// logs can share one.
 type Config struct {
 	SegmentBytes       int64 // segment.bytes
 	SegmentMs          int64 // segment.ms
@@ -11,15 +11,15 @@ type Config struct {
 	SegmentIndexBytes  int64 // segment.index.bytes
 	IndexIntervalBytes int64 // index.interval.bytes
 
-	RetentionMs       int64 // retention.ms, -1 = for ever
-	RetentionBytes    int64 // retention.bytes, -1 = any size
+	RetentionMs       int64 // retention.ms; -1 means unlimited
+	RetentionBytes    int64 // retention.bytes; -1 means unlimited
 	FileDeleteDelayMs int64 // file.delete.delay.ms
 
-	FlushMessages int64 // fsync after this many records
+	FlushMessages int64 // flush.messages
 	FlushMs       int64 // flush.ms
 
-	MaxMessageBytes      int64 // max.message.bytes, of one batch
-	MaxRecordBytes       int64 // max.decompressed.message.bytes, of one record in a compressed batch; 0 = any
+	MaxMessageBytes      int64 // max.message.bytes, per batch
+	MaxRecordBytes       int64 // max.decompressed.message.bytes, per record in a compressed batch; 0 means unlimited
 	LogAppendTime        bool  // message.timestamp.type=LogAppendTime
 	TimestampBeforeMaxMs int64 // message.timestamp.before.max.ms
 	TimestampAfterMaxMs  int64 // message.timestamp.after.max.ms
@@ -56,8 +56,8 @@ func DefaultConfig() Config {
 	}
 }
 
-// maxSegmentMs returns segment.ms, or less if max.compaction.lag.ms requires it, because the
-// active segment is never compacted (KIP-354).
+// maxSegmentMs returns segment.ms, capped at max.compaction.lag.ms for compacted logs because the active segment is
+// never compacted (KIP-354).
 func (c *Config) maxSegmentMs() int64 {
 	if c.Compact && c.MaxCompactionLagMs > 0 {
 		return min(c.SegmentMs, c.MaxCompactionLagMs)

@@ -13,16 +13,16 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// MarkCorrupt records the corruption that err, an error of this log, describes. From then on every
-// read of that segment checks its batches, and stops before a corrupt one. It returns false if the
-// segment was already marked, or if err does not describe corrupt bytes in a segment.
+// MarkCorrupt records the corruption described by err, which this log must have returned. From then on, every read of
+// the affected segment verifies its batches and stops before a corrupt one. MarkCorrupt returns false if the segment
+// was already marked, or if err does not describe corrupt bytes in a segment.
 func (l *Log) MarkCorrupt(err error) (first bool) {
 	var e *CorruptError
 	if !errors.As(err, &e) || l.Closed() {
 		return false
 	}
 	if !l.loaded.Load() {
-		return !l.anyCorrupt.Swap(true) // each attempt to load creates new segment values
+		return !l.anyCorrupt.Swap(true) // each load attempt creates new segment values
 	}
 	if e.seg == nil || !slices.Contains(l.segmentList(), e.seg) {
 		return false
@@ -31,18 +31,18 @@ func (l *Log) MarkCorrupt(err error) (first bool) {
 	if !e.seg.corrupt.CompareAndSwap(nil, e) {
 		return false
 	}
-	// Only a hint for RecheckCorrupt: without it, scrubbing or a read finds the batch again.
+	// The file is only a hint for RecheckCorrupt. Without it, scrubbing or a read finds the batch again.
 	_ = vfs.WriteFile(l.env.FS, l.path(e.seg.base, "."+strconv.FormatInt(e.Position, 10)+hintSuffix), nil)
 	return true
 }
 
-// hintSuffix ends the name of an empty file, "<segment base>.<position>.corrupt", that points the next
-// process to a corrupt batch.
+// hintSuffix is the suffix of an empty file, "<segment base>.<position>.corrupt", that records the location of a
+// corrupt batch across restarts.
 const hintSuffix = ".corrupt"
 
-// RecheckCorrupt checks the batches that an earlier process has marked. It returns ErrCorrupt for the first
-// that is still corrupt, and forgets those before it. It does no I/O if there are none, or if the log is not
-// loaded.
+// RecheckCorrupt verifies the batches that were marked corrupt before the last restart. It returns ErrCorrupt for the
+// first one that is still corrupt and removes the hints before it. It does no I/O if there are no hints or the log is
+// not loaded.
 func (l *Log) RecheckCorrupt() error {
 	if !l.loaded.Load() || !l.anyHint.Swap(false) {
 		return nil
@@ -71,8 +71,8 @@ func (l *Log) RecheckCorrupt() error {
 	return nil
 }
 
-// checkBatchAt checks the batch of s that contains position pos, if there is one. The segment may have been
-// rewritten since pos was recorded, so the batch is found from the start.
+// checkBatchAt verifies the batch in s that contains position pos, if any. The segment may have been rewritten since
+// pos was recorded, so the batch is located by scanning from the start.
 func (l *Log) checkBatchAt(s *segment, pos int64) error {
 	v := view{l: l, s: s, size: s.size.Load(), bound: noTruncation}
 	if pos < 0 || pos >= v.size {
@@ -98,8 +98,7 @@ func (l *Log) checkBatchAt(s *segment, pos int64) error {
 	return err
 }
 
-// Corrupt reports whether the log still has a segment that MarkCorrupt has marked. It does not load
-// the log or lock it.
+// Corrupt reports whether the log still contains a segment marked by MarkCorrupt. It neither loads nor locks the log.
 func (l *Log) Corrupt() bool {
 	if !l.anyCorrupt.Load() {
 		return false
@@ -107,16 +106,16 @@ func (l *Log) Corrupt() bool {
 	return !l.loaded.Load() || slices.ContainsFunc(l.segmentList(), func(s *segment) bool { return s.corrupt.Load() != nil })
 }
 
-// inheritCorruption marks s if it contains the corrupt bytes of old, whose file it takes over.
+// inheritCorruption marks s, which takes over the file of old, as corrupt if it still contains the corrupt bytes.
 func (s *segment) inheritCorruption(old *segment) {
 	if e := old.corrupt.Load(); e != nil && e.Position < s.size.Load() {
 		s.corrupt.Store(e)
 	}
 }
 
-// VerifySlice checks the CRC and order of the batches in the first MiB of a slice of this log, and at
-// least of its first batch. Read does not, because the bytes go from the file to the socket.
-// Errors: ErrCorrupt, ErrStorage.
+// VerifySlice verifies the CRC and order of the batches in the first MiB of s, and always of the first batch. Read
+// skips these checks, because the bytes are sent directly from the file to the socket. VerifySlice returns ErrCorrupt
+// or ErrStorage.
 func (l *Log) VerifySlice(s *Slice) error {
 	if s.n == 0 {
 		return nil
@@ -124,29 +123,30 @@ func (l *Log) VerifySlice(s *Slice) error {
 	v := view{l: l, s: s.seg, size: s.pos + int64(s.n), bound: noTruncation}
 	_, _, err := v.intactPrefix(s.h.f, s.pos, s.FirstOffset, int64(s.n))
 	if s.truncated() {
-		return nil // sending it fails
+		return nil // sending a truncated slice fails anyway
 	}
 	return err
 }
 
 var verifyBuffers = sync.Pool{New: func() any { return new(verification) }}
 
-// intactPrefix checks the batches from pos on, where offset is expected: at least one, and otherwise
-// those within maxBytes, verifyBytes and the view's bound. It returns the position and offset after the
-// last intact batch, and ErrCorrupt if a corrupt one follows.
+// intactPrefix verifies the batches from position pos, which is expected to hold offset. It checks at least one batch,
+// and further ones within maxBytes, verifyBytes and the view's bound. It returns the position and offset after the last
+// intact batch, and ErrCorrupt if a corrupt batch follows.
 func (v *view) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, next int64, err error) {
 	buf := verifyBuffers.Get().(*verification)
 	defer verifyBuffers.Put(buf)
 	limit := min(maxBytes, verifyBytes)
-	// One more header is read: it is the only check of the last batch's offset, which the CRC omits.
+	// Read one extra header. The CRC does not cover the base offset, so only the next batch can validate that of the
+	// last one.
 	b, err := buf.readAt(r, pos, min(limit+batch.HeaderSize, v.size-pos))
-	if n := need(b); err == nil && n > limit && n <= v.size-pos {
+	if n := peekBatchSize(b); err == nil && n > limit && n <= v.size-pos {
 		limit = n
 		b = make([]byte, min(n+batch.HeaderSize, v.size-pos))
 		err = vfs.ReadFull(r, b, pos)
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return pos, offset, v.l.corrupt(v.s, pos, offset, "the file is shorter than it was")
+		return pos, offset, v.l.corrupt(v.s, pos, offset, "file is shorter than expected")
 	}
 	if err != nil {
 		return pos, offset, v.l.storage("read segment in", err)
@@ -157,9 +157,9 @@ func (v *view) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, nex
 		h, err := batch.ParseHeader(rest)
 		switch {
 		case err != nil || int64(h.Size()) > v.size-to || checkOrder(v.s.base, v.s.base, &h) != nil:
-			return to, next, v.l.corrupt(v.s, to, next, "no valid batch follows")
+			return to, next, v.l.corrupt(v.s, to, next, "invalid batch header")
 		case to > pos && h.BaseOffset < next:
-			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "the offsets of two batches overlap")
+			return lastPos, lastOffset, v.l.corrupt(v.s, lastPos, lastOffset, "batch offsets overlap")
 		case to-pos+int64(h.Size()) > limit || h.NextOffset() > v.bound:
 			return to, next, nil
 		case !batch.CheckCRC(rest[:h.Size()]):
@@ -171,7 +171,7 @@ func (v *view) intactPrefix(r io.ReaderAt, pos, offset, maxBytes int64) (to, nex
 	return to, next, nil
 }
 
-// VerifyBytes checks the CRCs of b, a copy of the whole slice s of this log. The error is ErrCorrupt.
+// VerifyBytes verifies the CRCs in b, which is a copy of the whole slice s. It returns ErrCorrupt on a mismatch.
 func (l *Log) VerifyBytes(s *Slice, b []byte) error {
 	if s.n == 0 {
 		return nil
@@ -180,5 +180,5 @@ func (l *Log) VerifyBytes(s *Slice, b []byte) error {
 	if n == len(b) {
 		return nil
 	}
-	return l.corrupt(s.seg, s.pos+int64(n), max(next, s.FirstOffset), cmp.Or(reason, "no valid batch follows"))
+	return l.corrupt(s.seg, s.pos+int64(n), max(next, s.FirstOffset), cmp.Or(reason, "invalid batch header"))
 }

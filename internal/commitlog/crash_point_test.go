@@ -7,16 +7,16 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// kills examines, before each modifying file operation, what a killed process or a power
-// failure would leave behind.
-type kills struct {
-	ops     int // so far
-	look    func(op int)
-	looking bool // operations of the examination itself do not count
+// crashChecker checks, before each mutating file operation, the state that a killed process or a power failure would leave on
+// disk.
+type crashChecker struct {
+	ops      int // number of operations so far
+	look     func(op int)
+	checking bool // a check is in progress; its own operations are not counted
 }
 
 // on returns the file system for the scenario.
-func (k *kills) on(mem *vfs.Mem) vfs.FS {
+func (k *crashChecker) on(mem *vfs.Mem) vfs.FS {
 	return vfs.NewErrorFS(mem, func(op vfs.Op, _ string) error {
 		if op.Changes() {
 			k.point()
@@ -25,15 +25,15 @@ func (k *kills) on(mem *vfs.Mem) vfs.FS {
 	})
 }
 
-// point is called at each operation and at the end.
-func (k *kills) point() {
-	if k.looking {
+// point runs the check. It is called before each operation and at the end of the scenario.
+func (k *crashChecker) point() {
+	if k.checking {
 		return
 	}
 	k.ops++
-	k.looking = true
+	k.checking = true
 	k.look(k.ops)
-	k.looking = false
+	k.checking = false
 }
 
 // disksAfter returns possible states of the disk after a power failure: the three extremes,

@@ -14,25 +14,25 @@ import (
 // scriptSteps is the number of operations in a random script.
 const scriptSteps = 200
 
-// randomLife runs a random script with everything that a log's owner may do, in any order.
-type randomLife struct {
-	compactLife
+// randomRun runs a script of all the operations available to a log's owner, in random order.
+type randomRun struct {
+	compactRun
 	r     *rand.Rand
-	all   bool  // examine all possible disks and not only some per operation
-	hw    int64 // nothing before it is truncated, and nothing after it compacted or deleted
+	all   bool  // check all disk states at each operation instead of a sample
+	hw    int64 // high watermark: the lower bound for truncation, and the upper bound for compaction and deletion
 	again idempotentBatch
 }
 
 // idempotentBatch is the last batch of an idempotent producer.
 type idempotentBatch struct {
 	epoch int16
-	seq   int32 // of the next one
+	seq   int32 // sequence number of the next batch
 	raw   []byte
-	base  int64 // Unknown if it is not in the log
+	base  int64 // Unknown if the batch is not in the log
 }
 
-func newRandomLife(t testing.TB, seed uint64) *randomLife {
-	f := &randomLife{compactLife: *newCompactLife(t), r: rand.New(rand.NewPCG(seed, 200)), again: idempotentBatch{base: Unknown}}
+func newRandomRun(t testing.TB, seed uint64) *randomRun {
+	f := &randomRun{compactRun: *newCompactRun(t), r: rand.New(rand.NewPCG(seed, 200)), again: idempotentBatch{base: Unknown}}
 	f.cfg.SegmentBytes = 800
 	f.env.FS = f.on(f.mem)
 	f.look = f.losePower
@@ -50,7 +50,7 @@ type step struct {
 	do     func() error
 }
 
-func (f *randomLife) steps() []step {
+func (f *randomRun) steps() []step {
 	return []step{
 		{30, "append", func() error { return f.some(1+f.r.IntN(2), 1+f.r.IntN(6)) }},
 		{12, "append of a producer", f.produce},
@@ -76,7 +76,7 @@ func (f *randomLife) steps() []step {
 	}
 }
 
-func (f *randomLife) script() error {
+func (f *randomRun) script() error {
 	var err error
 	if f.l, err = f.tryOpen(f.checkpoints); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (f *randomLife) script() error {
 }
 
 // produce appends a batch with the next sequence numbers of an idempotent producer.
-func (f *randomLife) produce() error {
+func (f *randomRun) produce() error {
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence = 3, f.again.epoch, f.again.seq
 	recs := []kv{put("p", fmt.Sprint(f.again.epoch, "/", f.again.seq))}
@@ -110,7 +110,7 @@ func (f *randomLife) produce() error {
 	base := f.l.EndOffset()
 	f.ever[batchKey(base, f.epoch)] = recs[0]
 	f.order = append(f.order, appended{base, recs[0]})
-	f.again.base = Unknown // until it has been appended
+	f.again.base = Unknown // until the append succeeds
 	if _, err := f.l.Append(f.epoch, raw, AppendCheck{}); err != nil {
 		return err
 	}
@@ -119,11 +119,10 @@ func (f *randomLife) produce() error {
 }
 
 // retry sends the last batch again.
-func (f *randomLife) retry() error { return f.wantDuplicate(f.l, f.l.EndOffset()) }
+func (f *randomRun) retry() error { return f.wantDuplicate(f.l, f.l.EndOffset()) }
 
-// wantDuplicate reports whether a log with everything before end must recognise the producer's
-// last batch.
-func (f *randomLife) wantDuplicate(l *Log, end int64) error {
+// wantDuplicate checks that a log that contains all offsets below end detects a retry of the producer's last batch.
+func (f *randomRun) wantDuplicate(l *Log, end int64) error {
 	if f.again.base == Unknown || f.again.base >= end {
 		return nil
 	}
@@ -134,7 +133,7 @@ func (f *randomLife) wantDuplicate(l *Log, end int64) error {
 	return nil
 }
 
-func (f *randomLife) sync() error {
+func (f *randomRun) sync() error {
 	err := f.l.Sync()
 	if err == nil {
 		f.synced = f.l.RecoveryPoint()
@@ -143,7 +142,7 @@ func (f *randomLife) sync() error {
 }
 
 // save writes the checkpoint files.
-func (f *randomLife) save() error {
+func (f *randomRun) save() error {
 	point, start, needed := f.l.Checkpoints()
 	f.durable = point
 	if needed {
@@ -152,7 +151,7 @@ func (f *randomLife) save() error {
 	return nil
 }
 
-func (f *randomLife) compact() error {
+func (f *randomRun) compact() error {
 	done, err := tryCompactTo(f.l, f.checkpoint, f.hw, f.nowMs)
 	if err == nil {
 		f.checkpoint = done.Next
@@ -160,7 +159,7 @@ func (f *randomLife) compact() error {
 	return err
 }
 
-func (f *randomLife) truncateAbove() error {
+func (f *randomRun) truncateAbove() error {
 	to := f.hw + f.r.Int64N(f.l.EndOffset()-f.hw+1)
 	err := batch.ForEach(readAll(f.t, f.l, f.hw, 1<<20), func(h batch.Header, _ []byte) error {
 		if h.BaseOffset < to && to < h.NextOffset() {
@@ -172,20 +171,20 @@ func (f *randomLife) truncateAbove() error {
 		return err
 	}
 	if f.again.base >= to || f.again.raw != nil && f.again.base == Unknown {
-		// The truncated batches are forgotten, and the producer starts again.
+		// The truncated batches are lost, so the producer restarts with a new epoch.
 		f.again = idempotentBatch{epoch: f.again.epoch + 1, base: Unknown}
 	}
 	return f.truncate(to)
 }
 
-func (f *randomLife) deleteRecords() error {
+func (f *randomRun) deleteRecords() error {
 	from := f.l.StartOffset()
 	to := from + f.r.Int64N(max(f.hw-from, 0)+1)
 	f.start = max(f.start, to)
 	return f.l.AdvanceStartOffset(to)
 }
 
-func (f *randomLife) retain() error {
+func (f *randomRun) retain() error {
 	cfg := f.cfg
 	cfg.Delete, cfg.RetentionMs, cfg.RetentionBytes = true, -1, int64(f.r.IntN(3000))
 	f.l.SetConfig(&cfg)
@@ -199,7 +198,7 @@ func (f *randomLife) retain() error {
 	return f.l.RemoveDeleted(f.nowMs)
 }
 
-func (f *randomLife) snapshot() error {
+func (f *randomRun) snapshot() error {
 	f.l.mu.Lock()
 	defer f.l.mu.Unlock()
 	if err := f.l.loadProducersLocked(); err != nil {
@@ -208,8 +207,8 @@ func (f *randomLife) snapshot() error {
 	return f.l.writeSnapshotLocked()
 }
 
-// reopen ends the process, cleanly or not, and starts another one with the same files.
-func (f *randomLife) reopen(clean bool) error {
+// reopen simulates a clean or unclean restart.
+func (f *randomRun) reopen(clean bool) error {
 	if err := f.l.Close(clean); err != nil {
 		return err
 	}
@@ -227,9 +226,8 @@ func (f *randomLife) reopen(clean bool) error {
 	return l.Check()
 }
 
-// losePower examines what a power loss would leave behind, and what a second one during the
-// recovery would.
-func (f *randomLife) losePower(op int) {
+// losePower checks the state left by a power loss, and by a second one during recovery.
+func (f *randomRun) losePower(op int) {
 	f.t.Helper()
 	n := 0
 	for what, disk := range disksAfter(op, 3) {
@@ -242,13 +240,13 @@ func (f *randomLife) losePower(op int) {
 	}
 }
 
-func (f *randomLife) afterPowerLoss(mem *vfs.Mem, op int, what string) {
+func (f *randomRun) afterPowerLoss(mem *vfs.Mem, op int, what string) {
 	f.t.Helper()
 	if op%8 == 0 {
 		f.verify(mem, what)
 		return
 	}
-	w := *f.world
+	w := *f.testEnv
 	w.mem, w.env = mem, &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l := f.recovered(&w, what)
 	if l.StartOffset() > f.synced {
@@ -259,14 +257,14 @@ func (f *randomLife) afterPowerLoss(mem *vfs.Mem, op int, what string) {
 	}
 }
 
-// losePowerAgain examines one possible disk for each operation of a recovery.
-func (f *randomLife) losePowerAgain(base *vfs.Mem, op int) {
+// losePowerAgain checks one possible disk state at each operation of a recovery.
+func (f *randomRun) losePowerAgain(base *vfs.Mem, op int) {
 	f.t.Helper()
-	w := *f.world
+	w := *f.testEnv
 	w.mem = base
-	again := kills{look: func(second int) {
+	again := crashChecker{look: func(second int) {
 		what := fmt.Sprintf("operation %d, then %d of recovery", op, second)
-		w := *f.world
+		w := *f.testEnv
 		w.mem = base.CrashClone(someKept(uint64(op), uint64(second)))
 		w.env = &Env{FS: w.mem, Now: f.env.Now, FDs: NewFDCache(16)}
 		f.recovered(&w, what)
@@ -278,9 +276,8 @@ func (f *randomLife) losePowerAgain(base *vfs.Mem, op int) {
 	again.point()
 }
 
-// TestPowerLossAtEveryOperationOfRandomScripts simulates a crash at every file operation of a
-// random script. BROLGA_CRASH_SCRIPTS sets the number of scripts, and makes it examine all
-// possible disks and not only a third.
+// TestPowerLossAtEveryOperationOfRandomScripts simulates a crash at every file operation of a random script. Setting
+// BROLGA_CRASH_SCRIPTS selects the number of scripts and checks all disk states instead of a third of them.
 func TestPowerLossAtEveryOperationOfRandomScripts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -288,7 +285,7 @@ func TestPowerLossAtEveryOperationOfRandomScripts(t *testing.T) {
 	scripts, err := strconv.Atoi(os.Getenv("BROLGA_CRASH_SCRIPTS"))
 	for seed := range max(scripts, 1) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			f := newRandomLife(t, uint64(seed))
+			f := newRandomRun(t, uint64(seed))
 			f.all = err == nil
 			if err := f.script(); err != nil {
 				t.Fatal(err)

@@ -9,10 +9,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// life is a run of a script, with everything promised so far.
-type life struct {
-	*world
-	kills
+// crashRun tracks one run of a script and the durability guarantees given so far.
+type crashRun struct {
+	*testEnv
+	crashChecker
 	l       *Log
 	live    []modelBatch      // the expected log, if nothing is lost
 	ever    map[string][]byte // every batch ever appended, by offset and epoch
@@ -20,8 +20,8 @@ type life struct {
 	epoch   int32
 }
 
-func newLife(t testing.TB) *life {
-	f := &life{world: newWorld(t), ever: map[string][]byte{}, epoch: 1}
+func newCrashRun(t testing.TB) *crashRun {
+	f := &crashRun{testEnv: newTestEnv(t), ever: map[string][]byte{}, epoch: 1}
 	f.cfg.SegmentBytes, f.cfg.IndexIntervalBytes, f.cfg.RetentionMs, f.cfg.RetentionBytes = 600, 100, -1, -1
 	f.cfg.FileDeleteDelayMs = 0
 	f.env.FS = f.on(f.mem)
@@ -35,7 +35,7 @@ func newLife(t testing.TB) *life {
 
 func batchKey(base int64, epoch int32) string { return fmt.Sprint(base, "/", epoch) }
 
-func (f *life) appendOne(raw []byte) error {
+func (f *crashRun) appendOne(raw []byte) error {
 	before := f.l.EndOffset()
 	h, _ := batch.ParseHeader(raw)
 	// Even if the append is reported as failed, the batch may survive.
@@ -50,7 +50,7 @@ func (f *life) appendOne(raw []byte) error {
 	return nil
 }
 
-func (f *life) sync() error {
+func (f *crashRun) sync() error {
 	if err := f.l.Sync(); err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (f *life) sync() error {
 	return nil
 }
 
-func (f *life) truncate(to int64) error {
+func (f *crashRun) truncate(to int64) error {
 	if err := f.l.TruncateTo(to); err != nil {
 		return err
 	}
@@ -69,7 +69,7 @@ func (f *life) truncate(to int64) error {
 	return f.l.AssignEpoch(f.epoch, f.l.EndOffset())
 }
 
-func (f *life) retain(bytes int64) error {
+func (f *crashRun) retain(bytes int64) error {
 	cfg := f.cfg
 	cfg.RetentionBytes = bytes
 	f.l.SetConfig(&cfg)
@@ -83,7 +83,7 @@ func (f *life) retain(bytes int64) error {
 }
 
 // script uses every operation that modifies files. It stops at the first error.
-func (f *life) script() error {
+func (f *crashRun) script() error {
 	var err error
 	if f.l, err = f.tryOpen(recoveryPoint(0)); err != nil {
 		return err
@@ -133,10 +133,10 @@ func (f *life) script() error {
 	return nil
 }
 
-// verify opens the files after a power failure and checks every promise.
-func (f *life) verify(mem *vfs.Mem, what string) {
+// verify opens the log after a power failure and checks every durability guarantee.
+func (f *crashRun) verify(mem *vfs.Mem, what string) {
 	f.t.Helper()
-	w := *f.world
+	w := *f.testEnv
 	w.mem = mem
 	w.env = &Env{FS: mem, Now: f.env.Now, FDs: NewFDCache(16)}
 	l, err := w.tryOpen(recoveryPoint(f.durable))
@@ -170,11 +170,11 @@ func (f *life) verify(mem *vfs.Mem, what string) {
 			f.t.Fatalf("%s: the batch at %d was durable and is gone", what, b.base)
 		}
 	}
-	f.goOn(&w, l, what)
+	f.checkUsable(&w, l, what)
 }
 
-// goOn uses the recovered log, closes it cleanly and opens it again.
-func (f *life) goOn(w *world, l *Log, what string) {
+// checkUsable uses the recovered log, closes it cleanly and opens it again.
+func (f *crashRun) checkUsable(w *testEnv, l *Log, what string) {
 	f.t.Helper()
 	for range 5 {
 		if _, err := l.Append(100, records(2, 100, w.nowMs), AppendCheck{}); err != nil {
@@ -194,13 +194,13 @@ func (f *life) goOn(w *world, l *Log, what string) {
 	}
 }
 
-// TestPowerLossAtEveryOperation simulates a power loss at each modifying file operation of the
-// script, and examines several possible states of the disk.
+// TestPowerLossAtEveryOperation simulates a power loss at each mutating file operation of the script, and checks
+// several possible disk states.
 func TestPowerLossAtEveryOperation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
-	f := newLife(t)
+	f := newCrashRun(t)
 	if err := f.script(); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func TestPowerLossAtEveryOperation(t *testing.T) {
 	t.Logf("%d operations", f.ops)
 }
 
-func (f *life) losePower(op int) {
+func (f *crashRun) losePower(op int) {
 	f.t.Helper()
 	for what, disk := range disksAfter(op, 4) {
 		f.verify(f.mem.CrashClone(disk), what)

@@ -1,20 +1,36 @@
-// Package commitlog is the log of one partition in Kafka's on-disk format: segments with
-// offset, time and transaction index, the leader-epoch checkpoint, producer state and its
-// snapshots, recovery, truncation, retention and compaction. It opens directories written by
-// Kafka, and Kafka opens its directories.
+// Package commitlog implements the log of one partition in Kafka's on-disk format: segments with offset, time and
+// transaction indexes, the leader epoch checkpoint, and producer state snapshots. It provides appends, reads, recovery,
+// truncation, retention and compaction. It can open directories written by Kafka, and Kafka can open the directories it
+// writes.
 //
-// Invariants. Offsets only grow. Readers see a record only after its bytes were written to the
-// file. What is below the recovery point was synced and is never silently dropped. Auxiliary
-// files (indexes, snapshots, epoch checkpoint) never override the batches and are rebuilt from
-// them when they are missing or wrong. After a failed write or fsync the log refuses every
-// further change.
+// # Writing and reading
 //
-// A Log is safe for concurrent use. Appends and structural changes hold one mutex; reads hold
-// none during I/O. There are no goroutines here: flushing, retention, compaction and the
-// delayed removal of files run when the owner (logdir or quorum) calls. A compaction holds
-// locks only while it exchanges segments, and appends do not wait for that.
+// An append has two steps. [Log.Stage] validates a batch and assigns its offsets. [Log.Commit] writes all staged
+// batches with one vectored write and makes them readable. [Log.Sync] makes committed batches durable and advances the
+// recovery point. [Log.Read] returns a [Slice], a range of a segment file that can be sent with sendfile.
 //
-// It deliberately knows nothing of replicas, high watermarks or error codes, uses no mmap, and
-// never decompresses or re-encodes what it stores, except for batches from which compaction
-// removes records.
+// # Invariants
+//
+//   - Offsets increase strictly from batch to batch. Only compaction leaves gaps.
+//   - A record becomes visible to readers only after it has been written to the segment file.
+//   - Data below the recovery point has been synced and is never dropped silently. Damage there is reported as
+//     [ErrCorrupt]; a torn tail above it is truncated.
+//   - Auxiliary files (indexes, snapshots and the epoch checkpoint) never override the batches. They are rebuilt from
+//     the batches when missing or invalid.
+//   - After a failed write or fsync, the log rejects all further changes.
+//
+// # Concurrency
+//
+// A [Log] is safe for concurrent use. Appends and structural changes are serialized by Log.mu. The segment list is
+// copy-on-write and file descriptors are reference counted, so [Log.Read] does not hold Log.mu while it reads batches.
+// Operations that remove or replace segments also hold Log.layoutMu, which is acquired before Log.mu and which
+// [Log.ReadCommitted] holds for reading. A compaction runs concurrently with appends and takes Log.mu only briefly.
+//
+// The package starts no goroutines. Flushing, retention, compaction and the delayed removal of files run when the owner
+// (logdir or quorum) calls them.
+//
+// # Scope
+//
+// The package is independent of replicas and protocol error codes, and callers pass in the high watermark. It does not
+// use mmap, and it re-encodes a batch only during compaction. See DESIGN.md for details.
 package commitlog

@@ -5,42 +5,41 @@ import "github.com/brolga-io/brolga/internal/vfs"
 // Env is shared by all logs of a process.
 type Env struct {
 	FS  vfs.FS
-	Now func() int64 // ms since 1970
+	Now func() int64 // returns Unix time in ms
 	FDs *FDCache
 
-	// ProducerIDExpirationMs is how long an idle producer id is kept (producer.id.expiration.ms),
-	// see Log.ExpireProducers; 0 stands for a day.
+	// ProducerIDExpirationMs is how long an idle producer ID is retained (producer.id.expiration.ms); 0 means one day.
+	// See Log.ExpireProducers.
 	ProducerIDExpirationMs int64
-	// ProducerIDExpiration, if set, returns the value instead, which may change.
+	// ProducerIDExpiration, if set, overrides ProducerIDExpirationMs with a value that may change at run time.
 	ProducerIDExpiration func() int64
-	// MaxProducerIDs limits the producer ids that one log remembers; 0 stands for 100,000. The
-	// least recently used ones are dropped first.
+	// MaxProducerIDs limits the number of producer IDs tracked per log; 0 means 100,000. The least recently used IDs
+	// are evicted first.
 	MaxProducerIDs int
 
-	// LowerRecoveryPoint, if set, is called before a log is truncated below its recovery point,
-	// and must make the lower one durable. Otherwise a crash after the truncation looks like the
-	// loss of flushed data.
+	// LowerRecoveryPoint, if set, is called before a log is truncated below its recovery point, and must persist the
+	// new recovery point. Otherwise a crash after the truncation would look like a loss of flushed data.
 	LowerRecoveryPoint func(dir string, offset int64) error
 
-	// MakeDir creates the directory of a log that was opened with NotMade. It is called with the
-	// log locked. ErrClosed means that the log is about to be deleted.
+	// MakeDir creates the directory of a log that was opened with NotMade. It is called with the log locked. It returns
+	// ErrClosed if the log is about to be deleted.
 	MakeDir func(dir string) error
 
-	// Dirty, if set, is called when a log has bytes to sync for the first time since its last
-	// Sync. It is called with the log locked and must not call back.
+	// Dirty, if set, is called on the first write after a Sync. It is called with the log locked and must not call back
+	// into the log.
 	Dirty func(*Log)
 
-	// Rolled, if set, is called when a log with cleanup.policy=compact has started a new segment:
-	// the previous one should be synced soon and may then be compacted. It is called with the log
-	// locked and must not call back.
+	// Rolled, if set, is called when a log with cleanup.policy=compact rolls a segment. The previous segment should be
+	// synced soon, so that it can be compacted. Rolled is called with the log locked and must not call back into the
+	// log.
 	Rolled func(*Log)
 
-	// DeleteDue, if set, is called with the time at which RemoveDeleted can remove the first files of
-	// deleted segments. It is called with the log locked and must not call back.
+	// DeleteDue, if set, is called with the earliest time at which RemoveDeleted can remove the files of a deleted
+	// segment. It is called with the log locked and must not call back into the log.
 	DeleteDue func(l *Log, atMs int64)
 }
 
-// reportDeleteDueLocked reports when RemoveDeleted has something to do next.
+// reportDeleteDueLocked notifies the owner of the next time that RemoveDeleted should be called.
 func (l *Log) reportDeleteDueLocked() {
 	if len(l.deletedSegments) > 0 && l.env.DeleteDue != nil {
 		l.env.DeleteDue(l, l.deletedSegments[0].atMs)

@@ -14,9 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// The leader-epoch checkpoint holds what the batches below the recovery point
-// say anyway; it saves reading all of them. What lies above is added from the
-// batches themselves.
+// The leader epoch checkpoint caches the epochs of the batches below the recovery point, so that loading does not have
+// to read them all. Epochs above the recovery point are taken from the batches.
 
 // maxCheckpointFile limits the size of a partition's small text files.
 const maxCheckpointFile = 16 << 20
@@ -25,14 +24,14 @@ var errBadCheckpoint = errors.New("malformed checkpoint file")
 
 // loadEpochsLocked fills the epoch cache.
 func (l *Log) loadEpochsLocked() error {
-	if l.inUse != nil && l.epochs.loaded {
+	if l.loadedState != nil && l.epochs.loaded {
 		return nil
 	}
 	if err := l.loadLocked(); err != nil {
 		return err
 	}
 	if l.epochs.loaded {
-		return nil // recovery fills it
+		return nil // recovery has already filled it
 	}
 	if err := l.readEpochsLocked(l.end.Load()); err != nil {
 		return err
@@ -64,9 +63,9 @@ func (l *Log) readEpochsLocked(end int64) error {
 	return nil
 }
 
-// completeEpochsLocked reads the headers before the first known epoch. The file may begin
-// after the start of the log: it was written when records had been deleted that a crash
-// restored, because the new start had not been saved yet.
+// completeEpochsLocked adds the epochs that precede the first checkpointed epoch by reading batch headers. The
+// checkpoint can start after the log start if records were deleted and then reappeared after a crash, because the new
+// start offset had not been saved yet.
 func (l *Log) completeEpochsLocked(end int64) error {
 	list := l.segmentList()
 	if len(list) == 0 {
@@ -116,7 +115,7 @@ func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(s, p.pos, next, "no valid batch follows")
+			return l.corrupt(s, p.pos, next, "invalid batch header")
 		case err != nil:
 			return l.storage("read segment in", err)
 		}
@@ -127,9 +126,9 @@ func (l *Log) assignFrom(s *segment, r io.ReaderAt, end int64) error {
 	return nil
 }
 
-// epochsToWriteLocked returns the new content of the checkpoint file, or nil if the file is up to
-// date. Epochs without records are left out: the controller knows them, and with a file per
-// idle partition every leadership change would cost an fsync.
+// epochsToWriteLocked returns the new contents of the checkpoint file, or nil if the file is up to date. Epochs without
+// records are omitted: the controller tracks them, and writing them would cost an fsync per idle partition on every
+// leadership change.
 func (l *Log) epochsToWriteLocked() []byte {
 	if !l.epochs.dirty || !l.epochs.loaded {
 		return nil
@@ -166,7 +165,7 @@ func readEpochCheckpoint(fsys vfs.FS, path string) ([]epochEntry, error) {
 	return parseEpochs(b)
 }
 
-// parseEpochs is strict: a truncated or corrupt file is rebuilt.
+// parseEpochs parses a leader epoch checkpoint. It is strict, because a truncated or corrupt file can be rebuilt.
 func parseEpochs(b []byte) ([]epochEntry, error) {
 	lines := strings.Split(strings.TrimSuffix(string(b), "\n"), "\n")
 	if len(lines) < 2 || strings.TrimSpace(lines[0]) != "0" {

@@ -10,8 +10,8 @@ type epochEntry struct {
 	start int64
 }
 
-// epochCache is the history of a log's leader epochs (KIP-101). Both fields only grow. Guarded
-// by Log.mu.
+// epochCache is the leader epoch history of a log (KIP-101). Epochs and start offsets are strictly increasing. It is
+// guarded by Log.mu.
 type epochCache struct {
 	entries []epochEntry
 	loaded  bool
@@ -27,8 +27,8 @@ func (c *epochCache) latest() (int32, bool) {
 	return c.entries[len(c.entries)-1].epoch, true
 }
 
-// assign records that epoch begins at start. As in Kafka, an older or known epoch is ignored.
-// Epochs that begin at or after start had no records and are removed.
+// assign records that epoch starts at offset start. As in Kafka, an epoch that is not newer than the latest one is
+// ignored. Epochs that start at or after start had no records and are removed.
 func (c *epochCache) assign(epoch int32, start int64) {
 	if epoch < 0 || start < 0 {
 		return
@@ -56,8 +56,8 @@ func (c *epochCache) truncateEnd(end int64) {
 	}
 }
 
-// truncateStart removes epochs that end at or before start. The one that contains start begins
-// there now.
+// truncateStart removes epochs that end at or before start, and moves the start offset of the epoch that contains start
+// up to it.
 func (c *epochCache) truncateStart(start int64) {
 	i := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].start > start })
 	if i == 0 || i == 1 && c.entries[0].start == start {
@@ -67,8 +67,8 @@ func (c *epochCache) truncateStart(start int64) {
 	c.dirty = true
 }
 
-// endOffset returns the largest epoch up to epoch, and its exclusive end offset; (-1, -1) if
-// there is none. end is the log end. This is Kafka's LeaderEpochFileCache.endOffsetFor.
+// endOffset returns the largest epoch that is less than or equal to epoch, and its exclusive end offset, or (-1, -1) if
+// there is none. end is the log end offset. It corresponds to Kafka's LeaderEpochFileCache.endOffsetFor.
 func (c *epochCache) endOffset(epoch int32, end int64) (int32, int64) {
 	last, ok := c.latest()
 	switch {
@@ -80,9 +80,9 @@ func (c *epochCache) endOffset(epoch int32, end int64) (int32, int64) {
 	i := sort.Search(len(c.entries), func(i int) bool { return c.entries[i].epoch > epoch })
 	switch {
 	case i == len(c.entries):
-		return -1, -1 // an epoch that this log does not know yet
+		return -1, -1 // the epoch is newer than any in this log
 	case i == 0:
-		// All known epochs are newer: the requested one ends where they begin.
+		// All cached epochs are newer, so the requested epoch ends where the first one starts.
 		return epoch, c.entries[0].start
 	}
 	return c.entries[i-1].epoch, c.entries[i].start
@@ -113,7 +113,7 @@ func (l *Log) LatestEpoch() (int32, bool) {
 func (l *Log) AssignEpoch(epoch int32, startOffset int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if err := l.loadEpochsLocked(); err != nil {
@@ -123,8 +123,8 @@ func (l *Log) AssignEpoch(epoch int32, startOffset int64) error {
 	return nil
 }
 
-// EndOffsetForEpoch answers OffsetForLeaderEpoch: the largest known epoch up to epoch, and its
-// end offset; (-1, -1) if there is none.
+// EndOffsetForEpoch implements the OffsetForLeaderEpoch lookup. It returns the largest known epoch that is less than or
+// equal to epoch, and its end offset, or (-1, -1) if there is none.
 func (l *Log) EndOffsetForEpoch(epoch int32) (foundEpoch int32, endOffset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -145,7 +145,7 @@ func (l *Log) EpochAt(offset int64) int32 {
 	return epoch
 }
 
-// EpochEntry is a line of the leader-epoch checkpoint.
+// EpochEntry is an entry in the leader epoch checkpoint.
 type EpochEntry struct {
 	Epoch       int32
 	StartOffset int64

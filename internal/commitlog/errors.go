@@ -5,58 +5,53 @@ import (
 	"fmt"
 )
 
-// States of the log and mistakes of the caller. None of them changes the log.
+// Errors caused by the state of the log or by invalid input. None of them modifies the log.
 var (
-	// ErrOffsetOutOfRange: the offset is below the start or above the end.
+	// ErrOffsetOutOfRange indicates an offset below the log start offset or above the log end offset.
 	ErrOffsetOutOfRange = errors.New("offset out of range")
-	// ErrStaleEpoch: the leader epoch of an append is older than one the log
-	// has seen.
+	// ErrStaleEpoch indicates an append with an older leader epoch than the latest one the log has seen.
 	ErrStaleEpoch = errors.New("stale leader epoch")
-	// ErrMessageTooLarge: a batch is larger than max.message.bytes.
+	// ErrMessageTooLarge indicates a batch larger than max.message.bytes.
 	ErrMessageTooLarge = errors.New("batch larger than max.message.bytes")
-	// ErrRecordListTooLarge: a batch is larger than segment.bytes.
+	// ErrRecordListTooLarge indicates a batch larger than segment.bytes.
 	ErrRecordListTooLarge = errors.New("batch larger than segment.bytes")
-	// ErrInvalidProducerEpoch: a newer producer with the same id has appended.
-	ErrInvalidProducerEpoch = errors.New("producer epoch is older than the last seen")
-	// ErrOutOfOrderSequence: the sequence number does not follow the last one.
+	// ErrInvalidProducerEpoch indicates that the producer was fenced by a newer epoch of the same producer ID.
+	ErrInvalidProducerEpoch = errors.New("stale producer epoch")
+	// ErrOutOfOrderSequence indicates a sequence number that does not follow the producer's last one.
 	ErrOutOfOrderSequence = errors.New("out of order sequence number")
-	// ErrInvalidTxnState: a batch without the transactional flag inside the
-	// producer's open transaction.
+	// ErrInvalidTxnState indicates a non-transactional batch from a producer with an open transaction.
 	ErrInvalidTxnState = errors.New("expected a transactional batch")
-	// ErrCoordinatorFenced: a marker of a transaction coordinator that a
-	// newer one replaced.
-	ErrCoordinatorFenced = errors.New("transaction coordinator epoch is older than the last seen")
-	// ErrRepeatedMarker: the producer's last entry in the log is this marker, and no transaction
+	// ErrCoordinatorFenced indicates a marker from a transaction coordinator that has been replaced.
+	ErrCoordinatorFenced = errors.New("stale transaction coordinator epoch")
+	// ErrRepeatedMarker indicates a duplicate marker: the producer's last entry is the same marker, and no transaction
 	// is open.
-	ErrRepeatedMarker = errors.New("the transaction marker was appended before")
-	// ErrUnguarded: the batch would begin a transaction that the coordinator does not know yet;
-	// see Guard.
-	ErrUnguarded = errors.New("the producer's transaction is not verified")
-	// ErrTooManyTransactions: half of the producers that the log may remember have an open
-	// transaction.
+	ErrRepeatedMarker = errors.New("duplicate transaction marker")
+	// ErrUnguarded indicates a batch that would start a transaction that has not been verified with the coordinator.
+	// See Guard.
+	ErrUnguarded = errors.New("transaction has not been verified with the coordinator")
+	// ErrTooManyTransactions indicates that the number of open transactions has reached half of Env.MaxProducerIDs.
 	ErrTooManyTransactions = errors.New("too many open transactions")
-	// ErrUnexpectedOffset: the batches of a follower do not continue its log.
-	ErrUnexpectedOffset = errors.New("append offset below the log end")
-	// ErrInvalidBatch: a fetched or staged batch is malformed or fails its CRC. The cause is a
+	// ErrUnexpectedOffset indicates that fetched batches start below the follower's log end offset.
+	ErrUnexpectedOffset = errors.New("append offset is below the log end offset")
+	// ErrInvalidBatch indicates a fetched or staged batch that is malformed or fails its CRC check. The cause is a
 	// *batch.Error.
 	ErrInvalidBatch = errors.New("invalid batch")
-	// ErrTruncated: the log was truncated after a Slice was returned, and no longer has its batches.
+	// ErrTruncated indicates that the batches of a Slice were truncated after the Slice was returned.
 	ErrTruncated = errors.New("the log was truncated during the read")
-	// ErrClosed: the log was closed or deleted.
+	// ErrClosed indicates that the log was closed or deleted.
 	ErrClosed = errors.New("log is closed")
 )
 
-// ErrStorage marks failures of the disk. After such a failure the log returns it for every
-// further change.
+// ErrStorage indicates a disk failure. After a failed write, the log returns it for every further change.
 var ErrStorage = errors.New("storage error")
 
-// ErrCorrupt marks data that was flushed and is damaged now. The error is a *CorruptError.
+// ErrCorrupt indicates that flushed data is damaged. The concrete error is a *CorruptError.
 var ErrCorrupt = errors.New("log is corrupt")
 
-// ErrNoSegments is the ErrCorrupt of a log that has lost all its segments: salvaging it removes nothing.
+// ErrNoSegments accompanies ErrCorrupt if the log has lost all its segments. Salvaging such a log removes nothing.
 var ErrNoSegments = errors.New("all segments below the recovery point are missing")
 
-// CorruptError is the position of the damage.
+// CorruptError describes the location and cause of corruption.
 type CorruptError struct {
 	File     string
 	Position int64 // first unreadable byte in File
@@ -70,10 +65,10 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("log is corrupt: %s at position %d (offset %d): %s", e.File, e.Position, e.Offset, e.Reason)
 }
 
-// Is makes errors.Is(err, ErrCorrupt) true.
+// Is reports whether target is ErrCorrupt.
 func (e *CorruptError) Is(target error) bool { return target == ErrCorrupt }
 
-// storageError is a failed file operation of a log.
+// storageError describes a failed file operation on a log.
 type storageError struct {
 	dir string
 	op  string
@@ -81,7 +76,7 @@ type storageError struct {
 }
 
 func (e *storageError) Error() string {
-	return fmt.Sprintf("storage error: %s %s: %v", e.op, e.dir, e.err)
+	return fmt.Sprintf("storage error: failed to %s %s: %v", e.op, e.dir, e.err)
 }
 func (e *storageError) Unwrap() error        { return e.err }
 func (e *storageError) Is(target error) bool { return target == ErrStorage }

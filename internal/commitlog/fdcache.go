@@ -9,9 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// FDCache limits the number of file descriptors that its logs keep open. It closes those that
-// were not used recently (CLOCK, an approximation of LRU that needs no lock when a descriptor
-// is used); they are reopened on demand.
+// FDCache limits the number of file descriptors that a set of logs keeps open. Evicted files are reopened on demand.
+// Eviction uses CLOCK, an approximation of LRU that needs no lock on access.
 type FDCache struct {
 	max int
 
@@ -20,8 +19,8 @@ type FDCache struct {
 	hand int
 }
 
-// NewFDCache returns a cache of at most max descriptors, at least 8. Files in use stay open
-// beyond that.
+// NewFDCache returns a cache that holds up to max descriptors (at least 8). Files that are in use stay open even if
+// they are evicted.
 func NewFDCache(max int) *FDCache {
 	if max < 8 {
 		max = 8
@@ -36,13 +35,13 @@ func (c *FDCache) Len() int {
 	return len(c.open)
 }
 
-// handle is an open file with a reference count. One reference belongs to the cache; the last
-// one closes the file.
+// handle is a reference-counted open file. The cache holds one reference, and releasing the last reference closes the
+// file.
 type handle struct {
 	f    vfs.File
 	refs atomic.Int32
-	used atomic.Bool // since the clock's hand passed
-	slot int         // in FDCache.open, guarded by its mu; -1 when evicted
+	used atomic.Bool // accessed since the clock hand last passed
+	slot int         // index in FDCache.open, or -1 if evicted; guarded by FDCache.mu
 }
 
 // acquire adds a reference, unless the file is already closed.
@@ -61,8 +60,7 @@ func (h *handle) acquire() bool {
 	}
 }
 
-// release drops a reference. The error of close is ignored: everything acknowledged was synced
-// before.
+// release drops a reference. Errors from Close are ignored, because durability is established by Sync.
 func (h *handle) release() {
 	if h.refs.Add(-1) == 0 {
 		h.f.Close()
@@ -88,7 +86,7 @@ func (c *FDCache) add(f vfs.File) *handle {
 	return h
 }
 
-// evictLocked picks a file that was not used for a full turn of the hand.
+// evictLocked evicts and returns a file that has not been used for a full revolution of the clock hand.
 func (c *FDCache) evictLocked() *handle {
 	for range 2*len(c.open) + 1 {
 		c.hand = (c.hand + 1) % len(c.open)
@@ -127,8 +125,7 @@ func (c *FDCache) remove(h *handle) {
 // cachedFile holds the descriptor of a file between uses.
 type cachedFile struct{ p atomic.Pointer[handle] }
 
-// acquire returns the open file <offset><suffix> of l with a reference for the caller, and
-// opens it if needed; flag is added to O_RDWR.
+// acquire returns a reference to the file <offset><suffix> of l, opening it with O_RDWR|flag if necessary.
 func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*handle, error) {
 	h := c.p.Load()
 	switch {
@@ -142,11 +139,11 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 		return nil, err
 	}
 	h = l.env.FDs.add(f)
-	// If two callers open the file at once, one descriptor stays; the other is closed after use.
+	// If two callers open the file concurrently, one descriptor is cached and the other is closed after use.
 	for {
 		old := c.p.Load()
 		if old == retiredHandle {
-			// The opened file may already be the one that has replaced this one.
+			// The file just opened may already be the replacement.
 			l.env.FDs.remove(h)
 			h.release()
 			return nil, fs.ErrNotExist
@@ -160,11 +157,11 @@ func (c *cachedFile) acquire(l *Log, offset int64, suffix string, flag int) (*ha
 	}
 }
 
-// retiredHandle is in the cachedFile of a file that was replaced by another one of the same name, so
-// that the new file is never opened in its place.
+// retiredHandle is a sentinel for a cachedFile whose file was replaced by another with the same name. It prevents the
+// new file from being opened by mistake.
 var retiredHandle = &handle{slot: -1}
 
-// retire closes the descriptor for good.
+// retire closes the descriptor and prevents it from being reopened.
 func (c *cachedFile) retire(l *Log) {
 	if h := c.p.Swap(retiredHandle); h != nil && h != retiredHandle {
 		l.env.FDs.remove(h)
@@ -173,7 +170,7 @@ func (c *cachedFile) retire(l *Log) {
 
 func (c *cachedFile) retired() bool { return c.p.Load() == retiredHandle }
 
-// close drops the descriptor; current users can finish.
+// close drops the cached descriptor. Existing references remain valid.
 func (c *cachedFile) close(l *Log) {
 	for {
 		h := c.p.Load()

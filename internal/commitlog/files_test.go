@@ -97,8 +97,7 @@ func TestPartitionMetadata(t *testing.T) {
 	}
 }
 
-// TestInterruptedCompaction: files of an interrupted compaction are either completed or
-// deleted, like in Kafka.
+// TestInterruptedCompaction verifies that an interrupted compaction is either completed or rolled back, as in Kafka.
 func TestInterruptedCompaction(t *testing.T) {
 	t.Run("cleaned", func(t *testing.T) {
 		w := filled(t)
@@ -130,7 +129,7 @@ func TestInterruptedCompaction(t *testing.T) {
 	})
 }
 
-func (w *world) noSuffix(suffixes ...string) {
+func (w *testEnv) noSuffix(suffixes ...string) {
 	w.t.Helper()
 	entries, _ := w.mem.ReadDir(testDir)
 	for _, e := range entries {
@@ -142,8 +141,7 @@ func (w *world) noSuffix(suffixes ...string) {
 	}
 }
 
-// TestLeftovers: when a log is loaded, files that were marked as deleted and indexes without a
-// segment are removed. Unrelated files stay.
+// TestLeftovers verifies that loading a log removes .deleted files and orphaned indexes, and keeps unrelated files.
 func TestLeftovers(t *testing.T) {
 	w := filled(t)
 	w.put(logFileName(99)+deletedSuffix, []byte("x"))
@@ -159,8 +157,8 @@ func TestLeftovers(t *testing.T) {
 	}
 }
 
-// TestCheckFinds: Check detects damage, because otherwise its result would be worthless.
-func TestCheckFinds(t *testing.T) {
+// TestCheckDetectsCorruption verifies that Check, which other tests rely on, detects corruption.
+func TestCheckDetectsCorruption(t *testing.T) {
 	for name, spoil := range map[string]func(l *Log){
 		"epoch":    func(l *Log) { l.epochs.entries[1].start++ },
 		"producer": func(l *Log) { l.producers.byID[1].batches[0].lastSeq++; l.producers.byID[1].batches[1].lastSeq++ },
@@ -179,7 +177,7 @@ func TestCheckFinds(t *testing.T) {
 		},
 		"end": func(l *Log) { l.next++ },
 	} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.IndexIntervalBytes = 0
 		l := w.open()
 		w.append(l, 0, produced(1, 0, 0, 1, w.nowMs))
@@ -193,10 +191,10 @@ func TestCheckFinds(t *testing.T) {
 	}
 }
 
-// TestPreallocatedIndexes: a killed Kafka leaves zeros after the last entry of an index. They
-// are not entries, and new entries overwrite them.
+// TestPreallocatedIndexes verifies that the preallocated zeros that a killed Kafka broker leaves in an index are
+// ignored and overwritten.
 func TestPreallocatedIndexes(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.IndexIntervalBytes = 100
 	l := w.open(recoveryPoint(0))
 	for range 20 {
@@ -221,11 +219,10 @@ func TestPreallocatedIndexes(t *testing.T) {
 	w.checked(l)
 }
 
-// TestTimesInsideBatches: the search by timestamp finds the record and not just the batch,
-// even in a compressed one.
-func TestTimesInsideBatches(t *testing.T) {
+// TestOffsetForTimeInsideBatch verifies that a timestamp lookup finds the exact record, even inside a compressed batch.
+func TestOffsetForTimeInsideBatch(t *testing.T) {
 	for codec := batch.None; codec <= batch.Zstd; codec++ {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.open()
 		for i := range 10 {
 			o := batch.NoProducer()
@@ -253,14 +250,14 @@ func TestTimesInsideBatches(t *testing.T) {
 	}
 }
 
-// When a log is closed cleanly or unloaded, every segment has its index files, even if they
-// are empty. Otherwise a Kafka that opens the directory would recover the segment.
+// TestEverySegmentHasItsIndexFiles verifies that every segment has index files, even empty ones, after the log is
+// closed cleanly or quiesced. Otherwise Kafka would run recovery on the segment.
 func TestEverySegmentHasItsIndexFiles(t *testing.T) {
 	for name, end := range map[string]func(l *Log) error{
 		"closed":  func(l *Log) error { return l.Close(true) },
 		"at rest": func(l *Log) error { return l.Quiesce() },
 	} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentMs = 1000
 		l := w.open()
 		for range 3 {

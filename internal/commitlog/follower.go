@@ -6,16 +6,16 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// AppendAsFollower appends the batches in b, which have their offsets and epochs from the
-// leader, and commits them. An incomplete last batch is left out. Nothing is appended if one
-// of the others is malformed or fails its CRC (ErrInvalidBatch), or does not continue the log
-// (ErrUnexpectedOffset); gaps are allowed, because the leader's compaction leaves them.
+// AppendAsFollower appends and commits the batches in b, which carry the offsets and epochs assigned by the leader. A
+// partial batch at the end is ignored. Nothing is appended if any complete batch is malformed or fails its CRC check
+// (ErrInvalidBatch), or starts below the log end offset (ErrUnexpectedOffset). Gaps are allowed, because compaction on
+// the leader creates them.
 //
-// b is not kept. The result is how many bytes of b were appended.
+// It returns the number of bytes appended and does not retain b.
 func (l *Log) AppendAsFollower(b []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return 0, err
 	}
 	return l.appendFetchedLocked(b, 0)
@@ -52,7 +52,7 @@ func (l *Log) appendFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	return n, nil
 }
 
-// stageFetchedLocked stages batches that checkFetchedLocked has checked.
+// stageFetchedLocked stages batches that have passed checkFetchedLocked.
 func (l *Log) stageFetchedLocked(b []byte) error {
 	cfg := l.Config()
 	for len(b) > 0 {
@@ -66,7 +66,7 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 		if err != nil {
 			return err
 		}
-		if err := l.makeRoomLocked(cfg, &h, h.LastOffset()); err != nil {
+		if err := l.maybeRollLocked(cfg, &h, h.LastOffset()); err != nil {
 			return err
 		}
 		l.addLocked(raw, &h, marker)
@@ -74,12 +74,12 @@ func (l *Log) stageFetchedLocked(b []byte) error {
 	return nil
 }
 
-// alignToFirstBatchLocked moves an empty log back to the start of the first batch of b if its end
-// is inside that batch: the leader's log may start in the middle of a batch.
+// alignToFirstBatchLocked rewinds an empty log to the start of the first batch in b if the log end offset lies inside
+// that batch. This happens when the leader's log starts in the middle of a batch.
 func (l *Log) alignToFirstBatchLocked(b []byte) error {
 	h, err := batch.ParseHeader(b)
 	if err != nil || h.BaseOffset >= l.next || h.LastOffset() < l.next {
-		return nil // checkFetchedLocked reports it
+		return nil // checkFetchedLocked reports any error
 	}
 	for _, s := range l.segmentList() {
 		if s.size.Load() > 0 {
@@ -89,8 +89,8 @@ func (l *Log) alignToFirstBatchLocked(b []byte) error {
 	return l.truncateFullyLocked(h.BaseOffset)
 }
 
-// checkFetchedLocked checks all complete batches in b and returns their
-// length. No offset below gapsFrom may be missing.
+// checkFetchedLocked validates all complete batches in b and returns their total size. Gaps below gapsFrom are
+// rejected.
 func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 	next := l.next
 	epoch, _ := l.epochs.latest()
@@ -111,9 +111,10 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 		case !batch.CheckCRC(raw):
 			return 0, fmt.Errorf("%w at offset %d: CRC mismatch", ErrInvalidBatch, h.BaseOffset)
 		case h.BaseOffset < next:
-			return 0, fmt.Errorf("batch at offset %d, log end %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
+			return 0, fmt.Errorf("batch at offset %d, log end offset %d: %w", h.BaseOffset, next, ErrUnexpectedOffset)
 		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < epoch:
-			return 0, fmt.Errorf("%w at offset %d: leader epoch %d after %d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
+			return 0, fmt.Errorf("%w at offset %d: leader epoch %d follows epoch "+
+				"%d", ErrInvalidBatch, h.BaseOffset, h.PartitionLeaderEpoch, epoch)
 		case h.IsControl() && h.HasProducerID():
 			if _, _, _, err := batch.ParseMarker(raw); err != nil {
 				return 0, fmt.Errorf("%w at offset %d: %w", ErrInvalidBatch, h.BaseOffset, err)
@@ -123,7 +124,7 @@ func (l *Log) checkFetchedLocked(b []byte, gapsFrom int64) (int, error) {
 			if next < gapsFrom {
 				return 0, fmt.Errorf("offsets %d to %d: %w", next, h.LastOffset(), ErrGap)
 			}
-			l.notePurgedLocked(h.NextOffset()) // the leader may have purged what is missing
+			l.notePurgedLocked(h.NextOffset()) // the leader may have purged the missing offsets
 		}
 		next, epoch = h.NextOffset(), max(epoch, h.PartitionLeaderEpoch)
 		at += h.Size()

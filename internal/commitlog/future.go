@@ -10,11 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Future is a copy of a log in another directory that will replace it (the future replica of
-// KIP-113). The log can be used normally in the meantime; segments that are replaced are
-// copied again.
+// Future is a copy of a log, in another directory, that will replace the original (the future replica of KIP-113). The
+// log remains fully usable during the copy; segments that are replaced are copied again.
 //
-// One goroutine calls Copy and TakeOver; End and Bytes may be called from anywhere.
+// Copy and TakeOver must be called from a single goroutine. End and Bytes are safe for concurrent use.
 type Future struct {
 	l    *Log
 	dir  string
@@ -26,29 +25,28 @@ type Future struct {
 	bytes  atomic.Int64
 }
 
-// segmentCopy is the progress of copying a segment.
+// segmentCopy tracks the progress of copying one segment.
 type segmentCopy struct {
-	size  int64 // copied bytes
-	next  int64 // position of the first batch that was not examined
+	size  int64 // bytes copied
+	next  int64 // position of the first unparsed batch
 	end   int64 // offset at that position
-	whole bool  // complete with its indexes, and synced
+	whole bool  // fully copied and synced, including indexes
 }
 
-// ErrBehind means that too much is left to copy while appends wait.
-var ErrBehind = errors.New("the copy is too far behind")
+// ErrBehind indicates that too much data remains to be copied while appends are blocked.
+var ErrBehind = errors.New("future replica is too far behind")
 
 // ErrTarget wraps errors in the directory of a Future.
 var ErrTarget = errors.New("target directory")
 
 const (
 	futureChunk = 1 << 20
-	// futureLate is how much TakeOver copies while appends wait.
-	futureLate = 4 << 20
+	// maxTakeOverBytes is the maximum number of bytes that TakeOver copies while appends are blocked.
+	maxTakeOverBytes = 4 << 20
 )
 
-// NewFuture starts a copy of l in dir, which exists and contains nothing but
-// partition.metadata. pace is called after each copied piece and may wait; its error ends
-// Copy.
+// NewFuture prepares a copy of l in dir, which must exist and contain only partition.metadata. pace is called after
+// each chunk is copied. It may block, and an error aborts Copy.
 func NewFuture(l *Log, dir string, pace func(bytes int) error) *Future {
 	return &Future{l: l, dir: dir, pace: pace, copies: map[*segment]*segmentCopy{}}
 }
@@ -59,11 +57,11 @@ func (f *Future) Dir() string { return f.dir }
 // End returns the offset up to which the log was copied.
 func (f *Future) End() int64 { return f.end.Load() }
 
-// Bytes returns how much of the log's segments was copied.
+// Bytes returns the number of segment bytes copied.
 func (f *Future) Bytes() int64 { return f.bytes.Load() }
 
-// Copy copies until little is missing. Errors are those of the log, of pace, or
-// wrap ErrTarget.
+// Copy copies the log until the copy has nearly caught up. It returns an error from the log or from pace, or one that
+// wraps ErrTarget.
 func (f *Future) Copy() error {
 	if err := f.l.Load(); err != nil {
 		return err
@@ -80,9 +78,9 @@ func (f *Future) Copy() error {
 	}
 }
 
-// round copies what the segments contain now and returns how much that was.
+// round copies the current contents of the segments and returns the number of bytes copied.
 func (f *Future) round(list []*segment) (copied int64, err error) {
-	if err := f.forget(list); err != nil {
+	if err := f.removeStaleCopies(list); err != nil {
 		return 0, err
 	}
 	for i, s := range list {
@@ -91,14 +89,14 @@ func (f *Future) round(list []*segment) (copied int64, err error) {
 		if err != nil {
 			return copied, err
 		}
-		f.note(list)
+		f.updateProgress(list)
 	}
-	f.note(list)
+	f.updateProgress(list)
 	return copied, nil
 }
 
-// note updates End and Bytes.
-func (f *Future) note(list []*segment) {
+// updateProgress updates End and Bytes.
+func (f *Future) updateProgress(list []*segment) {
 	var bytes int64
 	end := f.l.StartOffset()
 	going := true
@@ -120,8 +118,8 @@ func (f *Future) note(list []*segment) {
 	f.bytes.Store(bytes)
 }
 
-// forget deletes the copies of segments that the log no longer has.
-func (f *Future) forget(list []*segment) error {
+// removeStaleCopies deletes the copies of segments that are no longer in the log.
+func (f *Future) removeStaleCopies(list []*segment) error {
 	have := make(map[*segment]bool, len(list))
 	for _, s := range list {
 		have[s] = true
@@ -147,7 +145,7 @@ func (f *Future) failed(err error) error {
 	return fmt.Errorf("%w: %w", ErrTarget, err)
 }
 
-// copySegment copies what is new in s. A sealed segment is complete then.
+// copySegment copies the new bytes of s. If s is sealed, it also copies the indexes, which completes the segment.
 func (f *Future) copySegment(s *segment, sealed bool) (copied int64, err error) {
 	c := f.copies[s]
 	if c == nil {
@@ -201,7 +199,7 @@ func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64
 			return copied, err
 		}
 		if cut := c.next - c.size; cut > 0 && cut < int64(len(b)) {
-			b = b[:cut] // in the middle of a header
+			b = b[:cut] // the chunk ends inside a header
 		}
 		if _, err := dst.WriteAt(b, c.size); err != nil {
 			return copied, f.failed(err)
@@ -215,8 +213,8 @@ func (f *Future) copyBytes(s *segment, c *segmentCopy, size int64) (copied int64
 	return copied, f.failed(dst.Datasync())
 }
 
-// advance finds the offset up to which the copy has whole batches. b follows what was copied. A
-// header that is cut off at the end of b is left for the next piece.
+// advance parses the batch headers in b, the next chunk to be copied, and updates c.next and c.end. A header that is
+// cut off at the end of b is left for the next chunk.
 func (c *segmentCopy) advance(b []byte) error {
 	for {
 		at := c.next - c.size
@@ -225,7 +223,7 @@ func (c *segmentCopy) advance(b []byte) error {
 		}
 		h, err := batch.ParseHeader(b[at:])
 		if err != nil || h.BaseOffset < c.end || h.BaseOffset > math.MaxInt64-math.MaxInt32-1 {
-			return fmt.Errorf("%w: no batch at position %d", ErrCorrupt, c.next)
+			return fmt.Errorf("%w: invalid batch header at position %d", ErrCorrupt, c.next)
 		}
 		c.next += int64(h.Size())
 		c.end = h.NextOffset()

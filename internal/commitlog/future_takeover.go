@@ -10,29 +10,28 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TakeOver copies the rest while appends wait, and then the log uses the copy's files, in the
-// directory dir to which commit has renamed the copy. Readers continue; a running compaction
-// starts over. The old directory no longer belongs to the log and may be removed.
+// TakeOver blocks appends, copies the remaining data and switches the log to the copy. Reads continue, and a running
+// compaction restarts. Afterwards the old directory no longer belongs to the log and may be removed.
 //
-// commit is called when the copy is complete and synced, with the log locked, and must not
-// call back. taken means that the directory has its new name, even if there is an error.
-// ErrBehind: call Copy again.
+// commit must rename the copy to dir. It is called with the log locked, once the copy is complete and synced, and must
+// not call back into the log. It returns taken if the rename happened, even if it also returns an error. If TakeOver
+// returns ErrBehind, call Copy again.
 func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) error {
 	l := f.l
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
-	l.beginTurn()
-	defer l.endTurn()
+	l.acquireSync()
+	defer l.releaseSync()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
 	list := l.segmentList()
-	if f.missing(list) > futureLate {
+	if f.missing(list) > maxTakeOverBytes {
 		return ErrBehind
 	}
 	if err := f.completeLocked(list); err != nil {
@@ -45,7 +44,7 @@ func (f *Future) TakeOver(dir string, commit func() (taken bool, err error)) err
 	return f.failed(err)
 }
 
-// missing returns how many bytes are still to be copied.
+// missing returns the number of bytes that remain to be copied.
 func (f *Future) missing(list []*segment) (bytes int64) {
 	for _, s := range list {
 		bytes += s.size.Load()
@@ -56,8 +55,8 @@ func (f *Future) missing(list []*segment) (bytes int64) {
 	return bytes
 }
 
-// completeLocked copies everything that is missing, and leaves it as after a clean close. It
-// syncs while it holds the log's mutex, so that the log cannot grow until the exchange.
+// completeLocked copies all remaining data and leaves the copy in the same state as after a clean close. It syncs while
+// holding Log.mu, so that the log cannot grow before the switch.
 func (f *Future) completeLocked(list []*segment) error {
 	l := f.l
 	if err := l.completeIndexesLocked(); err != nil {
@@ -104,11 +103,11 @@ func (f *Future) writeEpochsLocked() error {
 		_, err := f.copyFile(epochCheckpointName)
 		return err
 	}
-	l.epochs.dirty = true // whichever directory the log uses in the end
+	l.epochs.dirty = true // either directory may end up being used
 	return f.failed(vfs.WriteFileAtomic(l.env.FS, f.path(epochCheckpointName), b))
 }
 
-// removeObsolete removes what an earlier TakeOver copied and a truncation has made obsolete.
+// removeObsolete removes files that an earlier TakeOver copied and that a truncation may have made obsolete.
 func (f *Future) removeObsolete(list []*segment) error {
 	entries, err := f.l.env.FS.ReadDir(f.dir)
 	if err != nil {
@@ -131,8 +130,8 @@ func (f *Future) removeObsolete(list []*segment) error {
 	return nil
 }
 
-// switchDirLocked makes dir, which has the same files, the log's directory. The segments are
-// replaced by new values, so that nobody keeps descriptors of the old files.
+// switchDirLocked makes dir, which contains the same files, the log's directory. It replaces every segment value, so
+// that no descriptor of an old file is reused.
 func (l *Log) switchDirLocked(dir string, list []*segment) {
 	l.indexMu.Lock()
 	defer l.indexMu.Unlock()
@@ -151,10 +150,10 @@ func (l *Log) switchDirLocked(dir string, list []*segment) {
 	for _, s := range list {
 		l.retireSegment(s)
 	}
-	l.seen.clear()
+	l.readHints.clear()
 	l.flush = flushState{truncations: l.flush.truncations, sinceSnapshot: l.flush.sinceSnapshot}
 	l.recoveryPoint.Store(l.end.Load())
-	l.deletedSegments = nil // they are removed with the old directory
+	l.deletedSegments = nil // their files are removed with the old directory
 }
 
 func (f *Future) path(name string) string { return filepath.Join(f.dir, name) }
@@ -168,7 +167,7 @@ func (f *Future) create(name string, empty bool) (vfs.File, error) {
 	return file, f.failed(err)
 }
 
-// copyFile copies and syncs a small file; it returns false if there is none.
+// copyFile copies and syncs a small file. It returns false if the file does not exist.
 func (f *Future) copyFile(name string) (bool, error) {
 	src, err := f.l.env.FS.Open(f.l.join(name), os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {

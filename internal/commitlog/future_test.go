@@ -17,7 +17,7 @@ const (
 	movedDir  = "other/t-0"
 )
 
-func (w *world) future(l *Log) *Future {
+func (w *testEnv) future(l *Log) *Future {
 	w.t.Helper()
 	if err := w.mem.MkdirAll(futureDir, 0o755); err != nil {
 		w.t.Fatal(err)
@@ -25,8 +25,8 @@ func (w *world) future(l *Log) *Future {
 	return NewFuture(l, futureDir, func(int) error { return nil })
 }
 
-// takeOver copies and moves l, like its owner.
-func (w *world) takeOver(f *Future) error {
+// takeOver copies the log and switches to the copy, as the log's owner would.
+func (w *testEnv) takeOver(f *Future) error {
 	for {
 		if err := f.Copy(); err != nil {
 			return err
@@ -43,12 +43,12 @@ func (w *world) takeOver(f *Future) error {
 	}
 }
 
-// TestFutureTakesOver: after the move the log is the same in its new directory, even after a
-// clean or unclean restart.
+// TestFutureTakesOver verifies that a log is unchanged after moving to a new directory, including after a clean or
+// unclean restart.
 func TestFutureTakesOver(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		t.Run(fmt.Sprint("clean ", clean), func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.SegmentBytes = 4000
 			l := w.open()
 			for i := range 40 {
@@ -98,9 +98,9 @@ func TestFutureTakesOver(t *testing.T) {
 	}
 }
 
-// TestFutureIsDurable: after a power loss right after the move, nothing is missing.
+// TestFutureIsDurable verifies that a power loss immediately after the move loses no data.
 func TestFutureIsDurable(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 4000
 	l := w.open()
 	for range 40 {
@@ -131,16 +131,16 @@ func TestFutureIsDurable(t *testing.T) {
 	}
 }
 
-// TestFutureFollowsTheLog: whatever happens to the log between two copy steps, the copy is
-// identical in the end.
+// TestFutureFollowsTheLog verifies that the final copy is identical to the log, regardless of how the log changes
+// between copy rounds.
 func TestFutureFollowsTheLog(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentBytes, w.cfg.RetentionBytes = 3000, 6000
 		l := w.open()
 		w.append(l, 0, records(3, 100, w.nowMs))
 		f := w.future(l)
-		compacted := false // then a truncation may end in a gap
+		compacted := false // after a compaction, a truncation may land in a gap
 		for range rapid.IntRange(1, 12).Draw(r, "steps") {
 			switch rapid.IntRange(0, 5).Draw(r, "step") {
 			case 0:
@@ -242,7 +242,7 @@ func contents(r *rapid.T, l *Log) (all []byte) {
 
 // TestFutureWhileInUse moves a log that is continuously written and read.
 func TestFutureWhileInUse(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 20_000
 	l := w.open()
 	w.append(l, 0, records(1, 100, w.nowMs))
@@ -308,9 +308,9 @@ func TestFutureWhileInUse(t *testing.T) {
 	}
 }
 
-// TestFutureFails: an error in the target directory does not affect the log.
+// TestFutureFails verifies that an error in the target directory does not affect the log.
 func TestFutureFails(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	w.append(l, 0, records(3, 100, w.nowMs))
 	broken := errors.New("input/output error")

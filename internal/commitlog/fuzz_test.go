@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// openAny opens a directory with these files after a clean and an unclean shutdown, and uses
-// the log. The only allowed error is ErrCorrupt. Contradictions between segments are detected
-// when all of them are read, but not below a recovery point.
+// openAny opens a directory with the given files as if after a clean and an unclean shutdown, and exercises the log.
+// The only permitted error is ErrCorrupt. Inconsistencies between segments are detected when all of them are read, but
+// not below a recovery point.
 func openAny(t *testing.T, files map[string][]byte) {
 	segments := 0
 	for name := range files {
@@ -23,7 +23,7 @@ func openAny(t *testing.T, files map[string][]byte) {
 		options func(*Options)
 		readAll bool
 	}{{recoveryPoint(Unknown), true}, {recoveryPoint(0), true}, {recoveryPoint(5), false}, {cleanAt(Unknown), false}, {cleanAt(6), false}} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.IndexIntervalBytes = 100
 		for name, data := range files {
 			w.put(name, data)
@@ -39,13 +39,13 @@ func openAny(t *testing.T, files map[string][]byte) {
 			t.Fatal(err)
 		}
 	}
-	w := newWorld(t)
+	w := newTestEnv(t)
 	for name, data := range files {
 		w.put(name, data)
 	}
 	l, err := w.tryOpen(recoveryPoint(6), func(o *Options) { o.Salvage = true })
 	if errors.Is(err, ErrCorrupt) {
-		return // formats 0 and 1
+		return // message formats 0 and 1
 	}
 	if err == nil {
 		err = use(w, l)
@@ -55,8 +55,8 @@ func openAny(t *testing.T, files map[string][]byte) {
 	}
 }
 
-// use reads, appends and checks.
-func use(w *world, l *Log) error {
+// use reads from, appends to and checks the log.
+func use(w *testEnv, l *Log) error {
 	if err := l.Load(); err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func use(w *world, l *Log) error {
 
 // seedLog returns the files of a small log.
 func seedLog(f *testing.F) map[string][]byte {
-	w, _ := auxWorld(f, true)
+	w, _ := newAuxEnv(f, true)
 	entries, err := w.mem.ReadDir(testDir)
 	if err != nil {
 		f.Fatal(err)
@@ -112,8 +112,8 @@ func seedLog(f *testing.F) map[string][]byte {
 	return files
 }
 
-// FuzzSegment: any content of a segment. The CRCs of complete batches are corrected, so that
-// the fuzzer gets past them.
+// FuzzSegment fuzzes the contents of a segment. The CRCs of complete batches are fixed up, so that the fuzzer gets past
+// the CRC check.
 func FuzzSegment(f *testing.F) {
 	f.Add(seedLog(f)[logFileName(0)], true)
 	f.Add([]byte{}, false)
@@ -133,9 +133,9 @@ func FuzzSegment(f *testing.F) {
 	})
 }
 
-// fuzzAux damages one auxiliary file of a good log. The log must open with all its records and
-// answer as before. After a crash the file must be repaired; after a clean shutdown entries
-// that nobody used may stay wrong.
+// fuzzAux corrupts one auxiliary file of a valid log. The log must open with all its records and return the same
+// results as before. After a crash the file must be repaired; after a clean shutdown, unused entries may remain
+// invalid.
 func fuzzAux(f *testing.F, suffix string) {
 	files := seedLog(f)
 	name := ""
@@ -148,7 +148,7 @@ func fuzzAux(f *testing.F, suffix string) {
 	f.Add(make([]byte, 64))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, clean := range []bool{false, true} {
-			w, want := auxWorld(t, clean)
+			w, want := newAuxEnv(t, clean)
 			w.put(name, b)
 			options := recoveryPoint(0)
 			if clean {
@@ -170,7 +170,7 @@ func fuzzAux(f *testing.F, suffix string) {
 			if err := l.TruncateTo(want.end); err != nil {
 				t.Fatal(err)
 			}
-			if got := w.facts(l); suffix != txnSuffix && fmt.Sprint(got) != fmt.Sprint(want) {
+			if got := w.logState(l); suffix != txnSuffix && fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Fatalf("clean %v:\n%v\nwant %v", clean, got, want)
 			}
 		}
@@ -181,7 +181,8 @@ func FuzzOffsetIndex(f *testing.F) { fuzzAux(f, indexSuffix) }
 func FuzzTimeIndex(f *testing.F)   { fuzzAux(f, timeSuffix) }
 func FuzzTxnIndex(f *testing.F)    { fuzzAux(f, txnSuffix) }
 
-// FuzzSnapshot and FuzzEpochCheckpoint: what decodes also encodes to the same.
+// FuzzSnapshot verifies that any snapshot that decodes successfully survives a round trip. FuzzEpochCheckpoint does the
+// same for checkpoints.
 func FuzzSnapshot(f *testing.F) {
 	f.Add(newProducers(5).encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -208,7 +209,7 @@ func FuzzEpochCheckpoint(f *testing.F) {
 		if err != nil || len(again) != len(entries) {
 			t.Fatalf("%v %v", again, err)
 		}
-		w, want := auxWorld(t, true)
+		w, want := newAuxEnv(t, true)
 		w.put(epochCheckpointName, b)
 		if l := w.open(cleanAt(want.end)); l.EndOffset() != want.end {
 			t.Fatal(l.EndOffset())

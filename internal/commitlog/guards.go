@@ -6,36 +6,33 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// A transaction begins in a log with the first batch of its producer. A batch that comes
-// late, when the transaction was ended already, would begin one that nobody ends, and
-// read_committed consumers would wait for ever (KIP-890). So the first batch needs a guard:
-// the caller asks the transaction coordinator, and a marker that comes meanwhile takes the
-// guard away.
+// A producer's first transactional batch starts a transaction in the log. If a delayed batch arrives after its
+// transaction has ended, it starts a hanging transaction that blocks read_committed consumers forever (KIP-890). The
+// first batch therefore needs a guard: the caller verifies the transaction with the coordinator, and a marker that
+// arrives in the meantime invalidates the guard.
 
-// guard is a producer that may begin a transaction, or for which the coordinator is being
-// asked.
+// guard tracks a pending or completed verification of a producer's next transaction.
 type guard struct {
 	epoch       int16
 	leaderEpoch int32
 	verified    bool
 }
 
-// maxGuards limits the guards of a log; refused clients retry.
+// maxGuards limits the number of guards per log. Clients whose guards are dropped retry.
 const maxGuards = 10_000
 
-// Guard reports whether the batch would begin a transaction that has to be verified first.
-// Then call Verified before the batch is staged. Batches that will be refused for another
-// reason, and duplicates, need no guard.
+// Guard reports whether the batch would start a transaction that must be verified first. If so, the caller must call
+// Verified before staging the batch. Duplicates, and batches that will be rejected for another reason, need no guard.
 func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return false, err
 	}
 	if err := l.loadProducersLocked(); err != nil {
 		return false, err
 	}
-	if err := l.recallLocked(h, Client); err != nil {
+	if err := l.loadRecentBatchesLocked(h, Client); err != nil {
 		return false, err
 	}
 	if l.duplicateLocked(h, Client) != nil || l.producers.check(h, Client) != nil || l.producers.opened(h) || l.guardedLocked(leaderEpoch, h) {
@@ -51,12 +48,12 @@ func (l *Log) Guard(leaderEpoch int32, h *batch.Header) (needed bool, err error)
 	return true, nil
 }
 
-// Verified records that the coordinator knows the transaction. It has no effect if a marker
-// has arrived since Guard, or if the log was replaced.
+// Verified records that the coordinator has confirmed the transaction. It has no effect if a marker has arrived since
+// Guard, or if the log was replaced.
 func (l *Log) Verified(producerID int64, producerEpoch int16) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.inUse == nil {
+	if l.loadedState == nil {
 		return
 	}
 	if g, ok := l.guards[producerID]; ok && g.epoch == producerEpoch {
@@ -70,15 +67,15 @@ func (l *Log) guardedLocked(leaderEpoch int32, h *batch.Header) bool {
 	return ok && g.verified && g.epoch == h.ProducerEpoch && g.leaderEpoch == leaderEpoch
 }
 
-// dropGuardLocked removes the guard of the transaction that the marker ends. A marker that
-// bumped the epoch leaves the next transaction alone.
+// dropGuardLocked removes the guard of the transaction that the marker ends. A marker with a bumped epoch does not
+// affect the guard of the next transaction.
 func (l *Log) dropGuardLocked(marker *batch.Header, bumped bool) {
 	if g, ok := l.guards[marker.ProducerID]; ok && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !bumped) {
 		delete(l.guards, marker.ProducerID)
 	}
 }
 
-// checkBeginLocked checks whether a transactional batch may begin a transaction, if it does.
+// checkBeginLocked returns an error if a transactional batch would start a transaction but is not allowed to.
 func (l *Log) checkBeginLocked(leaderEpoch int32, h *batch.Header, guarded bool) error {
 	if l.producers.opened(h) {
 		return nil

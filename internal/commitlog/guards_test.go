@@ -7,17 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// marker ends a producer's transaction in a log.
-func (w *world) marker(l *Log, id int64, epoch int16, bumped bool) error {
+// marker appends a transaction marker for the producer.
+func (w *testEnv) marker(l *Log, id int64, epoch int16, bumped bool) error {
 	_, err := l.Append(0, batch.BuildMarker(id, epoch, batch.EndTxnMarker{Commit: true, CoordinatorEpoch: 1}, w.nowMs),
 		AppendCheck{Origin: Coordinator, Bumped: bumped})
 	return err
 }
 
-// TestGuards: a transaction only starts after its coordinator was asked, and not if it has
-// ended since then (KIP-890).
+// TestGuards verifies that a transaction starts only after it has been verified with the coordinator, and not if it has
+// ended since (KIP-890).
 func TestGuards(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	begin := func() error {
 		_, err := l.Append(0, txnBatch(7, 0, 0, 1, true), AppendCheck{Guarded: true})
@@ -54,10 +54,9 @@ func TestGuards(t *testing.T) {
 	}
 }
 
-// TestLateMarker: if a marker is repeated after the producer has started its next transaction,
-// it does not end that one (KIP-1228).
+// TestLateMarker verifies that a duplicate marker does not end the producer's next transaction (KIP-1228).
 func TestLateMarker(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	w.append(l, 0, txnBatch(7, 0, 0, 1, true))
 	if err := w.marker(l, 7, 1, true); err != nil {

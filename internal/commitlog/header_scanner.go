@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// headerScanner reads the batch headers in a part of a file. It skips the records between them,
-// unless they fit into the buffer anyway.
+// headerScanner iterates over the batch headers in a range of a file. It does not read the records between them unless
+// they happen to fall into its buffer.
 type headerScanner struct {
 	r   io.ReaderAt
-	pos int64 // of the next header
+	pos int64 // position of the next header
 	end int64
 
 	buf   [4096]byte
@@ -23,7 +23,7 @@ type headerScanner struct {
 
 var headerScanners = sync.Pool{New: func() any { return new(headerScanner) }}
 
-// newHeaderScanner returns a scanner for [pos, end) of r; return it with free.
+// newHeaderScanner returns a pooled scanner for the range [pos, end) of r. Release it with free.
 func newHeaderScanner(r io.ReaderAt, pos, end int64) *headerScanner {
 	h := headerScanners.Get().(*headerScanner)
 	h.r, h.pos, h.end, h.bufN = r, pos, end, 0
@@ -35,12 +35,11 @@ func (p *headerScanner) free() {
 	headerScanners.Put(p)
 }
 
-// errBadHeader means that there is no valid batch at the current position that ends before the
-// end of the range.
-var errBadHeader = errors.New("no valid batch header")
+// errBadHeader indicates that the current position does not hold a valid batch that ends within the range.
+var errBadHeader = errors.New("invalid batch header")
 
-// next returns the header at pos and moves past that batch. It returns io.EOF at the end and
-// errBadHeader, without moving, at damage; other errors come from reading.
+// next returns the header at pos and advances past its batch. It returns io.EOF at the end of the range, and
+// errBadHeader, without advancing, if the header is invalid. Any other error is an I/O error.
 func (p *headerScanner) next() (batch.Header, error) {
 	if p.pos >= p.end {
 		return batch.Header{}, io.EOF
@@ -78,7 +77,7 @@ func (p *headerScanner) peek() ([]byte, error) {
 	return p.buf[:got], nil
 }
 
-// relative returns offset as the index files store it.
+// relative returns offset relative to base, as stored in index files, and reports whether it is in range.
 func relative(base, offset int64) (uint32, bool) {
 	rel := offset - base
 	return uint32(rel), rel >= 0 && rel <= math.MaxInt32

@@ -10,8 +10,8 @@ import (
 
 const testDir = "data/t-0"
 
-// world holds the file system, the clock and the settings for a test's logs.
-type world struct {
+// testEnv holds the file system, clock and configuration for the logs in a test.
+type testEnv struct {
 	t     testing.TB
 	mem   *vfs.Mem
 	env   *Env
@@ -19,8 +19,8 @@ type world struct {
 	nowMs int64
 }
 
-func newWorld(t testing.TB) *world {
-	w := &world{t: t, mem: vfs.NewMem(), cfg: DefaultConfig(), nowMs: 1_700_000_000_000}
+func newTestEnv(t testing.TB) *testEnv {
+	w := &testEnv{t: t, mem: vfs.NewMem(), cfg: DefaultConfig(), nowMs: 1_700_000_000_000}
 	if err := w.mem.MkdirAll(testDir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -34,12 +34,12 @@ func newWorld(t testing.TB) *world {
 	return w
 }
 
-func (w *world) options() Options {
+func (w *testEnv) options() Options {
 	cfg := w.cfg
 	return Options{Env: w.env, Config: &cfg, RecoveryPoint: Unknown, LogStartOffset: Unknown}
 }
 
-func (w *world) open(change ...func(*Options)) *Log {
+func (w *testEnv) open(change ...func(*Options)) *Log {
 	w.t.Helper()
 	l, err := w.tryOpen(change...)
 	if err != nil {
@@ -48,7 +48,7 @@ func (w *world) open(change ...func(*Options)) *Log {
 	return l
 }
 
-func (w *world) tryOpen(change ...func(*Options)) (*Log, error) {
+func (w *testEnv) tryOpen(change ...func(*Options)) (*Log, error) {
 	o := w.options()
 	for _, c := range change {
 		c(&o)
@@ -82,7 +82,7 @@ func produced(id int64, epoch int16, seq int32, n int, timestampMs int64) []byte
 	return b.Build(nil)
 }
 
-func (w *world) append(l *Log, epoch int32, b []byte) AppendInfo {
+func (w *testEnv) append(l *Log, epoch int32, b []byte) AppendInfo {
 	w.t.Helper()
 	info, err := l.Append(epoch, b, AppendCheck{})
 	if err != nil {

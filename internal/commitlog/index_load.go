@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// indexesOf returns the loaded indexes of s.
+// indexesOf returns the indexes of s, loading them if necessary.
 func (l *Log) indexesOf(s *segment) (*indexes, error) {
 	if ix := s.ix.Load(); ix != nil {
 		return ix, nil
@@ -26,8 +26,8 @@ func (l *Log) indexesOf(s *segment) (*indexes, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Only the active segment gets more entries, and it is loaded with the log. If writing them
-	// fails, reading still works.
+	// The segment is sealed, because the indexes of the active segment are loaded with the log. A permission error is
+	// ignored, since reads can use the entries in memory.
 	if werr := l.writeIndexes(s, ix, true); werr != nil && !errors.Is(werr, fs.ErrPermission) {
 		return nil, werr
 	}
@@ -35,9 +35,9 @@ func (l *Log) indexesOf(s *segment) (*indexes, error) {
 	return ix, nil
 }
 
-// loadIndexes reads the index files of s, keeps the entries that fit the first size bytes of
-// the log, and adds the missing ones from the batches after the last good entry. It also
-// returns the offset after the last batch.
+// loadIndexes reads the index files of s, keeps the entries that match the first size bytes of the segment, and
+// rebuilds the missing ones from the batches after the last valid entry. It also returns the offset after the last
+// batch.
 func (l *Log) loadIndexes(s *segment, size int64) (*indexes, int64, error) {
 	ix := newIndexes(l.env.Now())
 	h, err := l.openLog(s)
@@ -71,8 +71,8 @@ func (l *Log) loadIndexes(s *segment, size int64) (*indexes, int64, error) {
 	return ix, next, nil
 }
 
-// entryMatches checks an index entry against its batch. Kafka's entries may have the last
-// offset of several batches that were appended together.
+// entryMatches checks an index entry against its batch. An entry written by Kafka may hold the last offset of several
+// batches that were appended together.
 func entryMatches(r io.ReaderAt, base int64, e offsetEntry, size int64) bool {
 	if e.pos == 0 {
 		return true
@@ -104,12 +104,12 @@ func (l *Log) scanToEnd(s *segment, r io.ReaderAt, from, size int64) (int64, err
 // indexFrom indexes the batches in [from, size).
 func (l *Log) indexFrom(s *segment, r io.ReaderAt, ix *indexes, from, size int64) error {
 	interval := l.Config().IndexIntervalBytes
-	_, err := l.eachHeader(s, r, from, size, func(h *batch.Header, pos int64) { ix.note(s.base, h, pos, interval) })
+	_, err := l.eachHeader(s, r, from, size, func(h *batch.Header, pos int64) { ix.addBatch(s.base, h, pos, interval) })
 	return err
 }
 
-// eachHeader calls visit for each batch in [from, size) and returns the offset after the last one.
-// Anything but whole batches in order is ErrCorrupt.
+// eachHeader calls visit for each batch in [from, size) and returns the offset after the last one. It returns
+// ErrCorrupt if a batch is incomplete or out of order.
 func (l *Log) eachHeader(s *segment, r io.ReaderAt, from, size int64, visit func(h *batch.Header, pos int64)) (int64, error) {
 	next := s.base
 	p := newHeaderScanner(r, from, size)
@@ -124,7 +124,7 @@ func (l *Log) eachHeader(s *segment, r io.ReaderAt, from, size int64, visit func
 			err = checkOrder(s.base, next, &h)
 		}
 		if errors.Is(err, errBadHeader) {
-			return next, l.corrupt(s, at, next, "no valid batch follows")
+			return next, l.corrupt(s, at, next, "invalid batch header")
 		}
 		if err != nil {
 			return next, l.storage("read segment in", err)
@@ -134,8 +134,8 @@ func (l *Log) eachHeader(s *segment, r io.ReaderAt, from, size int64, visit func
 	}
 }
 
-// checkOrder returns an error unless batch h may follow, where next is the first free offset.
-// The fields that it checks are not covered by the batch's CRC.
+// checkOrder returns an error unless batch h can follow a batch that ends before offset next. The fields that it checks
+// are not covered by the CRC.
 func checkOrder(base, next int64, h *batch.Header) error {
 	if _, ok := relative(base, h.LastOffset()); !ok || h.BaseOffset < next || h.PartitionLeaderEpoch < batch.NoLeaderEpoch {
 		return errBadHeader
@@ -172,9 +172,8 @@ func (l *Log) readOffsetIndex(s *segment, ix *indexes, size int64) error {
 	return l.truncateIndex(&ix.offsets.file, s.base, indexSuffix, int64(len(b)), int64(ix.offsets.onDisk)*offsetEntrySize)
 }
 
-// readTimeIndex loads the time index of a segment that ends at offset next. It returns the
-// position from which batches have to be examined, so that no larger timestamp after the last
-// entry is missed.
+// readTimeIndex loads the time index of a segment that ends at offset next. It returns the position from which batches
+// must be scanned to find any timestamp larger than that of the last entry.
 func (l *Log) readTimeIndex(s *segment, r io.ReaderAt, ix *indexes, next, size int64) (int64, error) {
 	b, err := l.readIndexFile(&ix.times.file, s.base, timeSuffix)
 	if err != nil {
@@ -192,11 +191,11 @@ func (l *Log) readTimeIndex(s *segment, r io.ReaderAt, ix *indexes, next, size i
 	return from, l.truncateIndex(&x.file, s.base, timeSuffix, int64(len(b)), int64(x.onDisk)*timeEntrySize)
 }
 
-// checkTimeIndex compares the last entry with its batch, and returns the position of an
-// indexed batch at or before that.
+// checkTimeIndex verifies the last entry against its batch, and returns the position of an indexed batch at or before
+// it.
 func (l *Log) checkTimeIndex(s *segment, r io.ReaderAt, ix *indexes, size int64) (int64, bool, error) {
 	last := ix.times.last
-	if ix.times.onDisk == 0 || last == (timeEntry{}) { // preallocated zeros look like the latter
+	if ix.times.onDisk == 0 || last == (timeEntry{}) { // a zero entry is preallocated space
 		return 0, false, nil
 	}
 	e, _, err := ix.offsets.find(l, s.base, func(e offsetEntry) bool { return e.rel <= last.rel })
@@ -208,7 +207,7 @@ func (l *Log) checkTimeIndex(s *segment, r io.ReaderAt, ix *indexes, size int64)
 	for {
 		h, err := p.next()
 		if err != nil {
-			return 0, false, nil // not found: the scan that follows reports the damage
+			return 0, false, nil // the subsequent scan reports the corruption
 		}
 		if h.LastOffset() >= s.base+int64(last.rel) {
 			return int64(e.pos), h.MaxTimestamp == last.timestamp, nil
@@ -216,8 +215,8 @@ func (l *Log) checkTimeIndex(s *segment, r io.ReaderAt, ix *indexes, size int64)
 	}
 }
 
-// maxIndexFile is the largest index file that is read. Kafka's default size is 10 MiB, and a
-// segment of 2 GiB has no more entries than this.
+// maxIndexFile limits how much of an index file is read. Kafka's default index size is 10 MiB, and the entries of a 2
+// GiB segment fit within this limit.
 const maxIndexFile = 64 << 20
 
 func (l *Log) readIndexFile(c *cachedFile, base int64, suffix string) ([]byte, error) {
@@ -240,8 +239,7 @@ func (l *Log) readIndexFile(c *cachedFile, base int64, suffix string) ([]byte, e
 	return b, nil
 }
 
-// truncateIndex truncates the file after the good entries, so that new ones are written to the
-// right place.
+// truncateIndex truncates the file after the valid entries, so that new entries are written at the correct position.
 func (l *Log) truncateIndex(c *cachedFile, base int64, suffix string, have, want int64) error {
 	if have == want {
 		return nil

@@ -7,20 +7,20 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// indexes holds the offset and time index of a segment, and the state from which the next
-// entries are made.
+// indexes holds the offset and time indexes of a segment, and the state needed to add entries.
 type indexes struct {
 	mu         sync.Mutex
 	offsets    offsetIndex
 	times      timeIndex
-	max        timeEntry // largest timestamp so far, -1 without one
+	max        timeEntry // largest timestamp so far, or -1
 	firstMs    int64     // MaxTimestamp of the first batch; Unknown if the segment is empty
 	createdMs  int64     // when the segment was created or opened
-	bytesSince int64     // appended since the last entry
+	bytesSince int64     // bytes appended since the last entry
 
-	// roomFor is how many batches, with at most one entry each, may follow before an index of
-	// roomBytes can be full. Guarded by Log.mu, so that most appends need not lock mu for it.
-	roomFor, roomBytes int64
+	// spareEntries is the number of batches, each adding at most one entry, that can be appended before an index limited to
+	// spareLimitBytes can fill up. Both fields are guarded by Log.mu, so that most appends need not lock mu to check for a
+	// full index.
+	spareEntries, spareLimitBytes int64
 }
 
 func newIndexes(nowMs int64) *indexes {
@@ -28,9 +28,8 @@ func newIndexes(nowMs int64) *indexes {
 		firstMs: Unknown, createdMs: nowMs}
 }
 
-// note indexes the batch h at position pos. The first batch after each intervalBytes gets an
-// entry.
-func (ix *indexes) note(base int64, h *batch.Header, pos, intervalBytes int64) {
+// addBatch indexes batch h at position pos. It adds an entry for the first batch after every intervalBytes.
+func (ix *indexes) addBatch(base int64, h *batch.Header, pos, intervalBytes int64) {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	rel, _ := relative(base, h.LastOffset())
@@ -53,26 +52,26 @@ func (ix *indexes) note(base int64, h *batch.Header, pos, intervalBytes int64) {
 // fullLocked reports whether either index has reached segment.index.bytes. One time entry is
 // reserved for the end of the segment. The caller holds Log.mu.
 func (ix *indexes) fullLocked(maxBytes int64) bool {
-	if ix.roomFor > 0 && ix.roomBytes == maxBytes {
-		ix.roomFor--
+	if ix.spareEntries > 0 && ix.spareLimitBytes == maxBytes {
+		ix.spareEntries--
 		return false
 	}
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
-	room := min(maxBytes/offsetEntrySize-int64(ix.offsets.len()), maxBytes/timeEntrySize-1-int64(ix.times.len()))
-	ix.roomFor, ix.roomBytes = room-1, maxBytes
-	return room <= 0
+	spare := min(maxBytes/offsetEntrySize-int64(ix.offsets.len()), maxBytes/timeEntrySize-1-int64(ix.times.len()))
+	ix.spareEntries, ix.spareLimitBytes = spare-1, maxBytes
+	return spare <= 0
 }
 
-// buffered reports whether enough entries are pending to write them.
-func (ix *indexes) buffered() bool {
+// shouldFlush reports whether enough entries are pending to warrant a write.
+func (ix *indexes) shouldFlush() bool {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()
 	return len(ix.offsets.pending) >= indexBuffer || len(ix.times.pending) >= indexBuffer
 }
 
-// writeIndexes writes the pending index entries of s. seal also adds the time entry for the
-// end of the segment, and creates files for indexes without entries.
+// writeIndexes writes the pending index entries of s. If seal is set, it also adds the segment's final time index entry
+// and creates the files of empty indexes.
 func (l *Log) writeIndexes(s *segment, ix *indexes, seal bool) error {
 	ix.mu.Lock()
 	defer ix.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// fromKafka copies a directory written by Kafka into a world.
-func fromKafka(t testing.TB, name string) *world {
-	w := newWorld(t)
+// fromKafka copies a directory written by Kafka into a new test environment.
+func fromKafka(t testing.TB, name string) *testEnv {
+	w := newTestEnv(t)
 	w.cfg.IndexIntervalBytes = 512
 	w.cfg.SegmentIndexBytes = 4096
 	w.nowMs = 1_795_400_000_000 // shortly after the files were written
@@ -32,14 +32,14 @@ func fromKafka(t testing.TB, name string) *world {
 }
 
 // put writes a file into the partition's directory.
-func (w *world) put(name string, data []byte) {
+func (w *testEnv) put(name string, data []byte) {
 	w.t.Helper()
 	if err := vfs.WriteFile(w.mem, filepath.Join(testDir, name), data); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *world) get(name string) []byte {
+func (w *testEnv) get(name string) []byte {
 	w.t.Helper()
 	b, err := vfs.ReadFile(w.mem, filepath.Join(testDir, name), 1<<30)
 	if err != nil {
@@ -48,7 +48,7 @@ func (w *world) get(name string) []byte {
 	return b
 }
 
-func (w *world) checked(l *Log) {
+func (w *testEnv) checked(l *Log) {
 	w.t.Helper()
 	if err := l.Check(); err != nil {
 		w.t.Fatal(err)
@@ -57,8 +57,8 @@ func (w *world) checked(l *Log) {
 
 const firstIndex, firstTime, firstTxn = "00000000000000000000.index", "00000000000000000000.timeindex", "00000000000000000000.txnindex"
 
-// TestKafkaKilled opens the files of a killed Kafka, and compares our index files with those
-// that Kafka's own recovery has created from the same batches.
+// TestKafkaKilled opens the files of a killed Kafka broker and compares the rebuilt indexes with the ones that Kafka's
+// recovery built from the same batches.
 func TestKafkaKilled(t *testing.T) {
 	w := fromKafka(t, "killed/plain-0")
 	l := w.open()
@@ -94,8 +94,7 @@ func TestKafkaKilled(t *testing.T) {
 	if !bytes.Equal(w.get(firstIndex), kafka.get(firstIndex)) {
 		t.Error("the offset index is not Kafka's")
 	}
-	// Kafka adds a last entry to the time index at a clean stop, while we do so when a segment is
-	// complete.
+	// Kafka adds the final time index entry on a clean shutdown, whereas this log has not added it yet.
 	if ours := w.get(firstTime); !bytes.HasPrefix(kafka.get(firstTime), ours) || len(ours) < len(kafka.get(firstTime))-timeEntrySize {
 		t.Error("the time index is not Kafka's")
 	}
@@ -115,8 +114,8 @@ func TestKafkaKilled(t *testing.T) {
 	}
 }
 
-// TestKafkaTransactions: aborted transactions are found with and without their index, and an
-// open one limits the last stable offset.
+// TestKafkaTransactions verifies that aborted transactions are found with and without their index, and that an open
+// transaction holds back the last stable offset.
 func TestKafkaTransactions(t *testing.T) {
 	for _, without := range [][]string{nil, {firstTxn}, {firstTxn, firstIndex, firstTime}} {
 		w := fromKafka(t, "killed/txn-0")
@@ -149,8 +148,7 @@ func TestKafkaTransactions(t *testing.T) {
 	}
 }
 
-// TestKafkaClean opens files that Kafka has closed cleanly, with and without the checkpoints,
-// and continues with them.
+// TestKafkaClean opens and appends to logs that Kafka closed cleanly, with and without checkpoints.
 func TestKafkaClean(t *testing.T) {
 	for _, point := range []int64{62, Unknown} {
 		w := fromKafka(t, "clean/txn-0")

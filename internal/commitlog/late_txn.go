@@ -1,19 +1,19 @@
 package commitlog
 
-// LateTxn is a transaction that has been open for so long that its coordinator must have lost
+// LateTxn describes a hanging transaction: one that has been open so long that its coordinator must have lost track of
 // it.
 type LateTxn struct {
 	ProducerID    int64
 	FirstOffset   int64
-	LastTimestamp int64 // ms, of its newest batch
+	LastTimestamp int64 // timestamp of the latest batch, in ms
 }
 
-// LateTransaction returns the first open transaction without new records since a time in ms.
-// It blocks read_committed consumers. A log that is not loaded reports none.
+// LateTransaction returns the oldest open transaction that has had no new records since sinceMs. Such a transaction
+// blocks read_committed consumers. An unloaded log reports none.
 func (l *Log) LateTransaction(sinceMs int64) (t LateTxn, found bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.inUse == nil || l.producers == nil {
+	if l.loadedState == nil || l.producers == nil {
 		return t, false
 	}
 	for _, open := range l.producers.open {

@@ -8,10 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// loadCleanLocked loads a log that was closed cleanly. It checks only the end: the batches
-// after the last index entry must lead to the recovery point and to the end of the file, and
-// the last one must be intact. A log that ends elsewhere was changed since, and is recovered
-// as after a crash.
+// loadCleanLocked loads a log that was closed cleanly. It checks only the tail: the batches after the last index entry
+// must reach both the recovery point and the end of the file, and the last batch must be intact. A log that ends
+// elsewhere was modified after it was closed, and is recovered as if after a crash.
 func (l *Log) loadCleanLocked() error {
 	list := l.segmentList()
 	if len(list) == 0 {
@@ -30,7 +29,7 @@ func (l *Log) loadCleanLocked() error {
 	}
 	last.ix.Store(ix)
 	if start := l.opts.logStart; start > end {
-		return l.startOverLocked(start)
+		return l.resetLocked(start)
 	}
 	l.publishLoadedLocked(end, end)
 	return nil
@@ -53,18 +52,18 @@ func (l *Log) checkLastBatch(s *segment, ix *indexes) error {
 		return l.storage("read segment in", err)
 	}
 	if !batch.CheckCRC(raw) {
-		return l.corrupt(s, at, base, "CRC mismatch in the last batch of a log that was closed orderly")
+		return l.corrupt(s, at, base, "CRC mismatch in the last batch of a cleanly closed log")
 	}
 	return nil
 }
 
-// publishLoadedLocked publishes the result of loading.
+// publishLoadedLocked sets the log's offsets after loading and makes its contents visible to readers.
 func (l *Log) publishLoadedLocked(end, recoveryPoint int64) {
 	l.publishLoadedFromLocked(max(l.opts.logStart, 0), end, recoveryPoint)
 }
 
-// publishLoadedFromLocked does the same for a log that begins at start. Until a log is loaded, its
-// options must not change: Checkpoints reads them.
+// publishLoadedFromLocked is like publishLoadedLocked, with an explicit start offset. The offset is a parameter because
+// l.opts must not change until the log is loaded: Checkpoints reads it without a lock.
 func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 	list := l.segmentList()
 	var tail *segment
@@ -82,23 +81,22 @@ func (l *Log) publishLoadedFromLocked(start, end, recoveryPoint int64) {
 	l.publish(end, tail, size)
 }
 
-// loadEmptyLocked handles a directory without segments: the log never had any, or has lost all
-// of them.
+// loadEmptyLocked loads a directory without segments. The log either never had any or has lost them all.
 func (l *Log) loadEmptyLocked() error {
 	start := max(l.opts.logStart, 0)
 	if point := l.opts.recoveryPoint; point > start {
 		if !l.opts.salvage {
-			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, Reason: "no segment"}, ErrNoSegments)
+			return fmt.Errorf("%w: %w", &CorruptError{File: l.Dir(), Offset: start, Reason: "no segment files found"}, ErrNoSegments)
 		}
-		l.damage.LostFrom, l.damage.LostTo = start, point
+		l.recovery.LostFrom, l.recovery.LostTo = start, point
 		start = point // offsets must never be reused
 	}
-	return l.startOverLocked(start)
+	return l.resetLocked(start)
 }
 
-// startOverLocked makes the log empty at offset start. The segment with that name is created
-// by the first append, unless offsets before it were used.
-func (l *Log) startOverLocked(start int64) error {
+// resetLocked resets the log to an empty log at offset start. If start is 0, creating the segment is deferred to
+// the first append.
+func (l *Log) resetLocked(start int64) error {
 	if err := l.dropSegmentsLocked(0); err != nil {
 		return err
 	}

@@ -6,15 +6,14 @@ import (
 	"testing"
 )
 
-// TestChangedAfterAnOrderlyEnd: files may have changed after a clean shutdown. Invalid data
-// after the recovery point is truncated. Missing or damaged data before it is an error, and
-// the log can be salvaged.
-func TestChangedAfterAnOrderlyEnd(t *testing.T) {
+// TestFilesChangedAfterCleanShutdown modifies files after a clean shutdown. Invalid data above the recovery point must be
+// truncated. Missing or corrupt data below it must cause an error and be salvageable.
+func TestFilesChangedAfterCleanShutdown(t *testing.T) {
 	const end = 30
 	for name, c := range map[string]struct {
 		damage  func(b []byte) []byte
-		cut     int64 // bytes
-		salvage int64 // end of what can be salvaged, 0 if there is no damage
+		cut     int64 // number of bytes
+		salvage int64 // log end offset after salvaging, or 0 if the log is intact
 	}{
 		"nothing":             {func(b []byte) []byte { return b }, 0, 0},
 		"garbage":             {func(b []byte) []byte { return append(b, bytes.Repeat([]byte{0xa5}, 300)...) }, 300, 0},
@@ -28,7 +27,7 @@ func TestChangedAfterAnOrderlyEnd(t *testing.T) {
 		"emptied":             {func([]byte) []byte { return nil }, 0, 24},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.SegmentBytes, w.cfg.IndexIntervalBytes = 1150, 200
 			l := w.open(recoveryPoint(0))
 			for range end / 3 {
@@ -62,9 +61,9 @@ func TestChangedAfterAnOrderlyEnd(t *testing.T) {
 	}
 }
 
-// TestOrderlyEndWithoutARecoveryPoint: without the checkpoint, the end of the log is
-// determined from the batches.
-func TestOrderlyEndWithoutARecoveryPoint(t *testing.T) {
+// TestCleanShutdownWithoutRecoveryPoint verifies that the log end offset is derived from the batches if there is no
+// checkpoint.
+func TestCleanShutdownWithoutRecoveryPoint(t *testing.T) {
 	w := filled(t)
 	if l := w.open(cleanAt(Unknown)); l.EndOffset() != 30 {
 		t.Errorf("the end is %d", l.EndOffset())

@@ -9,18 +9,18 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// hint is the position at which a read ended.
+// hint records the offset and position at which a read ended.
 type hint struct {
 	seg    *segment
 	offset int64
 	pos    int64
 }
 
-// hintCount is how many sequential readers of a log are remembered.
+// hintCount is the number of sequential readers tracked per log.
 const hintCount = 8
 
-// hints remembers where the last reads ended, because the next ones probably begin there. It
-// is allocated with the first read.
+// hints caches the positions where recent reads ended, because the next reads are likely to start there. The ring is
+// allocated on the first read.
 type hints struct {
 	mu   sync.Mutex
 	ring *[hintCount]hint
@@ -82,11 +82,10 @@ func (l *Log) indexedPosition(s *segment, offset int64) (int64, error) {
 	return int64(e.pos), l.storage("read index in", err)
 }
 
-// locate returns the first batch in s that ends at or after offset, among those in the first
-// size bytes; ok is false if there is none. An index entry is used only if there is a batch at
-// its position.
+// locate returns the first batch in the first size bytes of s that ends at or after offset; ok is false if there is
+// none. An index entry is trusted only if a valid batch starts at its position.
 func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Header, pos int64, ok bool, err error) {
-	if at, found := l.seen.find(s, offset); found {
+	if at, found := l.readHints.find(s, offset); found {
 		h, pos, ok, err = scanTo(r, at, size, offset)
 		if err == nil && (!ok || h.BaseOffset <= offset) {
 			return h, pos, ok, nil
@@ -103,13 +102,12 @@ func (l *Log) locate(s *segment, r io.ReaderAt, offset, size int64) (h batch.Hea
 		h, pos, ok, err = l.locateReindexed(s, r, offset, size)
 	}
 	if errors.Is(err, errBadHeader) {
-		return h, 0, false, l.corrupt(s, pos, offset, "no valid batch follows")
+		return h, 0, false, l.corrupt(s, pos, offset, "invalid batch header")
 	}
 	return h, pos, ok, l.storage("read segment in", err)
 }
 
-// locateReindexed rebuilds the indexes, which were wrong, and searches from the start of the
-// segment.
+// locateReindexed searches from the start of the segment and then rebuilds its invalid indexes.
 func (l *Log) locateReindexed(s *segment, r io.ReaderAt, offset, size int64) (batch.Header, int64, bool, error) {
 	h, pos, ok, err := scanTo(r, 0, size, offset)
 	if err != nil {
@@ -145,8 +143,7 @@ func (l *Log) reindex(s *segment) error {
 	return nil
 }
 
-// scanTo moves from a batch boundary to the first batch that ends at or after
-// offset.
+// scanTo scans from a batch boundary to the first batch that ends at or after offset.
 func scanTo(r io.ReaderAt, from, size, offset int64) (h batch.Header, pos int64, ok bool, err error) {
 	p := newHeaderScanner(r, from, size)
 	defer p.free()

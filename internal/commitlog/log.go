@@ -5,26 +5,24 @@ import (
 	"sync/atomic"
 )
 
-// Unknown stands for an offset that is in no checkpoint file.
+// Unknown represents an unknown offset, such as one missing from a checkpoint file.
 const Unknown int64 = -1
 
 // Options configures Open.
 type Options struct {
 	*Env
-	Config *Config // shared, and never changed by the log
+	Config *Config // shared; never modified by the log
 
-	// RecoveryPoint is the offset up to which the log was synced, from the checkpoint, or Unknown.
+	// RecoveryPoint is the checkpointed offset up to which the log was synced, or Unknown.
 	RecoveryPoint int64
-	// LogStartOffset is the value from the checkpoint, or Unknown or 0.
+	// LogStartOffset is the checkpointed log start offset. It is Unknown or 0 if there is none.
 	LogStartOffset int64
-	// CleanShutdown means that the log was closed cleanly: nothing needs recovery, and loading can
-	// wait until the first use.
+	// CleanShutdown indicates that the log was closed cleanly, so it needs no recovery and is loaded on first use.
 	CleanShutdown bool
-	// NotMade means that the directory may not exist yet: Env.MakeDir is called before its first
-	// use.
+	// NotMade indicates that the directory may not exist yet. Env.MakeDir is called before its first use.
 	NotMade bool
-	// Salvage opens what is left of a log whose flushed data is damaged or missing, instead of
-	// failing with ErrCorrupt. The removed bytes are kept until ReleaseSalvaged.
+	// Salvage opens the intact prefix of a log whose flushed data is damaged or missing, instead of failing with
+	// ErrCorrupt. The removed bytes are preserved until ReleaseSalvaged is called.
 	Salvage bool
 }
 
@@ -35,32 +33,32 @@ type Log struct {
 	opts openState
 	cfg  atomic.Pointer[Config]
 
-	unused        atomic.Bool              // not loaded and without segments
-	listing       atomic.Pointer[Overview] // result of listing the directory while not loaded
-	loaded        atomic.Bool              // the fields below are filled
+	unused        atomic.Bool              // the log is unloaded and has no segments
+	listing       atomic.Pointer[Overview] // cached directory listing of an unloaded log
+	loaded        atomic.Bool              // the fields below are valid
 	start         atomic.Int64
-	end           atomic.Int64 // exclusive end of what readers may see
+	end           atomic.Int64 // log end offset visible to readers
 	recoveryPoint atomic.Int64
 	fence         atomic.Int32 // lowest leader epoch that may append
 	segments      atomic.Pointer[[]*segment]
 	truncations   atomic.Int32 // number of truncations
-	truncatedTo   atomic.Int64 // lowest offset of a truncation since the last compaction, or noTruncation
-	seen          hints
+	truncatedTo   atomic.Int64 // lowest truncation offset since the last compaction, or noTruncation
+	readHints     hints
 	txnState      atomic.Int32
-	anyCorrupt    atomic.Bool   // MarkCorrupt has marked something
+	anyCorrupt    atomic.Bool   // MarkCorrupt has reported corruption
 	anyHint       atomic.Bool   // there may be files for RecheckCorrupt
 	anyKept       atomic.Bool   // there may be files for ReleaseSalvaged
-	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge replaces segments
+	purgeVersion  atomic.Uint32 // twice Purges.Version; odd while a purge is replacing segments
 	purgedTo      atomic.Int64  // Purges.End
 
-	// pub makes end and the size of the active segment change together for readers.
+	// pub lets readers see the end offset and the size of the active segment change atomically.
 	pub       sync.Mutex
-	tailSeg   *segment // nil while there is no file
+	tailSeg   *segment // nil until the first segment is created
 	tailSize  int64
 	published int64
 
-	// layoutMu is held while sealed segments and their files are replaced or removed. Lock it
-	// before syncing and mu. Appends do not lock it.
+	// layoutMu is held while sealed segments and their files are replaced or removed. It is acquired before syncing and
+	// mu. Appends do not acquire it.
 	layoutMu sync.RWMutex
 
 	indexMu sync.Mutex // held while the indexes of a sealed segment are loaded
@@ -68,46 +66,46 @@ type Log struct {
 	mu     sync.Mutex
 	failed error // set once, by the first failed write
 	closed bool
-	// syncing is set while a sync runs, and closed when it has ended. Lock layoutMu, if needed,
-	// before waiting for this turn.
-	syncing chan struct{}
-	*inUse  // nil until the log is loaded
+	// syncing is non-nil while a sync is in progress and is closed when it completes. If layoutMu is needed, acquire it
+	// before waiting on syncing.
+	syncing      chan struct{}
+	*loadedState // nil until the log is loaded
 }
 
-// inUse is the part of a log that exists from its first use on. Guarded by Log.mu.
-type inUse struct {
-	next      int64 // offset of the next batch, after the staged ones
+// loadedState holds the state that is allocated when a log is loaded. It is guarded by Log.mu.
+type loadedState struct {
+	next      int64 // offset of the next batch, including staged batches
 	epochs    epochCache
-	producers *producers // nil until needed
-	// unreplicated are the transactions whose marker is at or above the last known high watermark.
-	// Consumers must not know their outcome yet.
+	producers *producers // loaded on demand
+	// unreplicated holds the completed transactions whose marker is at or above the last known high watermark. Their
+	// outcome must not be visible to consumers yet.
 	unreplicated    []completedTxn
-	guards          map[int64]guard // by producer id
+	guards          map[int64]guard // keyed by producer ID
 	staged          staged
 	flush           flushState
 	snapshots       []int64 // offsets of the producer snapshots on disk, ascending
 	deletedSegments []deletedSegment
-	damage          Recovery
+	recovery        Recovery
 }
 
-// openState holds the Options that loading still needs.
+// openState holds the Options that are needed to load the log.
 type openState struct {
 	recoveryPoint, logStart int64
 	clean, salvage, notMade bool
-	signalled               bool // the operator has requested the salvage
+	signalled               bool // the operator requested the salvage with SalvageSignal
 }
 
 // Dir returns the directory of the log.
 func (l *Log) Dir() string { return *l.dir.Load() }
 
-// Config returns the current settings, which must not be changed.
+// Config returns the current configuration, which the caller must not modify.
 func (l *Log) Config() *Config { return l.cfg.Load() }
 
-// SetConfig replaces the settings, starting with the next append and the next retention pass.
+// SetConfig replaces the configuration. The change takes effect at the next append or retention check.
 func (l *Log) SetConfig(c *Config) { l.cfg.Store(c) }
 
-// StartOffset returns the first readable offset. For a log that cannot be loaded, StartOffset
-// and EndOffset return Unknown; Load and every operation return the error.
+// StartOffset returns the log start offset. If the log cannot be loaded, StartOffset and EndOffset return Unknown, and
+// Load and all other operations return the error.
 func (l *Log) StartOffset() int64 {
 	if l.Load() != nil {
 		return Unknown
@@ -115,7 +113,7 @@ func (l *Log) StartOffset() int64 {
 	return l.start.Load()
 }
 
-// EndOffset returns the offset of the next record: that of the last committed one plus one.
+// EndOffset returns the log end offset, which is one past the last record written by Commit.
 func (l *Log) EndOffset() int64 {
 	if l.Load() != nil {
 		return Unknown
@@ -123,7 +121,7 @@ func (l *Log) EndOffset() int64 {
 	return l.end.Load()
 }
 
-// RecoveryPoint returns the offset below which everything was synced.
+// RecoveryPoint returns the offset below which all records have been synced.
 func (l *Log) RecoveryPoint() int64 {
 	if l.Load() != nil {
 		return Unknown
@@ -131,15 +129,15 @@ func (l *Log) RecoveryPoint() int64 {
 	return l.recoveryPoint.Load()
 }
 
-// Err returns the error that made the log refuse changes, or nil.
+// Err returns the error that failed the log, or nil.
 func (l *Log) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.failed
 }
 
-// Fail makes the log return err for everything from now on, reads included: its directory has
-// failed elsewhere and is offline.
+// Fail makes all further operations, including reads, return err. The owner calls it when the log's data directory goes
+// offline.
 func (l *Log) Fail(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -147,12 +145,12 @@ func (l *Log) Fail(err error) {
 	if l.loaded.Load() {
 		l.opts.recoveryPoint, l.opts.logStart, _ = l.Checkpoints()
 	}
-	l.loaded.Store(false) // so that every use goes through loadLocked
+	l.loaded.Store(false) // forces every operation through loadLocked
 }
 
-// Checkpoints returns the values for the checkpoint files: the recovery point (Unknown if
-// there never was one), and the start offset with true if the names of the segments do not
-// imply it. It does not load the log.
+// Checkpoints returns the values to write to the checkpoint files: the recovery point (Unknown if there has never been
+// one) and the start offset. startNeeded is true if the start offset cannot be derived from the segment names.
+// Checkpoints does not load the log.
 func (l *Log) Checkpoints() (recoveryPoint, start int64, startNeeded bool) {
 	if !l.loaded.Load() {
 		return l.opts.recoveryPoint, l.opts.logStart, l.opts.logStart > 0
@@ -162,11 +160,11 @@ func (l *Log) Checkpoints() (recoveryPoint, start int64, startNeeded bool) {
 	return l.recoveryPoint.Load(), start, len(list) > 0 && start > list[0].base || len(list) == 0 && start > 0
 }
 
-// Loaded reports whether the log was used since a clean Open.
+// Loaded reports whether the log is loaded. After a clean shutdown, a log is loaded on first use.
 func (l *Log) Loaded() bool { return l.loaded.Load() }
 
-// FenceEpoch makes Stage refuse leader epochs below epoch, even before a batch of the new
-// epoch is appended. The leader role calls it when it ends.
+// FenceEpoch makes Stage reject leader epochs below epoch, even before a batch of the new epoch is appended. It is
+// called when the replica stops being the leader.
 func (l *Log) FenceEpoch(epoch int32) {
 	for {
 		old := l.fence.Load()
@@ -176,7 +174,7 @@ func (l *Log) FenceEpoch(epoch int32) {
 	}
 }
 
-// segmentList returns the segments, oldest first. The slice never changes.
+// segmentList returns the segments, oldest first. The returned slice is immutable.
 func (l *Log) segmentList() []*segment {
 	if p := l.segments.Load(); p != nil {
 		return *p
@@ -184,14 +182,15 @@ func (l *Log) segmentList() []*segment {
 	return nil
 }
 
-// tail returns the readable end as an offset, and as the size of the segment that contains it.
+// tail returns a consistent snapshot of the log end offset, the active segment and its size.
 func (l *Log) tail() (end int64, seg *segment, size int64) {
 	l.pub.Lock()
 	defer l.pub.Unlock()
 	return l.published, l.tailSeg, l.tailSize
 }
 
-// publish makes everything up to end readable, which is at size in seg.
+// publish makes all records below offset end visible to readers. size is the corresponding size of the active segment
+// seg.
 func (l *Log) publish(end int64, seg *segment, size int64) {
 	l.pub.Lock()
 	if seg != nil {
@@ -202,20 +201,19 @@ func (l *Log) publish(end int64, seg *segment, size int64) {
 	l.end.Store(end)
 }
 
-// failLocked makes the log refuse changes from now on. It drops what was staged: nobody may be
-// told that it is in the log.
+// failLocked makes the log reject all further changes. It drops the staged batches, which must not be acknowledged.
 func (l *Log) failLocked(op string, err error) error {
 	if l.failed == nil {
 		l.failed = l.storage(op, err)
-		if l.inUse != nil {
+		if l.loadedState != nil {
 			l.staged.reset()
 		}
 	}
 	return l.failed
 }
 
-// changeableLocked loads the log and returns an error if it refuses changes.
-func (l *Log) changeableLocked() error {
+// checkWritableLocked loads the log and returns an error if it is closed or has failed.
+func (l *Log) checkWritableLocked() error {
 	switch {
 	case l.closed:
 		return ErrClosed

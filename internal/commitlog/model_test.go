@@ -29,7 +29,7 @@ type modelBatch struct {
 
 // machine runs random operations on a log and its model.
 type machine struct {
-	w   *world
+	w   *testEnv
 	l   *Log
 	m   model
 	seq map[int64]int32
@@ -37,7 +37,7 @@ type machine struct {
 
 func TestModel(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.SegmentBytes = rapid.SampledFrom([]int64{450, 2000, 1 << 20}).Draw(rt, "segmentBytes")
 		w.cfg.IndexIntervalBytes = rapid.SampledFrom([]int64{0, 100, 4096}).Draw(rt, "indexInterval")
 		w.cfg.SegmentIndexBytes = rapid.SampledFrom([]int64{48, 10 << 20}).Draw(rt, "indexBytes")
@@ -137,8 +137,8 @@ func (mc *machine) checkRead(rt *rapid.T) {
 	mc.compare(rt, got, offset, maxBytes, bound, one, s.NextOffset)
 }
 
-// compare checks that got contains the model's batches from offset on. There must be as many
-// as allowed, except that a read may stop at the end of a segment.
+// compare checks that got contains the model's batches starting at offset. It must contain as many as the limits allow,
+// except that a read may stop at the end of a segment.
 func (mc *machine) compare(rt *rapid.T, got []byte, offset int64, maxBytes int, bound int64, one bool, next int64) {
 	size := 0
 	for _, b := range mc.m.batches {
@@ -241,7 +241,7 @@ func (mc *machine) cut(to int64) {
 	mc.forgetProducers()
 }
 
-// forgetProducers stops using ids whose last state may have been in batches that are gone.
+// forgetProducers stops using producer IDs whose latest state may have been in removed batches.
 func (mc *machine) forgetProducers() {
 	for id := int64(1); id <= 3; id++ {
 		if _, ok := mc.seq[id]; !ok {
@@ -297,7 +297,7 @@ func (mc *machine) sync(rt *rapid.T) {
 	mc.m.synced = mc.m.end
 }
 
-// restart is a clean stop and start.
+// restart simulates a clean restart.
 func (mc *machine) restart(rt *rapid.T) {
 	mc.ok(rt, mc.l.Close(true))
 	if _, err := mc.l.Append(mc.m.epoch, records(1, 1, 0), AppendCheck{}); !errors.Is(err, ErrClosed) {
@@ -308,7 +308,7 @@ func (mc *machine) restart(rt *rapid.T) {
 	mc.m.synced = mc.m.end
 }
 
-// kill is kill -9. The files do not change.
+// kill simulates a restart after kill -9, which leaves the files unchanged.
 func (mc *machine) kill(rt *rapid.T) {
 	_, start, _ := mc.l.Checkpoints()
 	mc.l = mc.w.open(func(o *Options) { o.RecoveryPoint, o.LogStartOffset = mc.m.synced, start })

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// All file names in a partition's directory are built and parsed here.
+// Names and suffixes of the files in a partition directory.
 
 const (
 	logSuffix      = ".log"
@@ -28,7 +28,7 @@ const (
 	partitionMetadataName = "partition.metadata"
 )
 
-// segmentSuffixes are the files of a segment.
+// segmentSuffixes lists the suffixes of the files that make up a segment.
 var segmentSuffixes = [...]string{logSuffix, indexSuffix, timeSuffix, txnSuffix}
 
 // offsetDigits is the width of the offset in a file name.
@@ -68,8 +68,8 @@ func isSegmentSuffix(suffix string) bool {
 	return false
 }
 
-// isLeftover reports whether a file was left by an unfinished step and can be deleted. Other
-// packages' files in the directory (KRaft snapshots) are not touched.
+// isLeftover reports whether a file was left behind by an interrupted operation and can be deleted. Files that belong
+// to other packages, such as KRaft snapshots, never match.
 func isLeftover(name string) bool {
 	if name == epochCheckpointName+vfs.TempSuffix || name == partitionMetadataName+vfs.TempSuffix {
 		return true

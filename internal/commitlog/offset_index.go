@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// offsetEntrySize is relativeOffset int32, position int32.
+// offsetEntrySize is the size of an offset index entry: relativeOffset int32, position int32.
 const offsetEntrySize = 8
 
 // offsetEntry maps the last offset of a batch, relative to the segment's base, to the position
@@ -18,12 +18,12 @@ type offsetEntry struct {
 	pos uint32
 }
 
-// indexBuffer is how many entries are kept in memory before they are written to the file.
-// After a crash the missing ones are rebuilt when the index is loaded.
+// indexBuffer is the number of entries buffered in memory before they are written. Entries lost in a crash are rebuilt
+// when the index is loaded.
 const indexBuffer = 512
 
-// offsetIndex is a segment's .index: a sparse map from offset to position. Both only grow. The
-// entries in pending follow those in the file.
+// offsetIndex is a segment's .index file, a sparse map from offset to position. Offsets and positions are strictly
+// increasing. The entries in pending follow those in the file.
 type offsetIndex struct {
 	file    cachedFile
 	onDisk  int // entries in the file
@@ -56,12 +56,12 @@ func (x *offsetIndex) find(l *Log, base int64, below func(offsetEntry) bool) (e 
 	return searchEntries(h.f, x.onDisk, below)
 }
 
-// searchEntries finds the page by single reads and searches that page in memory.
+// searchEntries narrows the search to one page by reading single entries, and then searches that page in memory.
 func searchEntries(f vfs.File, n int, below func(offsetEntry) bool) (e offsetEntry, ok bool, err error) {
-	buf := headerScanners.Get().(*headerScanner) // to use its buffer
+	buf := headerScanners.Get().(*headerScanner) // borrowed for its buffer
 	defer headerScanners.Put(buf)
 	page := buf.buf[:indexBuffer*offsetEntrySize]
-	lo, hi := 0, n // entries before lo are below, entries from hi on are not
+	lo, hi := 0, n // below is true for entries before lo and false from hi on
 	for hi-lo > indexBuffer {
 		mid := lo + (hi-lo)/2
 		if err := vfs.ReadFull(f, page[:offsetEntrySize], int64(mid)*offsetEntrySize); err != nil {
@@ -93,9 +93,8 @@ func (e offsetEntry) encode(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, e.pos)
 }
 
-// validOffsetEntries returns how many entries of the file content b are plausible: growing,
-// and inside a segment of size bytes. A crashed Kafka leaves preallocated zeros after the last
-// one.
+// validOffsetEntries returns the number of leading entries in the file contents b that are plausible: increasing, and
+// within a segment of size bytes. After a crash, Kafka leaves preallocated zeros after the last entry.
 func validOffsetEntries(b []byte, size int64) (n int, last offsetEntry) {
 	for len(b) >= offsetEntrySize {
 		e := decodeOffsetEntry(b)

@@ -7,10 +7,9 @@ import (
 	"sort"
 )
 
-// Open opens or creates the log in dir, which must exist unless Options.NotMade is set. After
-// a clean shutdown, and for a log without segments, it does nothing more: the rest waits for
-// the first use. Otherwise it recovers the log: it checks what was not synced, truncates a
-// torn tail, and returns ErrCorrupt for damage below the recovery point.
+// Open opens or creates the log in dir, which must exist unless Options.NotMade is set. After a clean shutdown, or if
+// the log has no segments, loading is deferred until first use. Otherwise Open recovers the log: it verifies the
+// unsynced data, truncates a torn tail, and returns ErrCorrupt if it finds damage below the recovery point.
 func Open(dir string, o Options) (*Log, error) {
 	l := &Log{env: o.Env, opts: openState{recoveryPoint: o.RecoveryPoint, logStart: o.LogStartOffset,
 		clean: o.CleanShutdown, salvage: o.Salvage, notMade: o.NotMade}}
@@ -18,16 +17,16 @@ func Open(dir string, o Options) (*Log, error) {
 	l.cfg.Store(o.Config)
 	l.fence.Store(-1)
 	l.truncatedTo.Store(noTruncation)
-	virgin := o.RecoveryPoint <= 0 && o.LogStartOffset <= 0 && !o.Salvage
+	empty := o.RecoveryPoint <= 0 && o.LogStartOffset <= 0 && !o.Salvage
 	if o.CleanShutdown {
-		l.unused.Store(virgin && o.RecoveryPoint == 0)
+		l.unused.Store(empty && o.RecoveryPoint == 0)
 		return l, nil
 	}
 	entries, err := l.readDir()
 	if err != nil {
 		return nil, err
 	}
-	if virgin && unusedDirectory(entries) {
+	if empty && unusedDirectory(entries) {
 		l.opts.clean = true
 		l.unused.Store(true)
 		return l, nil
@@ -46,8 +45,7 @@ func (l *Log) readDir() ([]fs.DirEntry, error) {
 	return entries, l.storage("list", err)
 }
 
-// Load does what Open has postponed. Everything that needs it calls it; an owner can call it
-// to get an error early.
+// Load loads the log if Open deferred that. Operations call it implicitly; an owner can call it to detect errors early.
 func (l *Log) Load() error {
 	if l.loaded.Load() {
 		return nil
@@ -84,12 +82,12 @@ func (l *Log) loadLocked() error {
 
 // loadFromLocked loads the log. entries are the files in its directory.
 func (l *Log) loadFromLocked(entries []fs.DirEntry) error {
-	files, err := l.sortFiles(entries)
+	files, err := l.classifyFiles(entries)
 	if err != nil {
 		return err
 	}
 	l.noteSalvageFilesLocked(entries)
-	l.inUse = new(inUse)
+	l.loadedState = new(loadedState)
 	list := make([]*segment, 0, len(files.logs))
 	for _, f := range files.logs {
 		list = append(list, newSegment(f.base, f.size))
@@ -124,20 +122,20 @@ func (l *Log) undoLoad() {
 		l.closeSegment(s)
 	}
 	l.segments.Store(nil)
-	l.inUse = nil
+	l.loadedState = nil
 }
 
-// directory is the content of a partition's directory.
+// directory lists the segments and snapshots in a partition directory.
 type directory struct {
-	logs      []logFile // by base
+	logs      []logFile // sorted by base offset
 	snapshots []int64   // ascending
 }
 
 type logFile struct{ base, size int64 }
 
-// sortFiles sorts the entries of the directory, completes or undoes interrupted replacements,
-// and removes leftovers.
-func (l *Log) sortFiles(entries []fs.DirEntry) (directory, error) {
+// classifyFiles classifies the directory entries, completes or rolls back interrupted compactions, and removes leftover
+// files.
+func (l *Log) classifyFiles(entries []fs.DirEntry) (directory, error) {
 	swapped, err := l.finishSwaps(entries)
 	if err == nil && swapped {
 		entries, err = l.readDir()
@@ -173,7 +171,7 @@ func (l *Log) sortFiles(entries []fs.DirEntry) (directory, error) {
 	}
 	for _, name := range orphans {
 		if err := l.removeIfExists(l.Dir() + "/" + name); err != nil {
-			return directory{}, l.storage("remove leftovers in", err)
+			return directory{}, l.storage("remove leftover files in", err)
 		}
 	}
 	sort.Slice(d.logs, func(i, j int) bool { return d.logs[i].base < d.logs[j].base })

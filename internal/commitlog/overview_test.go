@@ -2,9 +2,9 @@ package commitlog
 
 import "testing"
 
-// TestOverviewAtRest: what is known of an unloaded log is the same as after loading it.
-func TestOverviewAtRest(t *testing.T) {
-	w := newWorld(t)
+// TestOverviewOfUnloadedLog verifies that Overview returns the same result before and after the log is loaded.
+func TestOverviewOfUnloadedLog(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 300
 	l := w.open()
 	empty := l.Overview()
@@ -23,7 +23,7 @@ func TestOverviewAtRest(t *testing.T) {
 		t.Fatal(err)
 	}
 	l = w.open(cleanAt(10), func(o *Options) { o.LogStartOffset = 3 })
-	for range 2 { // listed and cached
+	for range 2 { // the first call lists the directory; the second uses the cache
 		if got := l.Overview(); got != want || l.Loaded() {
 			t.Errorf("at rest %+v, loaded %v; want %+v", got, l.Loaded(), want)
 		}

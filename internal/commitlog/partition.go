@@ -16,12 +16,11 @@ func (tp TopicPartition) String() string {
 	return tp.Topic + "-" + strconv.Itoa(int(tp.Partition))
 }
 
-// maxTopicName is Kafka's limit. With it every directory name fits into the 255 bytes that
+// maxTopicName is Kafka's limit on the length of a topic name. It keeps every directory name within the 255 bytes that
 // file systems allow.
 const maxTopicName = 249
 
-// ParseTopicPartition is the reverse of String. It refuses invalid topic names, so that no
-// directory name can point elsewhere.
+// ParseTopicPartition is the inverse of String. It rejects invalid topic names, which prevents path traversal.
 func ParseTopicPartition(dirName string) (TopicPartition, bool) {
 	i := strings.LastIndexByte(dirName, '-')
 	if i <= 0 || i == len(dirName)-1 {

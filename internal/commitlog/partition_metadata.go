@@ -12,9 +12,9 @@ import (
 // ErrBadMetadata means that a partition.metadata file exists but cannot be parsed.
 var ErrBadMetadata = errors.New("malformed partition.metadata")
 
-// WritePartitionMetadata writes the topic id of a partition directory, in its text form of 22
-// characters. With durable it is synced; without, a crash may leave an empty file or none,
-// which means that the directory was never used.
+// WritePartitionMetadata writes the topic ID, in its 22-character text form, to the partition.metadata file in dir. The
+// file is synced only if durable is set. Otherwise a crash may leave it empty or missing, which indicates that the
+// directory was never used.
 func WritePartitionMetadata(fsys vfs.FS, dir, topicID string, durable bool) error {
 	path := filepath.Join(dir, partitionMetadataName)
 	data := []byte("version: 0\ntopic_id: " + topicID + "\n")
@@ -24,8 +24,8 @@ func WritePartitionMetadata(fsys vfs.FS, dir, topicID string, durable bool) erro
 	return vfs.WriteFile(fsys, path, data)
 }
 
-// ReadPartitionMetadata returns the topic id of a partition directory, or fs.ErrNotExist if
-// there is no file.
+// ReadPartitionMetadata returns the topic ID of a partition directory, or fs.ErrNotExist if partition.metadata is
+// missing.
 func ReadPartitionMetadata(fsys vfs.FS, dir string) (topicID string, err error) {
 	path := filepath.Join(dir, partitionMetadataName)
 	b, err := vfs.ReadFile(fsys, path, 4096)

@@ -4,18 +4,17 @@ import "testing"
 
 const yearMs = 365 * 24 * 3600 * 1000
 
-// expireIdle expires the producers that have been idle for ms, like two checks of the
-// housekeeper.
+// expireIdle expires the producers that have been idle for ms, by simulating two periodic expiration checks.
 func expireIdle(l *Log, ms int64) {
 	l.ExpireProducers(0)
 	l.ExpireProducers(ms)
 }
 
-// TestClockJumpForgetsNoProducer: a retried batch is recognised whatever the wall clocks of
-// the broker and the client do.
-func TestClockJumpForgetsNoProducer(t *testing.T) {
+// TestClockJumpDoesNotExpireProducers verifies that a retried batch is detected regardless of wall clock jumps on the broker
+// or the client.
+func TestClockJumpDoesNotExpireProducers(t *testing.T) {
 	for _, jump := range []int64{-10 * yearMs, 0, 10 * yearMs} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.open()
 		original := produced(1, 0, 0, 2, w.nowMs)
 		again := func(how string) {
@@ -33,7 +32,7 @@ func TestClockJumpForgetsNoProducer(t *testing.T) {
 		}
 		l = w.open(cleanAt(2))
 		again("stopped")
-		l.ExpireProducers(5 * yearMs) // the first check of this process
+		l.ExpireProducers(5 * yearMs) // the first check since startup
 		again("stopped, and looked at once")
 		l.ExpireProducers(5*yearMs + defaultProducerExpirationMs)
 		if n := len(l.producers.byID); n != 0 {
@@ -42,9 +41,9 @@ func TestClockJumpForgetsNoProducer(t *testing.T) {
 	}
 }
 
-// TestWritingProducersDoNotExpire: only the time without writes counts.
+// TestWritingProducersDoNotExpire verifies that each write resets a producer's idle time.
 func TestWritingProducersDoNotExpire(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.env.ProducerIDExpirationMs = 1000
 	l := w.open()
 	w.append(l, 0, produced(1, 0, 0, 1, w.nowMs))
@@ -58,10 +57,10 @@ func TestWritingProducersDoNotExpire(t *testing.T) {
 	}
 }
 
-// TestEvictionGoesByTheLog: a producer whose clock is slow is not evicted before others that
-// have written earlier.
-func TestEvictionGoesByTheLog(t *testing.T) {
-	w := newWorld(t)
+// TestProducersAreEvictedInLogOrder verifies that a producer with a slow clock is not evicted before producers that wrote
+// earlier.
+func TestProducersAreEvictedInLogOrder(t *testing.T) {
+	w := newTestEnv(t)
 	w.env.MaxProducerIDs = 10
 	l := w.open()
 	for id := range int64(10) {

@@ -8,11 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// maxControlBatch limits the size of a control batch that is read; markers have less than a
-// hundred bytes.
+// maxControlBatch limits the size of a control batch that is read. Markers are smaller than 100 bytes.
 const maxControlBatch = 1 << 20
 
-// loadProducersLocked loads the producer state: the newest snapshot, and the batches after it.
+// loadProducersLocked loads the producer state from the latest snapshot and the batches after it.
 func (l *Log) loadProducersLocked() error {
 	if err := l.loadLocked(); err != nil || l.producers != nil {
 		return err
@@ -30,7 +29,7 @@ func (l *Log) loadProducersLocked() error {
 	return nil
 }
 
-// replayProducers applies the batches from offset on.
+// replayProducers applies the batches at or after offset from to ps.
 func (l *Log) replayProducers(ps *producers, from int64) error {
 	r := replay{l: l, ps: ps, from: from, completed: func(t completedTxn) { l.unreplicated = append(l.unreplicated, t) }}
 	list := l.segmentList()
@@ -46,8 +45,7 @@ func (l *Log) replayProducers(ps *producers, from int64) error {
 	return nil
 }
 
-// producersBefore returns an earlier producer state, from which the one at offset can be
-// replayed, and its offset.
+// producersBefore returns the latest readable producer snapshot at or before offset, and the offset of that snapshot.
 func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
@@ -73,11 +71,11 @@ func (l *Log) producersBefore(offset int64) (*producers, int64, error) {
 type replay struct {
 	l         *Log
 	ps        *producers
-	from      int64                // batches below are already part of the state
+	from      int64                // batches below this offset are already applied
 	completed func(t completedTxn) // called for each marker, if set
 }
 
-// segment replays s from the position of a batch on.
+// segment replays s starting at the batch boundary pos.
 func (r *replay) segment(s *segment, pos int64) error {
 	l := r.l
 	f, err := l.openLog(s)
@@ -94,7 +92,7 @@ func (r *replay) segment(s *segment, pos int64) error {
 		case errors.Is(err, io.EOF):
 			return nil
 		case errors.Is(err, errBadHeader):
-			return l.corrupt(s, at, s.base, "no valid batch follows")
+			return l.corrupt(s, at, s.base, "invalid batch header")
 		case err != nil:
 			return l.storage("read segment in", err)
 		}

@@ -12,8 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Sizes in a producer snapshot, which has a version int16, crc uint32, count int32, and the
-// entries.
+// Layout of a producer snapshot: version int16, crc uint32, count int32, followed by the entries.
 const (
 	snapshotHeaderSize = 10
 	snapshotEntrySize  = 46
@@ -27,7 +26,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 var errBadSnapshot = errors.New("malformed producer snapshot")
 
-// encode returns the content of a snapshot file. It has only the last batch of each producer.
+// encode returns the contents of a snapshot file, which includes only the last batch of each producer.
 func (ps *producers) encode() []byte {
 	all := make([]*producer, 0, len(ps.byID))
 	for _, p := range ps.byID {
@@ -56,8 +55,7 @@ func (ps *producers) encode() []byte {
 	return b
 }
 
-// decodeProducers decodes a snapshot file. Anything that encode would not write is
-// errBadSnapshot.
+// decodeProducers decodes a snapshot file. It returns errBadSnapshot for any input that encode could not have produced.
 func decodeProducers(b []byte, max int) (*producers, error) {
 	be := binary.BigEndian
 	if len(b) < snapshotHeaderSize || be.Uint16(b) != snapshotVersion ||
@@ -95,9 +93,8 @@ func decodeProducers(b []byte, max int) (*producers, error) {
 	return ps, nil
 }
 
-// writeSnapshotLocked writes the producer state at the end of the log. The file is not synced:
-// its CRC shows whether it survived a crash, and otherwise the previous snapshot and the
-// batches after it replace it.
+// writeSnapshotLocked writes a snapshot of the producer state at the log end offset. The file is not synced. If its CRC
+// is invalid after a crash, the state is rebuilt from the previous snapshot and the batches after it.
 func (l *Log) writeSnapshotLocked() error {
 	if l.producers == nil || l.lastSnapshot() >= l.next {
 		return nil
@@ -119,11 +116,11 @@ func (l *Log) writeSnapshotLocked() error {
 	return l.pruneSnapshotsLocked()
 }
 
-// syncSnapshotLocked syncs a snapshot before its batches are deleted.
+// syncSnapshotLocked syncs a snapshot before the batches that it covers are deleted.
 func (l *Log) syncSnapshotLocked(offset int64) error {
 	f, err := l.env.FS.Open(l.path(offset, snapshotSuffix), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // a log without batches has none
+		return nil // an empty log has no snapshot
 	}
 	if err != nil {
 		return err
@@ -143,8 +140,8 @@ func (l *Log) lastSnapshot() int64 {
 	return Unknown
 }
 
-// pruneSnapshotsLocked keeps the newest two and those at the start of a segment, from which
-// the producer state can be rebuilt after a truncation.
+// pruneSnapshotsLocked removes all snapshots except the latest two and those at segment boundaries, which are needed to
+// rebuild the producer state after a truncation.
 func (l *Log) pruneSnapshotsLocked() error {
 	list := l.segmentList()
 	kept := l.snapshots[:0]

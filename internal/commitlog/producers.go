@@ -8,11 +8,11 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// keptBatches is how many of a producer's last batches are remembered: as many as a client may
+// keptBatches is the number of recent batches retained per producer. It equals the maximum number that a client may
 // have in flight.
 const keptBatches = 5
 
-// batchMeta is what is remembered of a batch.
+// batchMeta holds the batch metadata needed to detect duplicates.
 type batchMeta struct {
 	lastOffset  int64
 	timestamp   int64
@@ -29,18 +29,18 @@ func (m *batchMeta) firstSeq() int32 {
 	return m.lastSeq - m.offsetDelta
 }
 
-// producer is the state of one producer id.
+// producer is the state of one producer ID.
 type producer struct {
 	id               int64
 	lastTimestamp    int64
-	txnFirstOffset   int64 // of the open transaction, or Unknown
+	txnFirstOffset   int64 // first offset of the open transaction, or Unknown
 	coordinatorEpoch int32
 	epoch            int16
-	n                int8  // used elements of batches
-	partial          bool  // batches before the first one may be in the log: see recallLocked
-	swept            bool  // nothing was written since the last expire
-	sweptMs          int64 // uptime at the first expire since the last write
-	usedOffset       int64 // of the last write
+	n                int8  // number of valid elements in batches
+	partial          bool  // the log may contain earlier batches; see loadRecentBatchesLocked
+	swept            bool  // no writes since the last call to expire
+	sweptMs          int64 // uptime at the first call to expire after the last write
+	usedOffset       int64 // offset of the last write
 	batches          [keptBatches]batchMeta
 }
 
@@ -58,7 +58,7 @@ func (p *producer) lastSeq() int32 {
 	return batch.NoSequence
 }
 
-// duplicate returns the remembered batch that h repeats, or nil.
+// duplicate returns the retained batch that h duplicates, or nil.
 func (p *producer) duplicate(h *batch.Header) *batchMeta {
 	if p.epoch != h.ProducerEpoch {
 		return nil
@@ -97,7 +97,7 @@ func (p *producer) setEpoch(epoch int16) {
 // producers is the producer state of a log. Guarded by Log.mu.
 type producers struct {
 	byID map[int64]*producer
-	// open holds the open transactions, by first offset.
+	// open holds the open transactions, sorted by first offset.
 	open []openTxn
 	max  int
 }
@@ -110,12 +110,12 @@ type openTxn struct {
 
 func newProducers(max int) *producers { return &producers{max: max} }
 
-// Origin is the source of a batch. It decides what is checked.
+// Origin is the source of a batch, which determines how it is validated.
 type Origin uint8
 
 // The origins of an append.
 const (
-	// Client batches get all checks: duplicates, epochs, sequences.
+	// Client batches are checked for duplicates, stale epochs and out-of-order sequence numbers.
 	Client Origin = iota
 	// Coordinator batches (group and transaction records, markers) have no sequence numbers.
 	Coordinator
@@ -124,14 +124,15 @@ const (
 	RaftLeader
 )
 
-// check returns an error if h must not be appended. It changes nothing.
+// check returns an error if h must not be appended. It does not modify the state.
 func (ps *producers) check(h *batch.Header, origin Origin) error {
 	p := ps.byID[h.ProducerID]
 	if p == nil {
-		return nil // unknown or expired: any sequence may follow
+		return nil // an unknown or expired producer may start at any sequence
 	}
 	if h.ProducerEpoch < p.epoch {
-		return fmt.Errorf("producer %d epoch %d, last seen %d: %w", h.ProducerID, h.ProducerEpoch, p.epoch, ErrInvalidProducerEpoch)
+		return fmt.Errorf("producer %d has epoch %d, but the current epoch is %d: "+
+			"%w", h.ProducerID, h.ProducerEpoch, p.epoch, ErrInvalidProducerEpoch)
 	}
 	if h.IsControl() {
 		return nil
@@ -153,7 +154,8 @@ func (p *producer) checkSequence(h *batch.Header) error {
 	}
 	if h.ProducerEpoch != p.epoch {
 		if h.BaseSequence != 0 {
-			return fmt.Errorf("producer %d sequence %d in new epoch %d: %w", h.ProducerID, h.BaseSequence, h.ProducerEpoch, ErrOutOfOrderSequence)
+			return fmt.Errorf("producer %d sent sequence %d as the first of epoch %d: "+
+				"%w", h.ProducerID, h.BaseSequence, h.ProducerEpoch, ErrOutOfOrderSequence)
 		}
 		return nil
 	}
@@ -161,7 +163,8 @@ func (p *producer) checkSequence(h *batch.Header) error {
 	if int64(h.BaseSequence) == int64(last)+1 || h.BaseSequence == 0 && last == math.MaxInt32 {
 		return nil
 	}
-	return fmt.Errorf("producer %d sequence %d after %d: %w", h.ProducerID, h.BaseSequence, last, ErrOutOfOrderSequence)
+	return fmt.Errorf("producer %d sent sequence %d, but its last sequence is %d: "+
+		"%w", h.ProducerID, h.BaseSequence, last, ErrOutOfOrderSequence)
 }
 
 // get returns the state of id and creates it if needed.
@@ -185,7 +188,7 @@ func (ps *producers) put(p *producer) {
 	ps.byID[p.id] = p
 }
 
-// update applies the data batch h, which has its offsets.
+// update applies data batch h, whose offsets must already be assigned.
 func (ps *producers) update(h *batch.Header) {
 	p := ps.get(h.ProducerID)
 	p.setEpoch(h.ProducerEpoch)
@@ -203,19 +206,20 @@ func (ps *producers) checkMarker(h *batch.Header, m batch.EndTxnMarker, bumped b
 	switch {
 	case p == nil:
 	case p.coordinatorEpoch > m.CoordinatorEpoch:
-		return fmt.Errorf("producer %d marker of coordinator epoch %d, last seen %d: %w",
+		return fmt.Errorf("marker for producer %d has coordinator epoch %d, but the current epoch is %d: %w",
 			h.ProducerID, m.CoordinatorEpoch, p.coordinatorEpoch, ErrCoordinatorFenced)
 	case p.epoch != h.ProducerEpoch:
 	case p.txnFirstOffset != Unknown && bumped:
-		return fmt.Errorf("producer %d epoch %d has begun its next transaction: %w", h.ProducerID, h.ProducerEpoch, ErrInvalidProducerEpoch)
+		return fmt.Errorf("producer %d with epoch %d has already started its next transaction: "+
+			"%w", h.ProducerID, h.ProducerEpoch, ErrInvalidProducerEpoch)
 	case p.txnFirstOffset == Unknown && p.coordinatorEpoch == m.CoordinatorEpoch:
 		return fmt.Errorf("producer %d epoch %d: %w", h.ProducerID, h.ProducerEpoch, ErrRepeatedMarker)
 	}
 	return nil
 }
 
-// complete applies the transaction marker m and returns the transaction that it ends; ok is
-// false if the producer had none open here.
+// complete applies transaction marker m and returns the transaction that it ends. ok is false if the producer had no
+// open transaction in this log.
 func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs int64) (t completedTxn, ok bool) {
 	p := ps.get(h.ProducerID)
 	p.setEpoch(h.ProducerEpoch)
@@ -240,10 +244,10 @@ func (ps *producers) complete(h *batch.Header, m batch.EndTxnMarker, timestampMs
 	return t, true
 }
 
-// expire removes producers without an open transaction that have written nothing for
-// expirationMs. Kafka's ProducerStateManager compares the wall clock with the last timestamp,
-// so when a clock jumps it forgets active producers and appends their retries twice. Here a
-// producer is idle from the first expire on that finds nothing new, by a monotonic clock.
+// expire removes producers that have no open transaction and have been idle for expirationMs. Kafka's
+// ProducerStateManager compares the wall clock with the last record timestamp, so a clock jump makes it expire active
+// producers and append their retries twice. Instead, idle time is measured here with a monotonic clock, starting at the
+// first call to expire after the last write.
 func (ps *producers) expire(uptimeMs, expirationMs int64) {
 	for id, p := range ps.byID {
 		switch {
@@ -255,8 +259,8 @@ func (ps *producers) expire(uptimeMs, expirationMs int64) {
 	}
 }
 
-// evict removes the tenth of the producers that wrote least recently, in log order, so that a
-// client that keeps using new ids cannot fill the memory.
+// evict removes the 10% of producers that wrote least recently, by log offset, so that a client that keeps allocating
+// new IDs cannot exhaust memory.
 func (ps *producers) evict() {
 	idle := make([]*producer, 0, len(ps.byID))
 	for _, p := range ps.byID {
@@ -270,17 +274,17 @@ func (ps *producers) evict() {
 	}
 }
 
-// ProducerState describes a producer id for DescribeProducers.
+// ProducerState describes a producer, as reported by DescribeProducers.
 type ProducerState struct {
 	ProducerID       int64
 	ProducerEpoch    int16
 	LastSequence     int32
-	LastTimestamp    int64 // ms
-	CoordinatorEpoch int32 // -1 if there was no marker
-	TxnStartOffset   int64 // Unknown without an open transaction
+	LastTimestamp    int64 // Unix time in ms
+	CoordinatorEpoch int32 // -1 if no marker has been written
+	TxnStartOffset   int64 // Unknown if no transaction is open
 }
 
-// ActiveProducers returns the known producers by id.
+// ActiveProducers returns the known producers, sorted by ID.
 func (l *Log) ActiveProducers() ([]ProducerState, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -296,13 +300,13 @@ func (l *Log) ActiveProducers() ([]ProducerState, error) {
 	return out, nil
 }
 
-// ExpireProducers removes producers that have been idle for too long. uptimeMs is a monotonic
-// clock, such as the time since the process started. Loading the log restarts the time,
-// because its files do not show how long a producer was idle.
+// ExpireProducers removes producers that have been idle for longer than producer.id.expiration.ms. uptimeMs is a
+// monotonic clock reading, such as the time since the process started. Loading the log resets the idle time, because it
+// is not persisted.
 func (l *Log) ExpireProducers(uptimeMs int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.inUse != nil && l.producers != nil {
+	if l.loadedState != nil && l.producers != nil {
 		l.producers.expire(uptimeMs, l.env.producerExpiration())
 	}
 }

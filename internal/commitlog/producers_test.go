@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestSequences covers the rules for idempotent producers (rows 51 to 56 of the bad inputs).
+// TestSequences covers the sequence and epoch validation of idempotent producers.
 func TestSequences(t *testing.T) {
 	type step struct {
 		epoch int16
@@ -36,7 +36,7 @@ func TestSequences(t *testing.T) {
 		"new epoch forgets duplicates": {{0, 0, 1, nil, none}, {1, 0, 1, nil, none}, {1, 0, 1, nil, 1}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			l := w.open()
 			for i, s := range steps {
 				end := l.EndOffset()
@@ -60,10 +60,10 @@ func TestSequences(t *testing.T) {
 	}
 }
 
-// TestDuplicateOfAStagedBatch: a retry that arrives before the original is committed gets the
-// same offset and waits for the same commit.
+// TestDuplicateOfAStagedBatch verifies that a retry that arrives before the original is committed gets the same offset
+// and depends on the same commit.
 func TestDuplicateOfAStagedBatch(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	first, err := l.Stage(0, produced(1, 0, 0, 2, w.nowMs), AppendCheck{})
 	if err != nil {
@@ -78,9 +78,9 @@ func TestDuplicateOfAStagedBatch(t *testing.T) {
 	}
 }
 
-// TestProducerStateMemoryIsBounded: the memory for a large number of producer ids is limited.
+// TestProducerStateMemoryIsBounded verifies that memory use stays bounded with a large number of producer IDs.
 func TestProducerStateMemoryIsBounded(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.env.MaxProducerIDs = 50
 	l := w.open()
 	for id := range int64(1000) {
@@ -104,10 +104,10 @@ func txnBatch(id int64, epoch int16, seq int32, n int, transactional bool) []byt
 	return b.Build(nil)
 }
 
-// TestTransactions: the last stable offset and the aborted transactions of several producers
-// at the same time, before and after every type of restart.
+// TestTransactions verifies the last stable offset and the aborted transactions of several concurrent producers, before
+// and after each type of restart.
 func TestTransactions(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 400
 	l := w.open(recoveryPoint(0))
 	end := func(id int64, commit bool) {
@@ -123,20 +123,20 @@ func TestTransactions(t *testing.T) {
 			t.Errorf("last stable offset at %d: %d %v, want %d", hw, got, err, want)
 		}
 	}
-	w.append(l, 0, records(2, 1, w.nowMs))     // 0, 1
-	w.append(l, 0, txnBatch(1, 0, 0, 2, true)) // 2, 3
-	w.append(l, 0, txnBatch(2, 0, 0, 1, true)) // 4
-	w.append(l, 0, records(1, 100, w.nowMs))   // 5
+	w.append(l, 0, records(2, 1, w.nowMs))     // offsets 0 and 1
+	w.append(l, 0, txnBatch(1, 0, 0, 2, true)) // offsets 2 and 3
+	w.append(l, 0, txnBatch(2, 0, 0, 1, true)) // offset 4
+	w.append(l, 0, records(1, 100, w.nowMs))   // offset 5
 	lso(6, 2)
-	end(1, false) // 6
+	end(1, false) // offset 6
 	lso(6, 2)     // the marker is not replicated yet
 	lso(7, 4)
-	w.append(l, 0, txnBatch(1, 0, 2, 1, true)) // 7
-	end(2, true)                               // 8
+	w.append(l, 0, txnBatch(1, 0, 2, 1, true)) // offset 7
+	end(2, true)                               // offset 8
 	lso(9, 7)
-	end(1, false) // 9
+	end(1, false) // offset 9
 	lso(10, 10)
-	if _, err := l.Append(0, txnBatch(2, 0, 1, 1, true), AppendCheck{}); err != nil { // 10
+	if _, err := l.Append(0, txnBatch(2, 0, 1, 1, true), AppendCheck{}); err != nil { // offset 10
 		t.Fatal(err)
 	}
 	if _, err := l.Append(0, txnBatch(2, 0, 2, 1, false), AppendCheck{}); !errors.Is(err, ErrInvalidTxnState) {
@@ -172,10 +172,9 @@ func TestTransactions(t *testing.T) {
 	}
 }
 
-// TestAbortAfterAFetch: what a fetch keeps in memory of a transaction index does not hide a
-// transaction that is aborted later.
+// TestAbortAfterAFetch verifies that a transaction index cached by a fetch does not hide a later abort.
 func TestAbortAfterAFetch(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	for n := range int32(3) {
 		w.append(l, 0, txnBatch(1, 0, n, 1, true))
@@ -197,15 +196,14 @@ func TestAbortAfterAFetch(t *testing.T) {
 	}
 }
 
-// TestProducersSurviveRetention: the state of a producer whose batches are
-// gone is still known, also after the next kill.
+// TestProducersSurviveRetention verifies that a producer's state outlives its deleted batches, even after a kill.
 func TestProducersSurviveRetention(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes, w.cfg.RetentionBytes = 200, 0
 	l := w.open(recoveryPoint(0))
 	w.append(l, 0, produced(1, 0, 0, 1, w.nowMs))
 	w.append(l, 0, records(1, 100, w.nowMs))
-	l = w.open(recoveryPoint(0)) // killed, so that nothing is in memory
+	l = w.open(recoveryPoint(0)) // simulate a kill, which discards the in-memory state
 	if done, err := l.EnforceRetention(w.nowMs, l.EndOffset()); err != nil || len(done.Deleted) == 0 {
 		t.Fatal(len(done.Deleted), err)
 	}
@@ -217,8 +215,7 @@ func TestProducersSurviveRetention(t *testing.T) {
 	}
 }
 
-// TestSnapshotRoundTrip: decoding an encoded snapshot returns the same state, and any damage
-// is detected.
+// TestSnapshotRoundTrip verifies that a snapshot survives a round trip and that any corruption is detected.
 func TestSnapshotRoundTrip(t *testing.T) {
 	ps := newProducers(10)
 	for id := range int64(5) {

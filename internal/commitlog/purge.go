@@ -5,25 +5,24 @@ import (
 	"runtime"
 )
 
-// Compaction purges a tombstone or a transaction marker after delete.retention.ms. A copy of the log
-// that has the deleted record or the transaction's records, but not yet the tombstone or marker, can
-// then no longer be continued: it would keep those records forever.
+// Compaction purges tombstones and transaction markers after delete.retention.ms. A replica that has the deleted record
+// or the transaction's records, but has not yet fetched the tombstone or marker, can then no longer resume replication
+// safely, because it would retain those records forever.
 
-// ErrGap means that offsets are missing from fetched batches where the leader may have purged a
-// tombstone or marker.
-var ErrGap = errors.New("the fetched batches may lack a purged tombstone or transaction marker")
+// ErrGap indicates a gap in the fetched batches in a range where the leader may have purged a tombstone or marker.
+var ErrGap = errors.New("fetched batches may be missing a purged tombstone or transaction marker")
 
-// Purges describes what compaction may have purged from a log.
+// Purges describes the offsets that compaction may have purged from a log.
 type Purges struct {
-	// End is an exclusive upper bound of the purged offsets. It is not stored: after a restart it is the
-	// end of the log.
+	// End is an exclusive upper bound on the purged offsets. It is not persisted, and is reset to the log end offset on
+	// restart.
 	End int64
-	// Version changes with every purge of this process, and is not negative. Two reads with the same
-	// version have no purge between them.
+	// Version is a non-negative counter that changes with every purge since the process started. If two reads return
+	// the same version, no purge happened between them.
 	Version int32
 }
 
-// ReadForReplica is Read for a follower. It also returns the purges at the time of the read.
+// ReadForReplica is like Read, but also returns the purge state at the time of the read. It serves follower fetches.
 func (l *Log) ReadForReplica(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, Purges, error) {
 	for {
 		version := l.purgeVersion.Load()

@@ -8,15 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// Read returns whole batches, starting with the one that contains offset: up to maxBytes, and
-// none that reaches beyond maxOffset, which is exclusive (the high watermark or last stable
-// offset). With minOneBatch the first batch is returned even if it is larger than maxBytes
-// (KIP-74). The slice ends at the end of the segment at the latest. CRCs are checked only in
-// segments that MarkCorrupt has marked.
+// Read returns up to maxBytes of whole batches, starting with the batch that contains offset. No batch extends beyond
+// the exclusive bound maxOffset, which is typically the high watermark or last stable offset. If minOneBatch is set,
+// the first batch is returned even if it exceeds maxBytes (KIP-74). The slice never spans segments. CRCs are verified
+// only in segments marked by MarkCorrupt.
 //
-// The first batch may begin before offset; readers skip those records. At the end of the log,
-// or at maxOffset, the slice is empty. Errors: ErrOffsetOutOfRange, ErrCorrupt, ErrStorage,
-// ErrClosed.
+// The first batch may start before offset; readers skip those records. The slice is empty at the log end or at
+// maxOffset. Read returns ErrOffsetOutOfRange, ErrCorrupt, ErrStorage or ErrClosed.
 func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, error) {
 	if err := l.Load(); err != nil {
 		return Slice{}, err
@@ -25,21 +23,20 @@ func (l *Log) Read(offset int64, maxBytes int, maxOffset int64, minOneBatch bool
 	for attempt := 0; ; attempt++ {
 		cuts, list := l.truncations.Load(), l.segments.Load()
 		s, err := l.readOnce(&q)
-		// If a segment is deleted before it can be opened, the search starts again: the log start
-		// has moved by then. The same goes for a segment that is truncated during the read, which
-		// then returns garbage.
+		// Retry if the segment was deleted before it could be opened; the log start offset has advanced by then. Also
+		// retry if the segment was truncated during the read, which can make it look corrupt.
 		again := errors.Is(err, fs.ErrNotExist) && list != l.segments.Load() ||
 			errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load()
 		if again && attempt < maxRereads {
 			continue
 		}
-		return s, l.unlessClosed(err)
+		return s, l.mapClosedError(err)
 	}
 }
 
-// ReadCommitted is Read for a read_committed consumer. It stops at the last stable offset and also
-// returns the aborted transactions that overlap the slice. Both come from the same set of segments:
-// retention, compaction, truncation and directory moves wait for the call.
+// ReadCommitted is like Read, but for read_committed consumers. It stops at the last stable offset and also returns the
+// aborted transactions that overlap the slice. Both come from the same set of segments, because retention, compaction,
+// truncation and directory moves are blocked during the call.
 func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneBatch bool) (Slice, []AbortedTxn, error) {
 	l.layoutMu.RLock()
 	defer l.layoutMu.RUnlock()
@@ -60,8 +57,7 @@ func (l *Log) ReadCommitted(offset int64, maxBytes int, maxOffset int64, minOneB
 	return s, aborted, nil
 }
 
-// maxRereads is how often a read starts again because of vanishing segments, before it assumes
-// another problem.
+// maxRereads limits how many times a read is retried because segments were removed concurrently.
 const maxRereads = 100
 
 // readQuery holds the arguments of a Read.
@@ -107,12 +103,11 @@ type view struct {
 	l     *Log
 	s     *segment
 	size  int64
-	bound int64 // no batch may reach beyond it
-	end   int64 // offset at which size ends; 0 if unknown
+	bound int64 // no batch may extend beyond this offset
+	end   int64 // offset at position size, or 0 if unknown
 }
 
-// readSegment returns found=false if no batch of the segment ends at or after the
-// offset.
+// readSegment reads from the view's segment. found is false if no batch in it ends at or after the requested offset.
 func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	h, err := v.l.openLog(v.s)
 	if err != nil {
@@ -125,10 +120,9 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 		}
 	}()
 	marked := v.s.corrupt.Load() != nil
-	if pos, found := v.l.seen.find(v.s, q.offset); found && !marked && v.includesAll(pos, q) {
-		// A reader at the tail continues where its last read ended, and everything from there on
-		// follows.
-		v.l.seen.put(v.s, q.offset, v.end, v.size)
+	if pos, found := v.l.readHints.find(v.s, q.offset); found && !marked && v.includesAll(pos, q) {
+		// Fast path: a tailing reader resumes where its last read ended and receives the rest of the segment.
+		v.l.readHints.put(v.s, q.offset, v.end, v.size)
 		keep = true
 		return Slice{h: h, seg: v.s, pos: pos, n: int(v.size - pos), FirstOffset: q.offset, NextOffset: v.end}, true, nil
 	}
@@ -137,12 +131,12 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 		return Slice{}, false, err
 	}
 	if v.end > 0 && first.NextOffset() > v.end {
-		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "the offset of the batch is beyond its segment")
+		return Slice{}, false, v.l.corrupt(v.s, pos, q.offset, "batch offset is beyond the end of its segment")
 	}
 	to, next, err := v.endPosition(h.f, &first, pos, q)
 	if errors.Is(err, ErrCorrupt) || marked && err == nil && to > pos {
 		if to, next, err = v.intactPrefix(h.f, pos, first.BaseOffset, q.maxBytes); to > pos {
-			err = nil // the next read fails
+			err = nil // return the intact prefix; the next read reports the error
 		}
 	}
 	if err != nil {
@@ -151,7 +145,7 @@ func (v *view) readSegment(q *readQuery) (_ Slice, found bool, err error) {
 	if to == pos {
 		return Slice{FirstOffset: q.offset, NextOffset: q.offset}, true, nil
 	}
-	v.l.seen.put(v.s, q.offset, next, to)
+	v.l.readHints.put(v.s, q.offset, next, to)
 	keep = true
 	return Slice{h: h, seg: v.s, pos: pos, n: int(to - pos), FirstOffset: first.BaseOffset, NextOffset: next}, true, nil
 }
@@ -181,7 +175,7 @@ func (v *view) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *rea
 		return 0, 0, err
 	}
 	if at > to {
-		// Use the index entry only if batches follow there.
+		// Use the index entry only if it points to a valid batch.
 		if to, next, err := v.skipBatches(r, at, limit); !errors.Is(err, ErrCorrupt) {
 			return to, next, err
 		}
@@ -193,9 +187,8 @@ func (v *view) endPosition(r io.ReaderAt, first *batch.Header, pos int64, q *rea
 	return to, next, err
 }
 
-// skipBatches moves from a batch boundary over the batches that end within limit and bound, and
-// returns the position and offset after the last one. If none fits, the offset is that of the
-// batch there.
+// skipBatches advances from a batch boundary past the batches that end within limit and v.bound, and returns the
+// position and offset after the last one. If none fits, it returns the base offset of the batch at from.
 func (v *view) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, err error) {
 	p := newHeaderScanner(r, from, v.size)
 	defer p.free()
@@ -206,7 +199,7 @@ func (v *view) skipBatches(r io.ReaderAt, from, limit int64) (to, next int64, er
 		case errors.Is(err, io.EOF):
 			return to, next, nil
 		case errors.Is(err, errBadHeader):
-			return 0, 0, v.l.corrupt(v.s, p.pos, next, "no valid batch follows")
+			return 0, 0, v.l.corrupt(v.s, p.pos, next, "invalid batch header")
 		case err != nil:
 			return 0, 0, v.l.storage("read segment in", err)
 		case p.pos > limit || h.NextOffset() > v.bound:

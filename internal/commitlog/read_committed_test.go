@@ -10,7 +10,7 @@ import (
 )
 
 // abort appends a transaction of one record and its abort marker.
-func (w *world) abort(l *Log, producer int64) {
+func (w *testEnv) abort(l *Log, producer int64) {
 	w.t.Helper()
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = producer, 0, 0, true
@@ -24,16 +24,16 @@ func (w *world) abort(l *Log, producer int64) {
 // unless the read's lock would make it wait. The reader then gets the aborted record together with
 // its transaction, or an error.
 func TestReadCommittedIsConsistent(t *testing.T) {
-	retain := func(w *world, l *Log) error { _, err := l.EnforceRetention(w.nowMs, l.EndOffset()); return err }
-	for name, change := range map[string]func(w *world, l *Log) error{
-		"retention": func(w *world, l *Log) error {
+	retain := func(w *testEnv, l *Log) error { _, err := l.EnforceRetention(w.nowMs, l.EndOffset()); return err }
+	for name, change := range map[string]func(w *testEnv, l *Log) error{
+		"retention": func(w *testEnv, l *Log) error {
 			cfg := w.cfg
 			cfg.Delete, cfg.RetentionBytes = true, 0
 			l.SetConfig(&cfg)
 			return retain(w, l)
 		},
-		"DeleteRecords": func(w *world, l *Log) error { return errors.Join(l.AdvanceStartOffset(3), retain(w, l)) },
-		"compaction": func(w *world, l *Log) error {
+		"DeleteRecords": func(w *testEnv, l *Log) error { return errors.Join(l.AdvanceStartOffset(3), retain(w, l)) },
+		"compaction": func(w *testEnv, l *Log) error {
 			l.ExpireProducers(0)
 			l.ExpireProducers(1 << 40)
 			for i := range 3 {
@@ -44,12 +44,12 @@ func TestReadCommittedIsConsistent(t *testing.T) {
 			}
 			return nil
 		},
-		"truncation":      func(_ *world, l *Log) error { return l.TruncateTo(1) },
-		"full truncation": func(_ *world, l *Log) error { return l.TruncateFullyAndStartAt(10) },
-		"directory move":  func(w *world, l *Log) error { return w.takeOver(w.future(l)) },
+		"truncation":      func(_ *testEnv, l *Log) error { return l.TruncateTo(1) },
+		"full truncation": func(_ *testEnv, l *Log) error { return l.TruncateFullyAndStartAt(10) },
+		"directory move":  func(w *testEnv, l *Log) error { return w.takeOver(w.future(l)) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newCompactWorld(t)
+			w := newCompactEnv(t)
 			var l *Log
 			armed, changed := false, false
 			run := func() {
@@ -88,11 +88,11 @@ func TestReadCommittedIsConsistent(t *testing.T) {
 	}
 }
 
-// TestSliceRejectsReplacedBytes: a response is sent some time after it was built. If the log was
-// truncated and has grown again, the slice's range holds batches that the response does not describe.
+// TestSliceRejectsReplacedBytes verifies that reading a slice fails after the log was truncated and has grown again. A
+// response is sent some time after it is built, and by then the range may hold different batches.
 func TestSliceRejectsReplacedBytes(t *testing.T) {
 	for _, to := range []int64{0, 1} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.open()
 		for range 4 {
 			w.append(l, 1, records(1, 10, w.nowMs))
@@ -121,10 +121,10 @@ func TestSliceRejectsReplacedBytes(t *testing.T) {
 	}
 }
 
-// TestReadCommittedAfterTruncation: the caller's last stable offset may predate a truncation that
-// has removed a marker.
+// TestReadCommittedAfterTruncation covers a caller whose last stable offset predates a truncation that removed a
+// marker.
 func TestReadCommittedAfterTruncation(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	w.abort(l, 7)
 	stable, err := l.LastStableOffset(2)
@@ -136,11 +136,11 @@ func TestReadCommittedAfterTruncation(t *testing.T) {
 	}
 }
 
-// TestCloseDuringRead: a read that is about to open a segment when the log is closed neither reports a
-// storage error nor reads the file of a log that has taken the directory's name.
+// TestCloseDuringRead verifies that a read that races with Close neither reports a storage error nor reads the file of
+// another log that has reused the directory name.
 func TestCloseDuringRead(t *testing.T) {
 	for _, replaced := range []bool{false, true} {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		var during func()
 		w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
 			if fn := during; fn != nil && op == vfs.OpOpen {

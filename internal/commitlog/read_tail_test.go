@@ -8,10 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestTailReadLooksAtNothing: a reader that has read up to the end gets new batches without
-// searching in the file, even after the log was truncated and has grown again.
-func TestTailReadLooksAtNothing(t *testing.T) {
-	w := newWorld(t)
+// TestTailReadDoesNotScan verifies that a tailing reader gets new batches without scanning the file, even after the
+// log was truncated and has grown again.
+func TestTailReadDoesNotScan(t *testing.T) {
+	w := newTestEnv(t)
 	var reads atomic.Int64
 	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
 		if op == vfs.OpRead {
@@ -53,8 +53,7 @@ func TestTailReadLooksAtNothing(t *testing.T) {
 		}
 	}
 
-	// The same offset is at another position, because the log was truncated and has different
-	// batches.
+	// After truncation and different appends, the same offset is at a different position.
 	if err := l.TruncateTo(2); err != nil {
 		t.Fatal(err)
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// TestWrongIndexes: plausible but wrong index entries are detected when they are used, and the
-// index is rebuilt.
+// TestWrongIndexes verifies that plausible but incorrect index entries are detected on use and that the index is
+// rebuilt.
 func TestWrongIndexes(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.IndexIntervalBytes = 300
 	l := w.open(recoveryPoint(0))
 	for i := range 60 {
@@ -60,9 +60,9 @@ func TestWrongIndexes(t *testing.T) {
 	}
 }
 
-// TestTruncationIsDurable: truncated records do not come back after a power loss.
+// TestTruncationIsDurable verifies that truncated records do not reappear after a power loss.
 func TestTruncationIsDurable(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 300
 	l := w.open(recoveryPoint(0))
 	for i := range 8 {
@@ -86,14 +86,14 @@ func TestTruncationIsDurable(t *testing.T) {
 }
 
 // loseUnsynced replaces the file system by its state after a power loss.
-func (w *world) loseUnsynced() {
+func (w *testEnv) loseUnsynced() {
 	w.mem = w.mem.CrashClone(crashNothingKept)
 	w.env = &Env{FS: w.mem, Now: w.env.Now, FDs: NewFDCache(16)}
 }
 
-// TestReadBounds: the special cases of Read.
+// TestReadBounds covers the edge cases of Read.
 func TestReadBounds(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	if s, err := l.Read(0, 100, 100, true); err != nil || s.Len() != 0 || s.NextOffset != 0 {
 		t.Errorf("empty log: %+v %v", s, err)
@@ -151,7 +151,7 @@ func TestReadBounds(t *testing.T) {
 // TestConcurrentUse appends, reads, truncates the start, rolls, syncs and quiesces at the same
 // time. It is meant for the race detector. Readers must only get complete batches.
 func TestConcurrentUse(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes, w.cfg.IndexIntervalBytes, w.cfg.RetentionBytes, w.cfg.FileDeleteDelayMs = 5000, 300, 20_000, 0
 	w.env.FDs = NewFDCache(8)
 	l := w.open()
@@ -246,10 +246,9 @@ func readSome(t *testing.T, l *Log, offset int64) int64 {
 	return s.NextOffset
 }
 
-// TestFDCache: the limit is observed, files in use stay open, and evicted ones are opened
-// again.
+// TestFDCache verifies that the limit is enforced, files in use stay open, and evicted files are reopened.
 func TestFDCache(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 150
 	w.env.FDs = NewFDCache(8)
 	l := w.open()
@@ -278,9 +277,9 @@ func TestFDCache(t *testing.T) {
 	}
 }
 
-// TestHotPathDoesNotAllocate: appends and sequential reads.
+// TestHotPathDoesNotAllocate verifies that appends and sequential reads do not allocate.
 func TestHotPathDoesNotAllocate(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	const runs = 200
 	var bufs [][]byte

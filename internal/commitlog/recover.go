@@ -9,33 +9,30 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Recovery says what loading had to repair.
+// Recovery describes the repairs made while loading a log.
 type Recovery struct {
-	ScannedBytes    int64  // read and checked, from the recovery point on
-	TruncatedBytes  int64  // truncated tail above the recovery point
-	TruncatedReason string // why its first byte is not the start of a batch
-	// Torn is set if the truncated tail was the beginning of a single batch, as an interrupted
-	// write leaves it.
+	ScannedBytes    int64  // bytes verified, starting at the recovery point
+	TruncatedBytes  int64  // bytes truncated above the recovery point
+	TruncatedReason string // why the first truncated batch was invalid
+	// Torn is set if the truncated tail was a single partial batch, as left by an interrupted write.
 	Torn bool
-	// LostFrom and LostTo are the range of flushed offsets that are lost; only a salvaged log has
-	// it (LostTo > LostFrom).
+	// LostFrom and LostTo delimit the flushed offsets that were lost. The range is empty unless the log was salvaged.
 	LostFrom, LostTo int64
 }
 
-// Recovered returns what loading had to repair.
+// Recovered returns the repairs made while loading the log.
 func (l *Log) Recovered() Recovery {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.inUse == nil {
+	if l.loadedState == nil {
 		return Recovery{}
 	}
-	return l.damage
+	return l.recovery
 }
 
-// recoverLocked repairs a log that was not closed cleanly. Below the recovery point it reads
-// only what it needs to find that point; from there on it checks every batch and truncates the
-// log at the first one that does not continue it. A log to be salvaged is checked from its
-// start.
+// recoverLocked recovers a log that was not closed cleanly. Below the recovery point, it reads only enough to locate
+// that point. From there it verifies every batch and truncates the log at the first invalid one. When salvaging, it
+// verifies the whole log.
 func (l *Log) recoverLocked() error {
 	for {
 		if err := l.recoverOnceLocked(); !errors.Is(err, errRecoverAgain) {
@@ -44,8 +41,9 @@ func (l *Log) recoverLocked() error {
 	}
 }
 
-// errRecoverAgain: a batch was cut that indexes and epochs know already.
-var errRecoverAgain = errors.New("recovery begins anew")
+// errRecoverAgain restarts recovery after truncating a batch that had already been added to the indexes and the epoch
+// cache.
+var errRecoverAgain = errors.New("recovery must be restarted")
 
 func (l *Log) recoverOnceLocked() error {
 	list := l.segmentList()
@@ -72,8 +70,8 @@ func (l *Log) recoverOnceLocked() error {
 	if err := sc.run(list, i, from); err != nil {
 		return err
 	}
-	// Snapshots above the recovery point are valid if their CRC is: truncations remove them
-	// durably before anything else takes their place.
+	// Snapshots above the recovery point are valid if their CRC matches, because truncation removes them durably before
+	// their offsets are reused.
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > sc.next }); err != nil {
 		return err
 	}
@@ -82,22 +80,22 @@ func (l *Log) recoverOnceLocked() error {
 			return l.storage("sync", err)
 		}
 	}
-	// A killed process may leave files whose names are not on disk yet.
+	// A killed process may leave files whose directory entries have not been synced.
 	last := list[len(list)-1].base
 	l.flush.dirDirty = max(sc.next, last+1) > l.opts.recoveryPoint
 	l.flush.parentDirty = l.flush.dirDirty
-	l.damage.ScannedBytes = sc.scanned
+	l.recovery.ScannedBytes = sc.scanned
 	if lost := l.opts.recoveryPoint; l.opts.salvage && sc.next < lost {
-		l.damage.LostFrom, l.damage.LostTo = sc.next, lost
+		l.recovery.LostFrom, l.recovery.LostTo = sc.next, lost
 	}
 	if sc.next < l.opts.logStart {
-		return l.startOverLocked(l.opts.logStart)
+		return l.resetLocked(l.opts.logStart)
 	}
 	l.publishLoadedLocked(sc.next, max(l.opts.recoveryPoint, 0))
 	return l.recoverTxnIndexes(sc, i)
 }
 
-// checkFlushed finds flushed segments that have lost all their content.
+// checkFlushed returns ErrCorrupt if a segment below the recovery point is empty.
 func (l *Log) checkFlushed(list []*segment, point int64) error {
 	for i := 0; i+1 < len(list) && list[i+1].base <= point; i++ {
 		if list[i].size.Load() == 0 {
@@ -107,8 +105,8 @@ func (l *Log) checkFlushed(list []*segment, point int64) error {
 	return nil
 }
 
-// recoveryStart returns the position of the recovery point in segment i. What is missing or
-// damaged before it was flushed, so it is corruption.
+// recoveryStart returns the position of the recovery point in segment i. Data before that point was flushed, so any
+// loss or damage there is corruption.
 func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int64, error) {
 	s := list[i]
 	sc.next = s.base
@@ -134,8 +132,7 @@ func (l *Log) recoveryStart(sc *scan, list []*segment, i int, point int64) (int6
 	return end, l.keepIndexes(s, end)
 }
 
-// indexedStart returns a position at or before the batch that contains the offset before
-// point, if the index file has a plausible one, or 0.
+// indexedStart returns the position of a valid index entry below offset point, or 0 if there is none.
 func (l *Log) indexedStart(s *segment, r io.ReaderAt, point int64) (int64, error) {
 	ix := newIndexes(0)
 	if err := l.readOffsetIndex(s, ix, s.size.Load()); err != nil {
@@ -152,8 +149,7 @@ func (l *Log) indexedStart(s *segment, r io.ReaderAt, point int64) (int64, error
 	return int64(e.pos), nil
 }
 
-// scanUntil moves over the batches below point and returns the position of the first one after
-// them.
+// scanUntil skips the batches below point and returns the position after them.
 func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, error) {
 	p := newHeaderScanner(r, from, s.size.Load())
 	defer p.free()
@@ -165,7 +161,7 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 			err = checkOrder(s.base, sc.next, &h)
 		}
 		if errors.Is(err, errBadHeader) {
-			return at, sc.l.corrupt(s, at, sc.next, "no valid batch follows, below the recovery point")
+			return at, sc.l.corrupt(s, at, sc.next, "invalid batch header below the recovery point")
 		}
 		if err != nil {
 			return at, sc.l.storage("read segment in", err)
@@ -180,8 +176,8 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 	if last < 0 {
 		return p.pos, nil
 	}
-	// A wrong length of an earlier batch shows in the next header, but nothing checks the length
-	// of this one.
+	// The length of each earlier batch is validated by the header that follows it. The length of the last one can be
+	// validated only by its CRC.
 	raw := make([]byte, p.pos-last)
 	if err := vfs.ReadFull(r, raw, last); err != nil {
 		return last, sc.l.storage("read segment in", err)
@@ -192,8 +188,8 @@ func (sc *scan) scanUntil(s *segment, r io.ReaderAt, from, point int64) (int64, 
 	return p.pos, nil
 }
 
-// looksCompacted reports whether records are missing from s, which only compaction causes.
-// Then the end may be missing too.
+// looksCompacted reports whether s has offset gaps, which only compaction creates. A compacted segment may also have a
+// gap at its end.
 func looksCompacted(s *segment, r io.ReaderAt) bool {
 	p := newHeaderScanner(r, 0, s.size.Load())
 	defer p.free()
@@ -225,7 +221,7 @@ func (l *Log) keepIndexes(s *segment, size int64) error {
 	return nil
 }
 
-// recoverTxnIndexes makes the transaction indexes from segment i on agree with the batches.
+// recoverTxnIndexes rebuilds the transaction indexes of segment i and all later segments from their batches.
 func (l *Log) recoverTxnIndexes(sc *scan, i int) error {
 	list := l.segmentList()
 	for ; i < len(list); i++ {

@@ -13,13 +13,13 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// batchBytes is the size of a batch in filled.
+// batchBytes is the size of each batch that filled appends.
 const batchBytes = 271
 
-// filled returns a log with ten batches of three records, about four batches per segment. It
-// was not closed cleanly.
-func filled(t testing.TB) *world {
-	w := newWorld(t)
+// filled creates a log with ten batches of three records, about four batches per segment, and does not close it
+// cleanly.
+func filled(t testing.TB) *testEnv {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes, w.cfg.IndexIntervalBytes = 1150, 200
 	l := w.open(recoveryPoint(0))
 	for i := range 10 {
@@ -35,7 +35,7 @@ func filled(t testing.TB) *world {
 func logFileName(base int64) string { return offsetName(base, logSuffix) }
 
 // bases returns the base offsets of the segment files.
-func (w *world) bases() []int64 {
+func (w *testEnv) bases() []int64 {
 	entries, err := w.mem.ReadDir(testDir)
 	if err != nil {
 		w.t.Fatal(err)
@@ -49,8 +49,7 @@ func (w *world) bases() []int64 {
 	return out
 }
 
-// TestTornTail: after the recovery point, everything from the first invalid batch on is
-// truncated.
+// TestTornTail verifies that recovery truncates the log at the first invalid batch above the recovery point.
 func TestTornTail(t *testing.T) {
 	for name, c := range map[string]struct {
 		damage func(b []byte) []byte
@@ -97,7 +96,7 @@ func TestTornTail(t *testing.T) {
 	}
 }
 
-// TestTornMiddle: everything after an incomplete segment is removed too.
+// TestTornMiddle verifies that recovery also removes all segments after an incomplete one.
 func TestTornMiddle(t *testing.T) {
 	for name, damage := range map[string]func(b []byte) []byte{
 		"cut at a batch boundary": func(b []byte) []byte { return b[:len(b)-batchBytes] },
@@ -120,8 +119,8 @@ func TestTornMiddle(t *testing.T) {
 	}
 }
 
-// TestCorruption: the same damage before the recovery point is an error that names the
-// position, and the log can be salvaged.
+// TestCorruption verifies that damage below the recovery point causes an error with its position, and that the log can
+// be salvaged.
 func TestCorruption(t *testing.T) {
 	w := filled(t)
 	bases := w.bases()
@@ -153,7 +152,7 @@ func TestCorruption(t *testing.T) {
 	if _, err := w.tryOpen(recoveryPoint(30)); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("missing segment: %v", err)
 	}
-	empty := newWorld(t)
+	empty := newTestEnv(t)
 	if _, err := empty.tryOpen(recoveryPoint(5)); !errors.Is(err, ErrCorrupt) {
 		t.Errorf("missing log: %v", err)
 	}
@@ -163,9 +162,9 @@ func TestCorruption(t *testing.T) {
 	}
 }
 
-// TestHoleWithoutRecoveryPoint: without a checkpoint, a gap may be damage, so nothing is
-// deleted.
-func TestHoleWithoutRecoveryPoint(t *testing.T) {
+// TestGapWithoutRecoveryPoint verifies that nothing is deleted if there is a gap but no checkpoint, because the gap
+// may be corruption.
+func TestGapWithoutRecoveryPoint(t *testing.T) {
 	w := filled(t)
 	bases := w.bases()
 	if err := w.mem.Remove(filepath.Join(testDir, logFileName(bases[1]))); err != nil {
@@ -183,9 +182,9 @@ func TestHoleWithoutRecoveryPoint(t *testing.T) {
 	}
 }
 
-// TestHolesOfCompaction: gaps left by compaction are not damage.
-func TestHolesOfCompaction(t *testing.T) {
-	w := newWorld(t)
+// TestCompactionGapsAreNotCorruption verifies that gaps left by compaction are not treated as corruption.
+func TestCompactionGapsAreNotCorruption(t *testing.T) {
+	w := newTestEnv(t)
 	build := func(base int64, offsets ...int64) []byte {
 		o := batch.NoProducer()
 		o.BaseOffset, o.LeaderEpoch = base, 0
@@ -210,10 +209,10 @@ func TestHolesOfCompaction(t *testing.T) {
 	}
 }
 
-// TestCopiedHolesSurviveAKill: a follower's active segment has the same gaps as its compacted
-// leader, and during recovery the topic's cleanup.policy is not known yet.
-func TestCopiedHolesSurviveAKill(t *testing.T) {
-	w := newWorld(t)
+// TestReplicatedGapsSurviveKill verifies that recovery accepts the gaps that a follower replicated from a compacted
+// leader into its active segment, even though cleanup.policy is not known during recovery.
+func TestReplicatedGapsSurviveKill(t *testing.T) {
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	for _, base := range []int64{3, 25, 60, 78} {
 		o := batch.NoProducer()
@@ -234,7 +233,7 @@ func TestCopiedHolesSurviveAKill(t *testing.T) {
 	}
 }
 
-// TestRecoveryIsBounded: data before the recovery point is not read.
+// TestRecoveryIsBounded verifies that recovery does not read the data below the recovery point.
 func TestRecoveryIsBounded(t *testing.T) {
 	w := filled(t)
 	l := w.open(recoveryPoint(27))
@@ -247,9 +246,9 @@ func TestRecoveryIsBounded(t *testing.T) {
 	w.checked(l)
 }
 
-// TestLegacyFormatsAreNotCut: data in old message formats is rejected and not deleted.
-func TestLegacyFormatsAreNotCut(t *testing.T) {
-	w := newWorld(t)
+// TestLegacyFormatsAreNotTruncated verifies that data in old message formats is rejected rather than deleted.
+func TestLegacyFormatsAreNotTruncated(t *testing.T) {
+	w := newTestEnv(t)
 	msg := make([]byte, 12, 40)
 	body := append([]byte{1, 0}, make([]byte, 8)...) // magic 1, attributes, timestamp
 	body = binary.BigEndian.AppendUint32(body, 0xffffffff)
@@ -273,20 +272,20 @@ func TestAuxiliaryFiles(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
-	ways := map[string]func(w *world, name string){
-		"remove": func(w *world, name string) {
+	ways := map[string]func(w *testEnv, name string){
+		"remove": func(w *testEnv, name string) {
 			if err := w.mem.Remove(filepath.Join(testDir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				t.Fatal(err)
 			}
 		},
-		"empty":   func(w *world, name string) { w.put(name, nil) },
-		"cut":     func(w *world, name string) { b := w.get(name); w.put(name, b[:len(b)/2]) },
-		"zeros":   func(w *world, name string) { w.put(name, make([]byte, 4096)) },
-		"garbage": func(w *world, name string) { w.put(name, bytes.Repeat([]byte("\x00\x00\x00\x07rubbish!"), 30)) },
+		"empty":   func(w *testEnv, name string) { w.put(name, nil) },
+		"cut":     func(w *testEnv, name string) { b := w.get(name); w.put(name, b[:len(b)/2]) },
+		"zeros":   func(w *testEnv, name string) { w.put(name, make([]byte, 4096)) },
+		"garbage": func(w *testEnv, name string) { w.put(name, bytes.Repeat([]byte("\x00\x00\x00\x07rubbish!"), 30)) },
 	}
 	for _, clean := range []bool{false, true} {
 		var aux []string
-		probe, _ := auxWorld(t, clean)
+		probe, _ := newAuxEnv(t, clean)
 		entries, _ := probe.mem.ReadDir(testDir)
 		for _, e := range entries {
 			if _, suffix, ok := parseOffsetName(e.Name()); !ok && e.Name() == epochCheckpointName || ok && suffix != logSuffix {
@@ -299,10 +298,10 @@ func TestAuxiliaryFiles(t *testing.T) {
 		for way, spoil := range ways {
 			for i := range aux {
 				for j := i; j < len(aux); j++ {
-					if clean && spared(way, aux[i], aux[j]) {
+					if clean && undetectable(way, aux[i], aux[j]) {
 						continue
 					}
-					w, want := auxWorld(t, clean)
+					w, want := newAuxEnv(t, clean)
 					spoil(w, aux[i])
 					if j > i {
 						spoil(w, aux[j])
@@ -314,9 +313,9 @@ func TestAuxiliaryFiles(t *testing.T) {
 	}
 }
 
-// spared reports whether damage cannot be detected after a clean stop: a segment without
-// aborted transactions has an empty transaction index or none.
-func spared(way string, names ...string) bool {
+// undetectable reports whether the damage is undetectable after a clean shutdown, because an empty or missing transaction
+// index is valid for a segment without aborted transactions.
+func undetectable(way string, names ...string) bool {
 	for _, name := range names {
 		if filepath.Ext(name) == txnSuffix && way != "garbage" && way != "zeros" {
 			return true
@@ -325,8 +324,8 @@ func spared(way string, names ...string) bool {
 	return false
 }
 
-// facts is everything that must not depend on auxiliary files.
-type facts struct {
+// logState holds the observable state of a log, which must not depend on auxiliary files.
+type logState struct {
 	content   []byte
 	end       int64
 	producers []ProducerState
@@ -335,9 +334,9 @@ type facts struct {
 	byTime    []TimestampedOffset
 }
 
-// auxWorld returns a log with every type of auxiliary file.
-func auxWorld(t testing.TB, clean bool) (*world, facts) {
-	w := newWorld(t)
+// newAuxEnv creates a log with every type of auxiliary file.
+func newAuxEnv(t testing.TB, clean bool) (*testEnv, logState) {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes, w.cfg.IndexIntervalBytes = 700, 150
 	l := w.open(recoveryPoint(0))
 	for i := range 9 {
@@ -354,7 +353,7 @@ func auxWorld(t testing.TB, clean bool) (*world, facts) {
 			}
 		}
 	}
-	want := w.facts(l)
+	want := w.logState(l)
 	if clean {
 		if err := l.Close(true); err != nil {
 			t.Fatal(err)
@@ -367,9 +366,9 @@ func auxWorld(t testing.TB, clean bool) (*world, facts) {
 	return w, want
 }
 
-func (w *world) facts(l *Log) facts {
+func (w *testEnv) logState(l *Log) logState {
 	w.t.Helper()
-	var f facts
+	var f logState
 	var err error
 	f.end = l.EndOffset()
 	f.content = readAll(w.t, l, 0, 1000)
@@ -390,7 +389,7 @@ func (w *world) facts(l *Log) facts {
 	return f
 }
 
-func (w *world) sameLog(t *testing.T, what string, clean bool, want facts) {
+func (w *testEnv) sameLog(t *testing.T, what string, clean bool, want logState) {
 	t.Helper()
 	options := recoveryPoint(0)
 	if clean {
@@ -403,7 +402,7 @@ func (w *world) sameLog(t *testing.T, what string, clean bool, want facts) {
 	if err != nil {
 		t.Fatalf("%s: %v", what, err)
 	}
-	got := w.facts(l)
+	got := w.logState(l)
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Fatalf("%s:\ngot  %v\nwant %v", what, got, want)
 	}
@@ -412,8 +411,8 @@ func (w *world) sameLog(t *testing.T, what string, clean bool, want facts) {
 	}
 }
 
-// TestFlippedLengthBelowTheRecoveryPoint: the length of the last flushed batch is wrong, and
-// no later batch reveals that. The rest is treated as an incomplete write.
+// TestFlippedLengthBelowTheRecoveryPoint corrupts the length of the last flushed batch. No later batch reveals the
+// error, so the rest of the file looks like a torn write.
 func TestFlippedLengthBelowTheRecoveryPoint(t *testing.T) {
 	for bit := range 8 {
 		w := filled(t)
@@ -427,13 +426,13 @@ func TestFlippedLengthBelowTheRecoveryPoint(t *testing.T) {
 	}
 }
 
-// TestJumpedAhead: a batch's CRC does not cover its offset and leader epoch. If two batches
-// contradict each other, the one that does not continue the earlier batches is removed.
-// Otherwise the replica would keep a gap that its leader cannot fill.
-func TestJumpedAhead(t *testing.T) {
-	const offsetAt, epochAt = 7, 15 // the last bytes of both numbers
+// TestCorruptOffsetOrEpoch corrupts the offset and leader epoch of a batch, which the CRC does not cover. If two batches
+// conflict, recovery must remove the one that is inconsistent with the earlier batches. Otherwise the replica would
+// keep a gap that its leader cannot fill.
+func TestCorruptOffsetOrEpoch(t *testing.T) {
+	const offsetAt, epochAt = 7, 15 // positions of the low-order byte of each field
 	for name, c := range map[string]struct {
-		batch, at int // in the first segment, which contains four
+		batch, at int // batch is an index into the first segment's four batches
 		bit       byte
 	}{
 		"offset":                         {1, offsetAt, 1 << 4},

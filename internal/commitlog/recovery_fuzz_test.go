@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// FuzzRecovery: any content of all files of a log at once, with the names of two segments. The
-// log can be opened or is rejected as corrupt.
+// FuzzRecovery fuzzes all files of a two-segment log, including the segment names. The log must either open or be
+// rejected as corrupt.
 func FuzzRecovery(f *testing.F) {
 	files := seedLog(f)
 	get := func(suffix string) []byte {
@@ -33,7 +33,7 @@ func FuzzRecovery(f *testing.F) {
 	})
 }
 
-// FuzzNames: names can be split and joined again, and none leads outside its directory.
+// FuzzNames verifies that parsed names survive a round trip and never escape their directory.
 func FuzzNames(f *testing.F) {
 	for _, s := range []string{
 		"orders-3", "a-b-0", "..-1", "a-01", "a-2147483648", "00000000000000000007.log", "99999999999999999999.index", "0.log",
@@ -50,8 +50,7 @@ func FuzzNames(f *testing.F) {
 	})
 }
 
-// FuzzPartitionMetadata: any content of partition.metadata. What can be read can be written
-// and read again.
+// FuzzPartitionMetadata verifies that any partition.metadata file that parses survives a round trip.
 func FuzzPartitionMetadata(f *testing.F) {
 	f.Add([]byte("version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ\n"))
 	f.Add([]byte("topic_id:AAAAAAAAAAAAAAAAAAAAAQ\r\nversion:0"))

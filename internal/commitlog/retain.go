@@ -20,7 +20,7 @@ func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done Retained, err e
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return done, err
 	}
 	if err := l.commitLocked(); err != nil {
@@ -38,11 +38,11 @@ func (l *Log) EnforceRetention(nowMs, highWatermark int64) (done Retained, err e
 	}
 }
 
-// clockSkewMs is how far a producer's clock may be ahead before its timestamps count as in the future.
+// clockSkewMs is how far a producer's clock may run ahead before its timestamps are considered to be in the future.
 const clockSkewMs = 5_000
 
-// deletableLocked returns the oldest segments that can be deleted. It records in done if
-// future timestamps hold back the others.
+// deletableLocked returns the oldest segments that can be deleted. If a future timestamp blocks further deletion, it
+// sets done.Future.
 func (l *Log) deletableLocked(nowMs, highWatermark int64, done *Retained) (old []OldSegment, err error) {
 	cfg := l.Config()
 	list := l.segmentList()
@@ -59,35 +59,35 @@ func (l *Log) deletableLocked(nowMs, highWatermark int64, done *Retained) (old [
 			return old, nil
 		}
 		total -= s.size.Load()
-		is := OldSegment{BaseOffset: s.base, Size: s.size.Load(), Left: total}
-		if err := l.checkRetentionLocked(&is, s, cfg, next, nowMs); err != nil {
+		candidate := OldSegment{BaseOffset: s.base, Size: s.size.Load(), Left: total}
+		if err := l.checkRetentionLocked(&candidate, s, cfg, next, nowMs); err != nil {
 			return old, err
 		}
-		if is.Breach == NoBreach {
-			// nowMs is the start of the check, and records may have been appended since.
-			if is.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
-				done.Future = &is
+		if candidate.Breach == NoBreach {
+			// nowMs was read when the check started, and records may have been appended since.
+			if candidate.LargestTimestamp > max(nowMs, l.env.Now())+clockSkewMs {
+				done.Future = &candidate
 			}
 			return old, nil
 		}
-		old = append(old, is)
+		old = append(old, candidate)
 	}
 	return old, nil
 }
 
-// checkRetentionLocked decides whether s can be deleted, and why; next is the offset after it.
-func (l *Log) checkRetentionLocked(is *OldSegment, s *segment, cfg *Config, next, nowMs int64) (err error) {
+// checkRetentionLocked determines whether and why s can be deleted. next is the offset after s.
+func (l *Log) checkRetentionLocked(candidate *OldSegment, s *segment, cfg *Config, next, nowMs int64) (err error) {
 	switch {
 	case next <= l.start.Load():
-		is.Breach, is.Limit = StartOffsetBreach, l.start.Load()
+		candidate.Breach, candidate.Limit = StartOffsetBreach, l.start.Load()
 	case !cfg.Delete:
-	case cfg.RetentionBytes >= 0 && is.Left >= cfg.RetentionBytes:
-		is.Breach, is.Limit = SizeBreach, cfg.RetentionBytes
+	case cfg.RetentionBytes >= 0 && candidate.Left >= cfg.RetentionBytes:
+		candidate.Breach, candidate.Limit = SizeBreach, cfg.RetentionBytes
 	case cfg.RetentionMs < 0:
 	default:
-		is.LargestTimestamp, is.ByFileTime, err = l.largestTimestamp(s)
-		if err == nil && nowMs-is.LargestTimestamp > cfg.RetentionMs {
-			is.Breach, is.Limit = TimeBreach, cfg.RetentionMs
+		candidate.LargestTimestamp, candidate.ByFileTime, err = l.largestTimestamp(s)
+		if err == nil && nowMs-candidate.LargestTimestamp > cfg.RetentionMs {
+			candidate.Breach, candidate.Limit = TimeBreach, cfg.RetentionMs
 		}
 	}
 	return err
@@ -113,10 +113,10 @@ func (l *Log) largestTimestamp(s *segment) (ts int64, ofFile bool, err error) {
 	return fi.ModTime().UnixMilli(), true, nil
 }
 
-// deleteOldestLocked removes the first n segments from the log. If those are all, an empty
-// segment keeps the end of the log.
+// deleteOldestLocked removes the first n segments from the log. If that is all of them, it first rolls an empty segment
+// to preserve the log end offset.
 func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
-	if err := l.keepProducersLocked(n); err != nil {
+	if err := l.persistProducersLocked(n); err != nil {
 		return err
 	}
 	list := l.segmentList()
@@ -127,7 +127,7 @@ func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
 		list = l.segmentList()
 	}
 	if l.flush.dirDirty {
-		// The replacement must be on disk before anything is deleted.
+		// The new segment and snapshot must be durable before anything is deleted.
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return l.failLocked("sync", err)
 		}
@@ -147,9 +147,9 @@ func (l *Log) deleteOldestLocked(n int, nowMs int64) error {
 	return nil
 }
 
-// keepProducersLocked makes sure that a snapshot on disk has the producers whose last batches
-// are in the first n segments.
-func (l *Log) keepProducersLocked(n int) error {
+// persistProducersLocked ensures that a durable snapshot covers the producers whose last batches are in the first n
+// segments.
+func (l *Log) persistProducersLocked(n int) error {
 	if err := l.loadProducersLocked(); err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (l *Log) keepProducersLocked(n int) error {
 	return nil
 }
 
-// deleteLaterLocked renames the files of s. Readers that have it open continue.
+// deleteLaterLocked renames the files of s and schedules their removal. Readers that have them open are unaffected.
 func (l *Log) deleteLaterLocked(s *segment, nowMs int64) error {
 	l.closeSegment(s)
 	for i, suffix := range segmentSuffixes {
@@ -175,9 +175,9 @@ func (l *Log) deleteLaterLocked(s *segment, nowMs int64) error {
 		if i > 0 {
 			continue
 		}
-		// The log file is renamed alone, because after a power failure any of several renames may
-		// be missing. A missing later segment would look like a lost tail, and a log without its
-		// transaction index like one without aborted transactions.
+		// Sync the rename of the log file separately, because a power failure may lose any subset of unsynced renames.
+		// A missing later segment would look like a lost tail, and a segment without its transaction index would appear
+		// to have no aborted transactions.
 		if err := l.env.FS.SyncDir(l.Dir()); err != nil {
 			return err
 		}
@@ -209,7 +209,7 @@ func (l *Log) renameIfExists(from, to string) error {
 	return err
 }
 
-// RemoveDeleted removes the files of deleted segments whose delay is over.
+// RemoveDeleted removes the files of deleted segments whose file.delete.delay.ms has elapsed.
 func (l *Log) RemoveDeleted(nowMs int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -217,7 +217,7 @@ func (l *Log) RemoveDeleted(nowMs int64) error {
 }
 
 func (l *Log) removeDeletedLocked(nowMs int64) error {
-	if l.inUse == nil {
+	if l.loadedState == nil {
 		return nil
 	}
 	for len(l.deletedSegments) > 0 && l.deletedSegments[0].atMs <= nowMs {
@@ -236,19 +236,19 @@ func (l *Log) removeDeletedLocked(nowMs int64) error {
 	return nil
 }
 
-// AdvanceStartOffset makes offset the first readable one (DeleteRecords). It never moves the
-// start back. The next EnforceRetention deletes the segments below it.
+// AdvanceStartOffset raises the log start offset, as DeleteRecords requires. It never lowers it. The next
+// EnforceRetention deletes the segments below the new start offset.
 func (l *Log) AdvanceStartOffset(offset int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if err := l.commitLocked(); err != nil {
 		return err
 	}
 	if offset > l.next {
-		return fmt.Errorf("start offset %d, log end %d: %w", offset, l.next, ErrOffsetOutOfRange)
+		return fmt.Errorf("start offset %d is above the log end offset %d: %w", offset, l.next, ErrOffsetOutOfRange)
 	}
 	if offset <= l.start.Load() {
 		return nil

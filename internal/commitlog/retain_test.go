@@ -9,8 +9,8 @@ import (
 )
 
 // hourly returns a log with six segments, one per hour.
-func hourly(t testing.TB) (*world, *Log) {
-	w := newWorld(t)
+func hourly(t testing.TB) (*testEnv, *Log) {
+	w := newTestEnv(t)
 	w.cfg.SegmentMs, w.cfg.RetentionMs, w.cfg.FileDeleteDelayMs = 1000, -1, 0
 	l := w.open()
 	for i := range 6 {
@@ -65,9 +65,9 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// TestRetentionWithoutTimestamps uses the time when the file was last written.
+// TestRetentionWithoutTimestamps verifies that retention falls back to the file's modification time.
 func TestRetentionWithoutTimestamps(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.mem.SetNow(func() time.Time { return time.UnixMilli(w.nowMs) })
 	w.cfg.RetentionMs = 1000
 	l := w.open()
@@ -82,8 +82,8 @@ func TestRetentionWithoutTimestamps(t *testing.T) {
 	}
 }
 
-// TestDeleteRecords: the start offset changes immediately, while segments are deleted later. A
-// start offset inside a batch survives restarts through the checkpoint.
+// TestDeleteRecords verifies that the start offset changes immediately and that segments are deleted later. A start
+// offset inside a batch must survive restarts through the checkpoint.
 func TestDeleteRecords(t *testing.T) {
 	w, l := hourly(t)
 	if err := l.AdvanceStartOffset(61); !errors.Is(err, ErrOffsetOutOfRange) {
@@ -126,7 +126,7 @@ func TestDeleteRecords(t *testing.T) {
 	w.checked(l)
 }
 
-// TestStartBeyondTheEnd: a power loss has removed the records after the stored start offset.
+// TestStartBeyondTheEnd verifies recovery when a power loss leaves the log end below the checkpointed start offset.
 func TestStartBeyondTheEnd(t *testing.T) {
 	w, l := hourly(t)
 	l.Close(false)
@@ -140,7 +140,7 @@ func TestStartBeyondTheEnd(t *testing.T) {
 	w.checked(l)
 }
 
-// TestTruncateFully empties a log and continues at any offset.
+// TestTruncateFully verifies that a log can be emptied and restarted at any offset.
 func TestTruncateFully(t *testing.T) {
 	for _, offset := range []int64{0, 5, 60, 1000} {
 		w, l := hourly(t)

@@ -2,33 +2,33 @@ package commitlog
 
 // Retained is the result of EnforceRetention.
 type Retained struct {
-	Deleted []OldSegment // the oldest first
-	// Future is the oldest remaining segment if a timestamp in the future prevents its deletion,
-	// and with it that of all later ones.
+	Deleted []OldSegment // oldest first
+	// Future is set to the oldest remaining segment if a future timestamp prevents it, and therefore all later
+	// segments, from being deleted.
 	Future *OldSegment
 }
 
-// OldSegment is a segment that retention has examined.
+// OldSegment describes a segment examined by retention.
 type OldSegment struct {
 	BaseOffset, Size int64
-	// Left is the size of all later segments.
+	// Left is the total size of all later segments.
 	Left int64
-	// LargestTimestamp is set if the age decides: the timestamp of the newest record or, with
-	// ByFileTime, the file's modification time.
+	// LargestTimestamp is set if the segment's age was checked. It is the largest record timestamp or, if ByFileTime is
+	// set, the file's modification time.
 	LargestTimestamp int64
 	ByFileTime       bool
 
 	Breach Breach
-	Limit  int64 // the log start offset, bytes or ms that it exceeded
+	Limit  int64 // the limit that was breached: log start offset, bytes or ms
 }
 
 // Breach is the reason why retention deletes a segment.
 type Breach int8
 
-// The rules by which segments go.
+// Reasons for deleting a segment.
 const (
 	NoBreach          Breach = iota
-	StartOffsetBreach        // the log starts after it
+	StartOffsetBreach        // the segment is below the log start offset
 	SizeBreach               // retention.bytes
 	TimeBreach               // retention.ms
 )

@@ -2,9 +2,8 @@ package commitlog
 
 import "fmt"
 
-// BeginLeading makes epoch the current leader epoch, which begins at the end of the log; that
-// offset is returned. Batches of older epochs are refused from now on: what the old leader is
-// appending here is in the log before, or not at all.
+// BeginLeading starts a new leader epoch at the log end offset and returns that offset. Batches from older epochs are
+// rejected from then on: a concurrent append in an older epoch either precedes the returned offset or fails.
 func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -15,24 +14,24 @@ func (l *Log) BeginLeading(epoch int32) (start int64, err error) {
 	return l.next, nil
 }
 
-// BeginFollowing makes epoch the epoch of the leader that the log copies. It returns the end
-// of the log and the epoch of its last batch, -1 if there is none.
+// BeginFollowing starts following the leader of the given epoch. It returns the log end offset and the epoch of the
+// last batch, or -1 if the log is empty.
 func (l *Log) BeginFollowing(epoch int32) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err := l.enterEpochLocked(epoch); err != nil {
 		return Unknown, -1, err
 	}
-	// An epoch in which this broker led without appending anything says nothing about the log, and
-	// other brokers may not know it.
+	// Drop any epoch in which this broker led without appending. It is irrelevant to log divergence, and other brokers
+	// may not have seen it.
 	l.epochs.truncateEnd(l.next)
 	lastEpoch, _ = l.epochs.latest()
 	return l.next, lastEpoch, nil
 }
 
-// enterEpochLocked fences older epochs and commits what they have staged.
+// enterEpochLocked fences older epochs and commits the batches staged in them.
 func (l *Log) enterEpochLocked(epoch int32) error {
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if err := l.checkFenceLocked(epoch); err != nil {
@@ -45,22 +44,22 @@ func (l *Log) enterEpochLocked(epoch int32) error {
 	return l.loadEpochsLocked()
 }
 
-// checkFenceLocked refuses requests of an older epoch's leader.
+// checkFenceLocked rejects operations from a fenced leader epoch.
 func (l *Log) checkFenceLocked(epoch int32) error {
 	if fence := l.fence.Load(); epoch < fence {
-		return fmt.Errorf("leader epoch %d, newest %d: %w", epoch, fence, ErrStaleEpoch)
+		return fmt.Errorf("leader epoch %d is older than the current epoch %d: %w", epoch, fence, ErrStaleEpoch)
 	}
 	return nil
 }
 
-// Replicate is AppendAsFollower for batches from the leader of an epoch. If there is a newer
-// epoch, set by FenceEpoch or a Begin method, it returns ErrStaleEpoch. It returns the end of
-// the log and the epoch of its last batch, also with an error. If compaction has removed an offset
-// below gapsFrom from the batches, nothing is appended and the error is ErrGap.
+// Replicate is like AppendAsFollower, for batches fetched from the leader of the given epoch. It returns ErrStaleEpoch
+// if FenceEpoch, BeginLeading or BeginFollowing has set a newer epoch. If the batches have a gap below gapsFrom, it
+// appends nothing and returns ErrGap. In all these cases it also returns the log end offset and the epoch of the last
+// batch.
 func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastEpoch int32, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err = l.changeableLocked(); err != nil {
+	if err = l.checkWritableLocked(); err != nil {
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {
@@ -70,14 +69,13 @@ func (l *Log) Replicate(epoch int32, b []byte, gapsFrom int64) (end int64, lastE
 	return l.next, lastEpoch, err
 }
 
-// TruncateForLeader is TruncateTo on behalf of an epoch's leader. The results are those of
-// Replicate.
+// TruncateForLeader is like TruncateTo, but is fenced by the leader epoch. It returns the same values as Replicate.
 func (l *Log) TruncateForLeader(epoch int32, offset int64) (end int64, lastEpoch int32, err error) {
 	return l.truncateForLeader(epoch, func() error { return l.truncateToLocked(offset) })
 }
 
-// RestartForLeader is TruncateFullyAndStartAt, for a log that has nothing in common with that
-// of an epoch's leader.
+// RestartForLeader is like TruncateFullyAndStartAt, but is fenced by the leader epoch. It is used when the log does not
+// overlap the leader's.
 func (l *Log) RestartForLeader(epoch int32, offset int64) (end int64, lastEpoch int32, err error) {
 	return l.truncateForLeader(epoch, func() error { return l.truncateFullyLocked(offset) })
 }
@@ -87,7 +85,7 @@ func (l *Log) truncateForLeader(epoch int32, cut func() error) (end int64, lastE
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err = l.changeableLocked(); err != nil {
+	if err = l.checkWritableLocked(); err != nil {
 		return Unknown, -1, err
 	}
 	if err = l.checkFenceLocked(epoch); err == nil {

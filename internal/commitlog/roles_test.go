@@ -6,10 +6,10 @@ import (
 	"testing"
 )
 
-// TestRolesFenceEachOther: after a new epoch has started, requests from the leader of an older
-// epoch, and from its clients, have no effect.
+// TestRolesFenceEachOther verifies that once a new epoch has started, appends and truncations from an older epoch have
+// no effect.
 func TestRolesFenceEachOther(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	if start, err := l.BeginLeading(3); start != 0 || err != nil {
 		t.Fatal(start, err)
@@ -46,10 +46,10 @@ func TestRolesFenceEachOther(t *testing.T) {
 	}
 }
 
-// TestEpochWithoutBatches: other replicas do not know an epoch in which this broker led
-// without appending, so it must not be used to compare logs.
+// TestEpochWithoutBatches verifies that an epoch in which the broker led without appending is not used to compare logs,
+// because other replicas have not seen it.
 func TestEpochWithoutBatches(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	w.append(l, 1, records(1, 10, 0))
 	if _, err := l.BeginLeading(4); err != nil {
@@ -67,7 +67,7 @@ func TestEpochWithoutBatches(t *testing.T) {
 	if _, err := l.BeginLeading(6); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.TruncateTo(1); err != nil { // only the epoch has to be removed
+	if err := l.TruncateTo(1); err != nil { // removes only the epoch
 		t.Fatal(err)
 	}
 	if got := l.Epochs(); !slices.Equal(got, []EpochEntry{{1, 0}}) {

@@ -1,7 +1,6 @@
 package commitlog
 
-// rollLocked starts a new active segment at base. It first commits what is staged to the old
-// one.
+// rollLocked commits the staged batches to the active segment and then starts a new one at base.
 func (l *Log) rollLocked(base int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
@@ -24,7 +23,7 @@ func (l *Log) rollLocked(base int64) error {
 	if err := l.writeSnapshotLocked(); err != nil {
 		return err
 	}
-	if err := l.syncNamesLocked(); err != nil {
+	if err := l.syncDirEntriesLocked(); err != nil {
 		return err
 	}
 	if _, err := l.createSegmentLocked(base); err != nil {
@@ -36,10 +35,10 @@ func (l *Log) rollLocked(base int64) error {
 	return nil
 }
 
-// syncNamesLocked syncs the names of the existing segments before a newer segment is
-// created. If a power failure took the first segment of a log, that would look like retention,
-// and as leader this broker would make the others delete theirs.
-func (l *Log) syncNamesLocked() error {
+// syncDirEntriesLocked syncs the directory entries of the existing segments before a new one is created. If a power failure
+// lost the first segment, it would look as if retention had deleted it, and as leader this broker would make its
+// followers delete their copies.
+func (l *Log) syncDirEntriesLocked() error {
 	if len(l.segmentList()) == 0 || !l.flush.dirDirty {
 		return nil
 	}
@@ -49,8 +48,7 @@ func (l *Log) syncNamesLocked() error {
 	return nil
 }
 
-// sealLocked completes the index files of a segment that gets no more
-// batches.
+// sealLocked completes the index files of a segment that will receive no more batches.
 func (l *Log) sealLocked(s *segment) error {
 	ix := s.ix.Load()
 	if err := l.writeIndexes(s, ix, true); err != nil {
@@ -72,12 +70,12 @@ func (ix *indexes) trim() {
 	}
 }
 
-// RollIfDue starts a new segment if the active one has reached segment.ms at nowMs. Appends do
-// that themselves; this is for logs without appends.
+// RollIfDue rolls the active segment if it has reached segment.ms at nowMs. It is needed only for idle logs, because
+// appends perform the same check.
 func (l *Log) RollIfDue(nowMs int64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	if len(l.segmentList()) == 0 {

@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestFirstSegmentOutlivesItsFollowers: after a power loss, whichever file names survive, the
-// first segment is never missing while a later one exists.
-func TestFirstSegmentOutlivesItsFollowers(t *testing.T) {
-	w := newWorld(t)
+// TestPowerLossKeepsFirstSegment verifies that a power loss never loses the first segment while keeping a later
+// one, whichever directory entries survive.
+func TestPowerLossKeepsFirstSegment(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 1150
 	l := w.open(recoveryPoint(0))
 	for i := range 10 {

@@ -13,14 +13,14 @@ import (
 // Salvaging a log truncates it at the first corrupt batch. The removed bytes stay in its directory, in
 // files named "<segment base>.<position in the segment>.<recovery point>" with one of these suffixes.
 const (
-	// keptSuffix: the file is removed when the log has been replicated up to that recovery point.
+	// keptSuffix marks a file that is removed once the log has been replicated up to that recovery point.
 	keptSuffix = ".kept"
-	// lostSuffix: no replica has supplied these records again. Only an operator removes the file.
+	// lostSuffix marks a file whose records could not be recovered from any replica. Only an operator removes it.
 	lostSuffix = ".lost"
 )
 
-// SalvageSignal is the name of a file that an operator creates in a log's directory to have the next
-// load salvage the log. It is removed afterwards.
+// SalvageSignal is the name of a file that an operator creates in a log's directory to request a salvage on the next
+// load. The file is removed afterwards.
 const SalvageSignal = "salvage.signal"
 
 // noteSalvageFilesLocked looks for the operator's signal and for the files of an earlier salvage or
@@ -44,8 +44,8 @@ func (l *Log) removeSignalLocked() error {
 	return l.storage("sync", l.env.FS.SyncDir(l.Dir()))
 }
 
-// keepSalvagedLocked durably saves what a truncation of the segments in list, the first one at position
-// at, is about to remove.
+// keepSalvagedLocked durably saves the data that a truncation is about to remove: the first segment in list from
+// position at, and all later segments.
 func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
 	suffix := keptSuffix
 	if l.opts.signalled {
@@ -55,7 +55,8 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
 		return l.path(s.base, fmt.Sprintf(".%d.%d%s", at, max(l.opts.recoveryPoint, 0), suffix))
 	}
 	l.anyKept.Store(true)
-	// Newest first, so that a crash leaves no gap. The corrupt batch goes last, and so is found again.
+	// Go from newest to oldest, so that a crash leaves no gap. The corrupt batch is saved last, so it is detected again
+	// after a crash.
 	for i := len(list) - 1; i >= 0; i-- {
 		s := list[i]
 		var err error
@@ -69,13 +70,13 @@ func (l *Log) keepSalvagedLocked(list []*segment, at int64) error {
 			err = l.env.FS.SyncDir(l.Dir())
 		}
 		if err != nil {
-			return l.storage("keep the corrupt part of", err)
+			return l.storage("preserve the corrupt data of", err)
 		}
 	}
 	return nil
 }
 
-// copyTail copies the bytes of s from position at on to a new file, and syncs it.
+// copyTail copies the bytes of s from position at to a new file and syncs it.
 func (l *Log) copyTail(s *segment, at int64, path string) error {
 	src, err := l.openLog(s)
 	if err != nil {
@@ -93,9 +94,9 @@ func (l *Log) copyTail(s *segment, at int64, path string) error {
 	return dst.Sync()
 }
 
-// ReleaseSalvaged decides about the bytes that salvaging has removed from the log. Call it when the log
-// has everything that other replicas can supply. Files whose offsets the log has again are deleted; the
-// others get the suffix ".lost", and their paths are returned. Without such files it does no I/O.
+// ReleaseSalvaged disposes of the data that salvaging removed from the log. Call it once the log has caught up with the
+// other replicas. Files whose offsets have been restored are deleted. The others are renamed with the suffix ".lost",
+// and their paths are returned. If there are no such files, it does no I/O.
 func (l *Log) ReleaseSalvaged() (lost []string, err error) {
 	if !l.anyKept.Load() || !l.anyKept.Swap(false) {
 		return nil, nil
@@ -103,7 +104,7 @@ func (l *Log) ReleaseSalvaged() (lost []string, err error) {
 	if err := l.Sync(); err != nil {
 		return nil, err
 	}
-	l.layoutMu.RLock() // the directory must not move
+	l.layoutMu.RLock() // prevent a directory move
 	defer l.layoutMu.RUnlock()
 	if l.Closed() {
 		return nil, ErrClosed

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestSalvageKeepsEveryByte: after a power failure at any point of a salvage, and another salvage, the log
-// and the kept files together are the old segments.
+// TestSalvageKeepsEveryByte interrupts a salvage with a power failure at each step and salvages again. Together, the
+// log and the .kept files must contain all the original bytes.
 func TestSalvageKeepsEveryByte(t *testing.T) {
 	w := filled(t)
 	w.open(recoveryPoint(0)).Close(true)

@@ -14,39 +14,38 @@ import (
 // scanChunk is the size of one read during recovery.
 const scanChunk = 1 << 20
 
-// scan checks the batches above the recovery point.
+// scan holds the state for verifying the batches above the recovery point.
 type scan struct {
 	l       *Log
-	next    int64 // offset after the last good batch
-	epoch   int32 // leader epoch of the last good batch
+	next    int64 // offset after the last valid batch
+	epoch   int32 // leader epoch of the last valid batch
 	scanned int64
 	marked  bool // a control batch was found
-	torn    bool // the bad part is the beginning of a batch at the end of the file
+	torn    bool // the file ends in a partial batch
 	at      int  // index of the current segment
 	last    lastBatch
 	buf     []byte
 }
 
-// lastBatch is the last good batch of a scan. Offset and leader epoch are outside of a batch's
-// CRC, so only the batch after it shows that they are wrong.
+// lastBatch describes the last valid batch of a scan. The CRC does not cover the base offset and leader epoch, so only
+// the following batch can reveal that they are corrupt.
 type lastBatch struct {
-	segment int   // its segment's index; -1 if there is no batch whose predecessor is known
+	segment int   // index of its segment, or -1 if no batch with a known predecessor has been scanned
 	pos     int64 // its position in the segment
-	flushed bool  // it is below the recovery point
-	next    int64 // sc.next and sc.epoch before it
+	flushed bool  // whether it is below the recovery point
+	next    int64 // sc.next before this batch; likewise for epoch
 	epoch   int32
-	wrong   bool // the next batch would continue the log without it
+	wrong   bool // the next batch would be valid without this one
 }
 
-// contradicted checks whether a batch or segment that does not continue the last batch would
-// fit in its place. Then the last one's offset or epoch is wrong, and it has to be removed too.
-func (sc *scan) contradicted(offset int64, epoch int32) {
+// checkLastBatchConflict checks whether a batch or segment that cannot follow the last batch would be valid in its place. If so,
+// the offset or epoch of the last batch is corrupt, and that batch must be removed too.
+func (sc *scan) checkLastBatchConflict(offset int64, epoch int32) {
 	ahead := sc.next > offset || sc.last.epoch >= 0 && epoch >= 0 && sc.epoch > epoch
 	sc.last.wrong = sc.last.segment >= 0 && ahead && offset >= sc.last.next && (epoch < 0 || epoch >= sc.last.epoch)
 }
 
-// run scans segment i from a position on, and all later ones, and truncates the log at the
-// first thing that does not continue it.
+// run scans the log from position from in segment i, and truncates it at the first invalid batch or segment.
 func (sc *scan) run(list []*segment, i int, from int64) error {
 	for first := i; i < len(list); i++ {
 		s := list[i]
@@ -56,7 +55,7 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 				return err
 			}
 			if reason != "" {
-				sc.contradicted(s.base, batch.NoLeaderEpoch)
+				sc.checkLastBatchConflict(s.base, batch.NoLeaderEpoch)
 				return sc.cut(list, i, -1, reason)
 			}
 			sc.next, from = s.base, 0
@@ -70,7 +69,7 @@ func (sc *scan) run(list []*segment, i int, from int64) error {
 			return err
 		}
 		if reason != "" {
-			sc.l.damage.Torn = sc.torn && i == len(list)-1
+			sc.l.recovery.Torn = sc.torn && i == len(list)-1
 			return sc.cut(list, i, good, reason)
 		}
 		if i < len(list)-1 {
@@ -101,14 +100,14 @@ func (sc *scan) follows(prev, s *segment) (string, error) {
 	}
 	reason := fmt.Sprintf("segment starts at %d, expected %d", s.base, sc.next)
 	if sc.l.opts.recoveryPoint == Unknown && !sc.l.opts.salvage {
-		// Without a recovery point this may also be damage.
+		// Without a recovery point, a lost tail cannot be distinguished from corruption.
 		return "", sc.l.corrupt(s, 0, sc.next, reason)
 	}
 	return reason, nil
 }
 
-// segment checks s from a position on. It returns the position after the last
-// good batch, and why the next one is bad.
+// segment verifies s from position from. It returns the position after the last valid batch, and the reason why the
+// next batch is invalid, if any.
 func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err error) {
 	h, err := sc.l.openLog(s)
 	if err != nil {
@@ -133,8 +132,8 @@ func (sc *scan) segment(s *segment, from int64) (good int64, reason string, err 
 	return size, "", nil
 }
 
-// chunk reads from pos and checks the batches that are complete in the
-// buffer, at least one. It returns how many bytes are good.
+// chunk reads a chunk at pos and verifies the complete batches in it, growing the read to cover at least one. It
+// returns the number of valid bytes.
 func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reason string, err error) {
 	want := min(scanChunk, size-pos)
 	b, err := sc.readAt(r, pos, want)
@@ -159,13 +158,13 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 				return 0, "", sc.l.corrupt(s, pos+n, sc.next, "message formats 0 and 1 are not supported")
 			}
 			if n > 0 {
-				return n, "", nil // the buffer may end here: read again from this batch
+				return n, "", nil // the batch may extend past the buffer, so read again from its start
 			}
 			return 0, err.Error(), nil
 		}
 		if reason := sc.check(s, &h, raw); reason != "" {
 			if batch.CheckCRC(raw) {
-				sc.contradicted(h.BaseOffset, h.PartitionLeaderEpoch)
+				sc.checkLastBatchConflict(h.BaseOffset, h.PartitionLeaderEpoch)
 			}
 			return n, reason, nil
 		}
@@ -176,8 +175,8 @@ func (sc *scan) chunk(s *segment, r io.ReaderAt, pos, size int64) (n int64, reas
 	return n, "", nil
 }
 
-// isLegacy recognises an intact message of format 0 or 1. Data of an old Kafka must not be
-// truncated like garbage.
+// isLegacy reports whether b starts with an intact message in format 0 or 1. Data written by old Kafka versions must
+// not be truncated as garbage.
 func isLegacy(b []byte) bool {
 	const magicAt = 16
 	if b[magicAt] > 1 {
@@ -205,35 +204,35 @@ func (sc *scan) readAt(r io.ReaderAt, pos, want int64) ([]byte, error) {
 	return b[:n], nil
 }
 
-// check returns why the batch does not continue the log, or "".
+// check returns the reason why the batch cannot follow the previous one, or "".
 func (sc *scan) check(s *segment, h *batch.Header, raw []byte) string {
 	switch {
 	case h.BaseOffset < sc.next:
-		return fmt.Sprintf("batch offset %d below the expected %d", h.BaseOffset, sc.next)
+		return fmt.Sprintf("batch offset %d is below the expected offset %d", h.BaseOffset, sc.next)
 	case checkOrder(s.base, sc.next, h) != nil:
-		return fmt.Sprintf("batch offset %d or leader epoch %d is impossible", h.BaseOffset, h.PartitionLeaderEpoch)
+		return fmt.Sprintf("invalid batch offset %d or leader epoch %d", h.BaseOffset, h.PartitionLeaderEpoch)
 	case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < sc.epoch:
-		// Old bytes after a truncation that were never overwritten.
-		return fmt.Sprintf("leader epoch %d after %d", h.PartitionLeaderEpoch, sc.epoch)
+		// These are stale bytes from before a truncation that were never overwritten.
+		return fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, sc.epoch)
 	case !batch.CheckCRC(raw):
 		return "CRC mismatch"
 	}
 	return ""
 }
 
-// add adds a good batch to the state of the log.
+// add applies a valid batch to the indexes, the epoch cache and the scan state.
 func (sc *scan) add(s *segment, h *batch.Header, pos int64) {
 	sc.last = lastBatch{segment: sc.at, pos: pos, next: sc.next, epoch: sc.epoch}
-	s.ix.Load().note(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
+	s.ix.Load().addBatch(s.base, h, pos, sc.l.Config().IndexIntervalBytes)
 	sc.l.noteEpochLocked(h)
 	sc.epoch = max(sc.epoch, h.PartitionLeaderEpoch)
 	sc.marked = sc.marked || h.IsControl() && h.HasProducerID()
 	sc.next = h.NextOffset()
 }
 
-// cut removes everything after the last good batch: segment i from a position on (-1: all of
-// it) and all later segments. If that batch is itself wrong, it is removed too, and recovery
-// starts again.
+// cut truncates the log after the last valid batch: it truncates segment i at position at (or removes it if at is -1)
+// and removes all later segments. If the last batch was itself found to be corrupt, cut removes it too and restarts
+// recovery.
 func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 	if !sc.last.wrong {
 		return sc.l.truncateRecoveredLocked(list, i, at, reason)
@@ -248,25 +247,26 @@ func (sc *scan) cut(list []*segment, i int, at int64, reason string) error {
 	return errRecoverAgain
 }
 
-// truncateRecoveredLocked truncates segment i at a position (-1: removes it) and removes all later segments.
+// truncateRecoveredLocked truncates segment i at position at (or removes it if at is -1) and removes all later
+// segments.
 func (l *Log) truncateRecoveredLocked(list []*segment, i int, at int64, reason string) error {
 	if l.opts.salvage {
 		if err := l.keepSalvagedLocked(list[i:], at); err != nil {
 			return err
 		}
 	}
-	l.damage.TruncatedReason = reason
+	l.recovery.TruncatedReason = reason
 	keep := i
 	if at >= 0 {
 		keep = i + 1
 		s := list[i]
-		l.damage.TruncatedBytes += s.size.Load() - at
+		l.recovery.TruncatedBytes += s.size.Load() - at
 		if err := l.truncateFile(s, at); err != nil {
 			return err
 		}
 	}
 	for _, s := range list[keep:] {
-		l.damage.TruncatedBytes += s.size.Load()
+		l.recovery.TruncatedBytes += s.size.Load()
 	}
 	return l.dropSegmentsLocked(keep)
 }

@@ -6,26 +6,25 @@ import (
 	"sync/atomic"
 )
 
-// segment is a file of batches with its indexes. A truncation replaces the truncated segment
-// by a new value, so that remembered positions in the old one cannot be applied to the new
-// one.
+// segment is a log file and its indexes. Truncation replaces the segment with a new value, so that cached positions in
+// the old one are never applied to the new one.
 type segment struct {
-	base int64        // offset in the file's name; no batch starts below it
+	base int64        // base offset from the file name; no batch starts below it
 	size atomic.Int64 // readable bytes
 
 	log cachedFile // descriptor of the .log file
 	ix  atomic.Pointer[indexes]
 
-	aborts atomic.Pointer[txnEntries] // its transaction index, if that was read: see readTxnIndex
+	aborts atomic.Pointer[txnEntries] // cached transaction index; see readTxnIndex
 
 	corrupt atomic.Pointer[CorruptError] // set by MarkCorrupt
-	cut     atomic.Pointer[segmentCut]   // set before its file is truncated
+	cut     atomic.Pointer[segmentCut]   // set before the file is truncated
 }
 
-// segmentCut tells the slices of a segment that its file was truncated and may have been overwritten.
+// segmentCut records that a segment's file was truncated, so that its slices can detect overwritten data.
 type segmentCut struct {
 	pos  int64    // size of the file after the truncation
-	next *segment // the value that uses the file from then on; nil if nothing was kept
+	next *segment // the segment that takes over the file, or nil if nothing was kept
 }
 
 func newSegment(base, size int64) *segment {
@@ -34,7 +33,7 @@ func newSegment(base, size int64) *segment {
 	return s
 }
 
-// openLog returns the segment's .log file with a reference.
+// openLog returns a reference to the segment's .log file.
 func (l *Log) openLog(s *segment) (*handle, error) {
 	return s.log.acquire(l, s.base, logSuffix, 0)
 }
@@ -57,8 +56,8 @@ func (l *Log) retireSegment(s *segment) {
 	}
 }
 
-// createSegmentLocked creates an empty active segment that starts at base. It empties leftover
-// files with the same base.
+// createSegmentLocked creates an empty active segment that starts at base. It discards any leftover files with the same
+// base offset.
 func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 	s := newSegment(base, 0)
 	h, err := s.log.acquire(l, base, logSuffix, os.O_CREATE|os.O_TRUNC)
@@ -80,8 +79,7 @@ func (l *Log) createSegmentLocked(base int64) (*segment, error) {
 	return s, nil
 }
 
-// activeLocked returns the active segment and its indexes. It creates the first segment if
-// there is none.
+// activeLocked returns the active segment with its indexes loaded. It creates the first segment if there is none.
 func (l *Log) activeLocked() (*segment, error) {
 	list := l.segmentList()
 	if len(list) == 0 {
@@ -97,9 +95,9 @@ func (l *Log) activeLocked() (*segment, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The end of the log was read from the checkpoint when the log was opened.
+	// l.next was determined when the log was loaded and must match the segment.
 	if next != l.next {
-		return nil, l.corrupt(s, s.size.Load(), next, fmt.Sprintf("the last batch ends there, the log was closed at %d", l.next))
+		return nil, l.corrupt(s, s.size.Load(), next, fmt.Sprintf("last batch does not end at the log end offset %d", l.next))
 	}
 	s.ix.Store(ix)
 	return s, nil

@@ -2,8 +2,7 @@ package commitlog
 
 import "testing"
 
-// TestSegmentSettingsAtRunTime: a change of any setting that limits segments takes effect with
-// the next append.
+// TestSegmentSettingsAtRunTime verifies that a change to any segment limit takes effect at the next append.
 func TestSegmentSettingsAtRunTime(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
@@ -21,7 +20,7 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 		{"max.compaction.lag.ms, not compacted", func(c *Config) { c.MaxCompactionLagMs = 500 }, 1, false},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.IndexIntervalBytes = 50
 			l := w.open()
 			for range 5 {
@@ -43,9 +42,10 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 	}
 }
 
-// TestIndexIntervalAtRunTime: after a change, the next batches have more index entries.
+// TestIndexIntervalAtRunTime verifies that lowering index.interval.bytes adds more index entries for subsequent
+// batches.
 func TestIndexIntervalAtRunTime(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open()
 	entries := func(n int) int {
 		before := l.segmentList()[0].ix.Load().offsets.len()
@@ -69,10 +69,10 @@ func TestIndexIntervalAtRunTime(t *testing.T) {
 	}
 }
 
-// TestCompactAndDelete: with both policies, old segments are deleted even if their records are
-// the latest of their keys, and the rest is compacted.
+// TestCompactAndDelete verifies that with both cleanup policies, old segments are deleted even if they hold the latest
+// record for a key, and the rest is compacted.
 func TestCompactAndDelete(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.Delete, w.cfg.RetentionMs = true, 10_000
 	w.cfg.SegmentBytes = 100 // segments are not merged
 	l := w.open()
@@ -94,7 +94,7 @@ func TestCompactAndDelete(t *testing.T) {
 	w.roll(l)
 	w.compact(l, done.Next)
 	wantContent(t, l, "3 a=3")
-	// Without "delete" nothing is deleted because of its age.
+	// Without the delete policy, time-based retention does not apply.
 	cfg := w.cfg
 	cfg.Delete = false
 	l.SetConfig(&cfg)
@@ -104,9 +104,9 @@ func TestCompactAndDelete(t *testing.T) {
 	}
 }
 
-// TestActiveSegmentIsNeverCompacted, whatever the settings are.
+// TestActiveSegmentIsNeverCompacted verifies that no configuration causes the active segment to be compacted.
 func TestActiveSegmentIsNeverCompacted(t *testing.T) {
-	w := newCompactWorld(t)
+	w := newCompactEnv(t)
 	w.cfg.MinCleanableDirtyRatio, w.cfg.MaxCompactionLagMs, w.cfg.SegmentBytes = 0, 1, 1<<20
 	l := w.open()
 	for range 10 {

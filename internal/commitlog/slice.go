@@ -7,18 +7,16 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Slice is a run of whole batches in one segment. It keeps the file open until Release, even
-// if the segment is deleted. If a truncation removes any of its batches, reading it fails with
-// ErrTruncated.
+// Slice is a range of whole batches in one segment. It keeps the file open until Release is called, even if the segment
+// is deleted. If any of its batches is truncated, reads fail with ErrTruncated.
 type Slice struct {
 	h   *handle
 	seg *segment
 	pos int64
 	n   int
 
-	// FirstOffset is the base offset of the first batch, or the requested offset if there is
-	// nothing between the two. NextOffset is the offset after the last batch. In an empty slice
-	// both are the requested offset.
+	// FirstOffset is the base offset of the first batch, or the requested offset if no records lie between the two.
+	// NextOffset is the offset after the last batch. In an empty slice, both equal the requested offset.
 	FirstOffset int64
 	NextOffset  int64
 }
@@ -41,7 +39,7 @@ func (s *Slice) truncated() bool {
 	return false
 }
 
-// ReadAt reads from the slice; off counts from its start.
+// ReadAt implements io.ReaderAt. off is relative to the start of the slice.
 func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 || off >= int64(s.n) {
 		return 0, io.EOF
@@ -60,7 +58,7 @@ func (s *Slice) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// CopyTo fills dst, which must have Len bytes.
+// CopyTo copies the slice into dst, which must hold at least Len bytes.
 func (s *Slice) CopyTo(dst []byte) error {
 	if s.n == 0 {
 		return nil
@@ -72,14 +70,14 @@ func (s *Slice) CopyTo(dst []byte) error {
 	return err
 }
 
-// Bytes returns a copy of the content.
+// Bytes returns a copy of the slice's contents.
 func (s *Slice) Bytes() ([]byte, error) {
 	b := make([]byte, s.n)
 	return b, s.CopyTo(b)
 }
 
-// File returns the file and the range in it for sendfile; f is nil if there is no real file, or
-// if the slice was truncated.
+// File returns the file and byte range to pass to sendfile. f is nil if the slice is not backed by an OS file or was
+// truncated.
 func (s *Slice) File() (f *os.File, off int64, n int) {
 	if s.h == nil || s.truncated() {
 		return nil, 0, 0
@@ -87,8 +85,8 @@ func (s *Slice) File() (f *os.File, off int64, n int) {
 	return s.h.f.OSFile(), s.pos, s.n
 }
 
-// Release closes the slice's reference to the file. Call it once for each slice with Len > 0;
-// it does nothing for empty ones.
+// Release drops the slice's reference to the file. It must be called for every non-empty slice, and is a no-op for
+// empty ones.
 func (s *Slice) Release() {
 	if s.h != nil {
 		s.h.release()

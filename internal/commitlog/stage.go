@@ -7,15 +7,15 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// AppendCheck says what Stage has to check.
+// AppendCheck specifies how Stage validates a batch.
 type AppendCheck struct {
 	Origin Origin
-	// Header is the decoded header of the batch, if the caller has it.
+	// Header is the decoded batch header. If it is nil, Stage decodes the header.
 	Header *batch.Header
-	// NotFirst is set if the batch is not the first one of its producer: a log that does not know
-	// the producer must not start with it.
+	// NotFirst is set if the batch is known not to be its producer's first. It is rejected if the log has no state for
+	// the producer.
 	NotFirst bool
-	// FromZero requires a producer that the log does not know to start with sequence 0 (KIP-890).
+	// FromZero requires an unknown producer to start at sequence 0 (KIP-890).
 	FromZero bool
 	// Guarded requires a batch that begins a transaction to be verified; see Guard.
 	Guarded bool
@@ -30,21 +30,21 @@ type AppendInfo struct {
 	LastOffset      int64
 	LogAppendTimeMs int64 // batch.NoTimestamp unless the topic uses LogAppendTime
 	LogStartOffset  int64
-	// Duplicate is set if the batch was already in the log; the offsets are the original ones. It
-	// may be staged and not yet committed.
+	// Duplicate is set if the batch was already in the log, in which case the offsets are those of the original. The
+	// original may be staged but not yet committed.
 	Duplicate bool
 }
 
-// staged are batches with assigned offsets that are not written yet.
+// staged holds batches that have been assigned offsets but not yet written.
 type staged struct {
 	bufs  [][]byte
 	bytes int64
-	// aborted are transactions that a staged marker aborts.
+	// aborted holds the transactions aborted by staged markers.
 	aborted []completedTxn
 }
 
-// add stages a batch. If it follows the last one in memory, as in a fetch response, both are
-// written as one piece.
+// add stages a batch. If it is contiguous in memory with the previous one, as in a fetch response, the two share one
+// buffer.
 func (s *staged) add(b []byte) {
 	s.bytes += int64(len(b))
 	if n := len(s.bufs); n > 0 {
@@ -62,20 +62,18 @@ func (s *staged) reset() {
 	s.bufs, s.bytes, s.aborted = s.bufs[:0], 0, s.aborted[:0]
 }
 
-// Stage assigns the offsets of the batch b and makes it part of the next Commit.
+// Stage assigns offsets to batch b and queues it for the next Commit.
 //
-// b must be one batch that passed batch.Validate or was built here. Its base offset, leader
-// epoch and, for LogAppendTime topics, timestamp are changed in place. The log keeps a
-// reference to b: do not change it until a Commit of this log has returned, whatever the
-// result.
+// b must be a single batch that passed batch.Validate or was built by the broker. Its base offset, leader epoch and,
+// for LogAppendTime topics, timestamp are modified in place. The log retains b, so the caller must not modify it until
+// Commit has returned, with or without an error.
 //
-// epoch is the leader epoch of the caller. Errors: ErrStaleEpoch, the producer errors,
-// ErrMessageTooLarge, ErrRecordListTooLarge, ErrInvalidBatch, ErrStorage, ErrClosed. After an
-// error nothing is staged.
+// epoch is the caller's leader epoch. Stage returns ErrStaleEpoch, a producer state error, ErrMessageTooLarge,
+// ErrRecordListTooLarge, ErrInvalidBatch, ErrStorage or ErrClosed. On error, nothing is staged.
 func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return AppendInfo{}, err
 	}
 	if err := l.checkEpochLocked(epoch); err != nil {
@@ -94,14 +92,15 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 		return AppendInfo{}, err
 	}
 	if h.HasProducerID() {
-		if err := l.recallLocked(&h, check.Origin); err != nil {
+		if err := l.loadRecentBatchesLocked(&h, check.Origin); err != nil {
 			return AppendInfo{}, err
 		}
 		if dup := l.duplicateLocked(&h, check.Origin); dup != nil {
 			return l.duplicateInfo(dup), nil
 		}
 		if (check.NotFirst || check.FromZero && h.BaseSequence > 0) && l.producers.byID[h.ProducerID] == nil {
-			return AppendInfo{}, fmt.Errorf("producer %d sequence %d before an earlier one: %w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)
+			return AppendInfo{}, fmt.Errorf("unknown producer %d cannot start at sequence %d: "+
+				"%w", h.ProducerID, h.BaseSequence, ErrOutOfOrderSequence)
 		}
 		if marker, err = l.checkProducerLocked(&h, b, &check); err != nil {
 			return AppendInfo{}, err
@@ -112,7 +111,7 @@ func (l *Log) Stage(epoch int32, b []byte, check AppendCheck) (AppendInfo, error
 			}
 		}
 	}
-	if err := l.makeRoomLocked(cfg, &h, l.next+int64(h.LastOffsetDelta)); err != nil {
+	if err := l.maybeRollLocked(cfg, &h, l.next+int64(h.LastOffsetDelta)); err != nil {
 		return AppendInfo{}, err
 	}
 	return l.assignLocked(cfg, epoch, b, &h, marker)
@@ -132,7 +131,7 @@ func orSize(err error) error {
 	return err
 }
 
-var errWrongSize = &batch.Error{Kind: batch.Corrupt, Message: "Record batch is corrupt (its length is not that of its bytes)"}
+var errWrongSize = &batch.Error{Kind: batch.Corrupt, Message: "Record batch is corrupt (its length field does not match its size)"}
 
 func (l *Log) checkEpochLocked(epoch int32) error {
 	if err := l.loadEpochsLocked(); err != nil {
@@ -140,13 +139,13 @@ func (l *Log) checkEpochLocked(epoch int32) error {
 	}
 	latest, _ := l.epochs.latest()
 	if latest = max(latest, l.fence.Load()); epoch < latest {
-		return fmt.Errorf("leader epoch %d, newest %d: %w", epoch, latest, ErrStaleEpoch)
+		return fmt.Errorf("leader epoch %d is older than the current epoch %d: %w", epoch, latest, ErrStaleEpoch)
 	}
 	return nil
 }
 
 func checkSize(cfg *Config, size int, origin Origin) error {
-	if origin == Client && int64(size) > cfg.MaxMessageBytes { // coordinators have a limit of their own
+	if origin == Client && int64(size) > cfg.MaxMessageBytes { // coordinators enforce their own limit
 		return fmt.Errorf("batch of %d bytes, max.message.bytes is %d: %w", size, cfg.MaxMessageBytes, ErrMessageTooLarge)
 	}
 	if int64(size) > cfg.SegmentBytes && origin != RaftLeader {
@@ -209,7 +208,7 @@ func (l *Log) checkProducerLocked(h *batch.Header, b []byte, check *AppendCheck)
 // assignLocked sets offset, epoch and timestamp in b and stages it.
 func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, marker *markerInfo) (AppendInfo, error) {
 	if l.next > math.MaxInt64-int64(h.LastOffsetDelta)-1 {
-		return AppendInfo{}, fmt.Errorf("%w: no offsets are left", ErrInvalidBatch)
+		return AppendInfo{}, fmt.Errorf("%w: offset overflow", ErrInvalidBatch)
 	}
 	info := AppendInfo{BaseOffset: l.next, LastOffset: l.next + int64(h.LastOffsetDelta),
 		LogAppendTimeMs: batch.NoTimestamp, LogStartOffset: l.start.Load()}
@@ -225,13 +224,12 @@ func (l *Log) assignLocked(cfg *Config, epoch int32, b []byte, h *batch.Header, 
 	return info, nil
 }
 
-// addLocked stages a batch that has its offsets. The active segment has room
-// for it.
+// addLocked stages a batch whose offsets are already assigned. The batch must fit in the active segment.
 func (l *Log) addLocked(b []byte, h *batch.Header, marker *markerInfo) {
 	list := l.segmentList()
 	s := list[len(list)-1]
 	l.noteEpochLocked(h)
-	s.ix.Load().note(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
+	s.ix.Load().addBatch(s.base, h, s.size.Load()+l.staged.bytes, l.Config().IndexIntervalBytes)
 	if h.HasProducerID() {
 		l.updateProducersLocked(h, marker)
 	}

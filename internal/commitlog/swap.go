@@ -7,10 +7,9 @@ import (
 	"strings"
 )
 
-// finishSwaps completes or undoes an interrupted compaction (Kafka's LogLoader). .cleaned
-// files are unfinished and are removed, together with the .swap files at or above them, which
-// belong to the same step. All other .swap files are complete and replace their source
-// segments. It reports whether there was anything to do.
+// finishSwaps completes or rolls back an interrupted compaction, like Kafka's LogLoader. It removes the incomplete
+// .cleaned files, along with any .swap files at or above their offset, which belong to the same step. All other .swap
+// files are complete and replace their source segments. It reports whether it changed anything.
 func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 	var cleaned, swaps []string
 	minCleaned := int64(math.MaxInt64)
@@ -45,9 +44,9 @@ func (l *Log) finishSwaps(entries []fs.DirEntry) (changed bool, err error) {
 	return true, l.completeSwaps(complete)
 }
 
-// completeSwaps gives .swap files their final names. First the segments in the range of a
-// .swap log, its sources, are removed durably, then the log is renamed durably, and then its
-// indexes. So each step can be repeated, and no index of a source is used for the new segment.
+// completeSwaps renames .swap files to their final names. It durably removes the source segments in the range of each
+// .swap log, then durably renames the log, and finally renames its indexes. This order makes each step idempotent and
+// ensures that a source's index is never used for the new segment.
 func (l *Log) completeSwaps(names []string) error {
 	var logs, indexes []string
 	for _, name := range names {

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// flushState is what has changed since the last Sync. Guarded by Log.mu.
+// flushState tracks the changes since the last Sync. It is guarded by Log.mu.
 type flushState struct {
 	dirDirty      bool    // files were created, renamed or removed
 	parentDirty   bool    // the log's directory may be new
@@ -17,26 +17,26 @@ type flushState struct {
 	bytes         int64   // appended bytes
 	sinceSnapshot int64   // appended bytes since the last producer snapshot
 	txnDirty      []int64 // base offsets of segments with new transaction index entries
-	truncations   int     // a counter, so that Sync notices a concurrent truncation
+	truncations   int     // lets Sync detect a concurrent truncation
 }
 
-// snapshotEvery is how many bytes may be appended before Sync writes a producer snapshot. A
-// restart has to replay no more than that.
+// snapshotEvery is the number of appended bytes after which Sync writes a producer snapshot. It bounds the replay after
+// a restart.
 const snapshotEvery = 16 << 20
 
-// UnflushedBytes returns how much was committed since the last Sync.
+// UnflushedBytes returns the number of bytes committed since the last Sync.
 func (l *Log) UnflushedBytes() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.inUse == nil {
+	if l.loadedState == nil {
 		return 0
 	}
 	return l.flush.bytes
 }
 
-// beginTurn waits until no other sync runs. It is not a mutex, because waiting for a disk must
-// not block a simulation's clock.
-func (l *Log) beginTurn() {
+// acquireSync waits for any other sync to finish and claims the right to sync. It uses a channel instead of a mutex, so
+// that waiting for a simulated disk does not stall the simulation's clock.
+func (l *Log) acquireSync() {
 	for {
 		l.mu.Lock()
 		other := l.syncing
@@ -51,18 +51,18 @@ func (l *Log) beginTurn() {
 	}
 }
 
-func (l *Log) endTurn() {
+func (l *Log) releaseSync() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	close(l.syncing)
 	l.syncing = nil
 }
 
-// Sync syncs everything committed and advances the recovery point. An error is final for this
-// log: after a failed fsync nobody knows what is on disk.
+// Sync flushes all committed batches to disk and advances the recovery point. An error fails the log permanently,
+// because the on-disk state is unknown after a failed fsync.
 func (l *Log) Sync() error {
-	l.beginTurn()
-	defer l.endTurn()
+	l.acquireSync()
+	defer l.releaseSync()
 	job, err := l.beginSync()
 	if err != nil || job == nil {
 		return err
@@ -71,7 +71,7 @@ func (l *Log) Sync() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed && errors.Is(err, fs.ErrNotExist) {
-		return ErrClosed // the partition was deleted in the meantime: its files have other names
+		return ErrClosed // the partition was deleted concurrently, which renamed its directory
 	}
 	if err != nil {
 		return l.failLocked("sync", err)
@@ -91,14 +91,13 @@ type syncJob struct {
 	l           *Log
 	files       []*handle // log files, oldest first, then their indexes
 	txns        []int64
-	epochs      []byte // new content of the checkpoint, or nil
+	epochs      []byte // new contents of the leader epoch checkpoint, or nil
 	dir, parent bool
 	end         int64
 	truncations int
 }
 
-// beginSync collects what has to be synced, and writes what is only in memory. It returns nil
-// if there is nothing to do.
+// beginSync writes any buffered state and collects the files to sync. It returns nil if there is nothing to sync.
 func (l *Log) beginSync() (*syncJob, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -134,9 +133,8 @@ func (l *Log) beginSync() (*syncJob, error) {
 	return job, nil
 }
 
-// collectDirtyLocked opens the segments that reach above the recovery point. Indexes are
-// synced once, when their segment is complete; those of the active segment are checked during
-// recovery.
+// collectDirtyLocked opens the segments that extend beyond the recovery point. Indexes are synced once, after their
+// segment is sealed; those of the active segment are verified during recovery.
 func (l *Log) collectDirtyLocked(job *syncJob) error {
 	list := l.segmentList()
 	point := l.recoveryPoint.Load()
@@ -229,8 +227,8 @@ func (j *syncJob) release() {
 // meantime.
 func (l *Log) syncTxnIndex(base int64) error { return l.syncFile(l.path(base, txnSuffix)) }
 
-// syncPartitionMetadata makes sure that the topic id is on disk with the first records
-// (UnifiedLog.maybeFlushMetadataFile). The file was written without a sync.
+// syncPartitionMetadata makes the topic ID durable together with the first records (Kafka's
+// UnifiedLog.maybeFlushMetadataFile). The file was written without a sync.
 func (l *Log) syncPartitionMetadata() error { return l.syncFile(l.join(partitionMetadataName)) }
 
 // syncFile syncs a file if it exists.
@@ -249,8 +247,8 @@ func (l *Log) syncFile(name string) error {
 	return err
 }
 
-// lowerRecoveryPointLocked prepares a truncation to offset. The lower recovery point must be
-// durable before bytes are removed, or a crash would look like damage.
+// lowerRecoveryPointLocked prepares for a truncation to offset. The lower recovery point must be durable before any
+// data is removed; otherwise a crash would look like corruption.
 func (l *Log) lowerRecoveryPointLocked(offset int64) error {
 	l.flush.truncations++
 	if offset >= l.recoveryPoint.Load() {

@@ -21,10 +21,10 @@ func (h *hookedFS) SyncDir(dir string) error {
 	return h.FS.SyncDir(dir)
 }
 
-// A topic may be deleted while its logs are being flushed, so that the directory has another
-// name. This is not an error, and must not take the data directory offline.
+// TestSyncOfDeletedLog deletes a topic, which renames its directory, while its log is being flushed. This must not take
+// the data directory offline.
 func TestSyncOfDeletedLog(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	hooked := &hookedFS{FS: w.mem}
 	w.env.FS = hooked
 	l := w.open()
@@ -43,9 +43,9 @@ func TestSyncOfDeletedLog(t *testing.T) {
 	}
 }
 
-// If the directory of a log that was not deleted is missing, the log has failed.
+// TestSyncOfLostDirectory verifies that a log fails if its directory disappears without the log being deleted.
 func TestSyncOfLostDirectory(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	hooked := &hookedFS{FS: w.mem}
 	w.env.FS = hooked
 	l := w.open()

@@ -7,17 +7,18 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// timeEntrySize is timestamp int64, relativeOffset int32.
+// timeEntrySize is the size of a time index entry: timestamp int64, relativeOffset int32.
 const timeEntrySize = 12
 
-// timeEntry means that no record up to and including the offset has a larger timestamp. The
-// offset is the last one of the batch with that timestamp.
+// timeEntry is a time index entry. No record at or below its offset has a larger timestamp. The offset is the last
+// offset of the batch with that timestamp.
 type timeEntry struct {
 	timestamp int64
 	rel       uint32
 }
 
-// timeIndex is a segment's .timeindex. Both fields only grow. It is buffered like offsetIndex.
+// timeIndex is a segment's .timeindex file. Timestamps and offsets are strictly increasing. It is buffered like
+// offsetIndex.
 type timeIndex struct {
 	file    cachedFile
 	onDisk  int
@@ -27,7 +28,7 @@ type timeIndex struct {
 
 func (x *timeIndex) len() int { return x.onDisk + len(x.pending) }
 
-// maybeAppend adds e if its timestamp is larger than the last.
+// maybeAppend adds e if its timestamp is larger than that of the last entry.
 func (x *timeIndex) maybeAppend(e timeEntry) {
 	if e.timestamp > x.last.timestamp && (x.len() == 0 || e.rel > x.last.rel) {
 		x.pending = append(x.pending, e)
@@ -35,7 +36,7 @@ func (x *timeIndex) maybeAppend(e timeEntry) {
 	}
 }
 
-// find returns the last entry with a timestamp up to ts.
+// find returns the last entry whose timestamp is at most ts.
 func (x *timeIndex) find(l *Log, base, ts int64) (e timeEntry, ok bool, err error) {
 	for i := len(x.pending) - 1; i >= 0; i-- {
 		if x.pending[i].timestamp <= ts {
@@ -76,8 +77,8 @@ func (e timeEntry) encode(b []byte) []byte {
 	return binary.BigEndian.AppendUint32(b, e.rel)
 }
 
-// validTimeEntries returns how many entries of the file content b are plausible: both fields
-// grow, and offsets do not exceed maxRel.
+// validTimeEntries returns the number of leading entries in the file contents b that are plausible: timestamps and
+// offsets increase, and no offset exceeds maxRel.
 func validTimeEntries(b []byte, maxRel int64) (n int, last timeEntry) {
 	last = timeEntry{timestamp: -1}
 	for len(b) >= timeEntrySize {

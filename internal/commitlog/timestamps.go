@@ -11,21 +11,21 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TimestampedOffset is a record that was found by its timestamp.
+// TimestampedOffset is the result of a lookup by timestamp.
 type TimestampedOffset struct {
 	Offset      int64
-	Timestamp   int64 // ms
+	Timestamp   int64 // Unix time in ms
 	LeaderEpoch int32
 }
 
-// OffsetForTime returns the first record from the log start on whose timestamp is ts or later;
-// ok is false if there is none.
+// OffsetForTime returns the first record at or after the log start offset whose timestamp is at least ts; ok is false
+// if there is none.
 func (l *Log) OffsetForTime(ts int64) (found TimestampedOffset, ok bool, err error) {
-	return l.retried(func() (TimestampedOffset, bool, error) { return l.offsetForTime(ts) })
+	return l.withRetry(func() (TimestampedOffset, bool, error) { return l.offsetForTime(ts) })
 }
 
-// retried repeats the search if a segment was deleted or replaced before it could be opened.
-func (l *Log) retried(search func() (TimestampedOffset, bool, error)) (found TimestampedOffset, ok bool, err error) {
+// withRetry runs search, retrying if a segment was deleted or replaced before it could be opened.
+func (l *Log) withRetry(search func() (TimestampedOffset, bool, error)) (found TimestampedOffset, ok bool, err error) {
 	for range maxRereads {
 		list := l.segments.Load()
 		found, ok, err = search()
@@ -64,8 +64,8 @@ func (l *Log) offsetForTime(ts int64) (found TimestampedOffset, ok bool, err err
 	return found, false, nil
 }
 
-// notBefore returns the offset in s before which no record has timestamp ts or later, as far
-// as the time index shows. late is false if no record in s does.
+// notBefore uses the time index to return a lower bound on the offset of the first record in s with a timestamp of at
+// least ts. late is false if s has no such record.
 func (l *Log) notBefore(s *segment, ts int64) (offset int64, late bool, err error) {
 	for range 2 {
 		ix, err := l.indexesOf(s)
@@ -93,8 +93,7 @@ func (l *Log) notBefore(s *segment, ts int64) (offset int64, late bool, err erro
 	return s.base, late, nil
 }
 
-// timeEntryMatches reports whether the batch at the offset of e has its timestamp. Staged
-// batches are not checked.
+// timeEntryMatches reports whether e has the same timestamp as the batch at its offset. Staged batches are not checked.
 func (l *Log) timeEntryMatches(s *segment, e timeEntry) (bool, error) {
 	f, err := l.openLog(s)
 	if err != nil {
@@ -108,7 +107,7 @@ func (l *Log) timeEntryMatches(s *segment, e timeEntry) (bool, error) {
 // MaxTimestamp returns the first record with the largest timestamp of the log; ok is false if
 // no record has a timestamp.
 func (l *Log) MaxTimestamp() (found TimestampedOffset, ok bool, err error) {
-	return l.retried(l.maxTimestamp)
+	return l.withRetry(l.maxTimestamp)
 }
 
 func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
@@ -143,9 +142,8 @@ func (l *Log) maxTimestamp() (found TimestampedOffset, ok bool, err error) {
 	return found, ok, nil
 }
 
-// largestIn returns the first record of s with its largest timestamp, which is top according
-// to the index. If compaction has removed that record and left only the header of its batch,
-// all headers are examined.
+// largestIn returns the first record in s with the segment's largest timestamp; top is its index entry. If compaction
+// has removed that record and left only its batch header, largestIn scans all headers.
 func (l *Log) largestIn(s *segment, top timeEntry) (found TimestampedOffset, ok bool, err error) {
 	from := max(s.base, l.start.Load())
 	size := s.size.Load()
@@ -180,8 +178,8 @@ func (l *Log) commitStaged() error {
 	return l.commitLocked()
 }
 
-// searchTime returns the first record from offset from on whose timestamp matches. It decodes
-// only the batch whose header shows a match.
+// searchTime returns the first record at or after offset from whose timestamp satisfies match. It decodes only batches
+// whose MaxTimestamp satisfies match.
 func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool) (found TimestampedOffset, ok bool, err error) {
 	f, err := l.openLog(s)
 	if err != nil {
@@ -201,7 +199,7 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 		case errors.Is(err, io.EOF):
 			return found, false, nil
 		case errors.Is(err, errBadHeader):
-			return found, false, l.corrupt(s, at, from, "no valid batch follows")
+			return found, false, l.corrupt(s, at, from, "invalid batch header")
 		case err != nil:
 			return found, false, l.storage("read segment in", err)
 		case h.LastOffset() < from || !match(h.MaxTimestamp):
@@ -217,8 +215,7 @@ func (l *Log) searchTime(s *segment, from, size int64, match func(ts int64) bool
 	}
 }
 
-// firstMatch searches the records of a batch. Records that cannot be decompressed are skipped,
-// because only their header is known.
+// firstMatch returns the first matching record in a batch. A batch that cannot be decompressed is skipped.
 func firstMatch(b []byte, from int64, match func(ts int64) bool) (TimestampedOffset, bool) {
 	r, err := batch.NewReader(b, batch.OutputCap(len(b)))
 	if err != nil {

@@ -9,23 +9,23 @@ import (
 // noTruncation means that nothing was truncated since the last compaction.
 const noTruncation = math.MaxInt64
 
-// noteTruncation tells readers and compactions about a truncation to offset. The caller holds mu.
+// noteTruncation records a truncation to offset, so that readers and compactions can detect it. The caller must hold
+// mu.
 func (l *Log) noteTruncation(offset int64) {
 	l.truncations.Add(1)
 	l.truncatedTo.Store(min(l.truncatedTo.Load(), offset))
 }
 
-// TruncateTo removes every batch that contains or follows offset. The log then ends after the
-// last remaining batch, which may be below offset if that is inside a batch or where
-// compaction has removed records: an end offset without a batch would not survive a restart.
-// (Kafka's UnifiedLog.truncateTo keeps such an end until then.) At or above the end of the log
-// only an epoch that begins there is removed.
+// TruncateTo removes every batch that contains or follows offset. The log then ends after the last remaining batch.
+// That can be below offset if offset is inside a batch or a compaction gap, because an end offset that is not backed by
+// a batch would not survive a restart. (Kafka's UnifiedLog.truncateTo keeps such an end offset until the restart.) If
+// offset is at or above the log end offset, TruncateTo removes only an epoch that starts at the log end.
 func (l *Log) TruncateTo(offset int64) error {
 	l.layoutMu.Lock()
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	return l.truncateToLocked(offset)
@@ -54,13 +54,13 @@ func (l *Log) truncateToLocked(offset int64) error {
 		return err
 	}
 	if start := l.start.Load(); end <= start {
-		return l.truncateFullyLocked(start) // the first batch began below the start
+		return l.truncateFullyLocked(start) // the first batch started below the log start offset
 	}
 	return l.truncateAtLocked(list, i, pos, end)
 }
 
-// truncationPoint returns the position of the first batch of s that contains or follows offset, and
-// the end of the log without it.
+// truncationPoint returns the position of the first batch in s that contains or follows offset, and the log end offset
+// after truncating there.
 func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err error) {
 	h, err := l.openLog(s)
 	if err != nil {
@@ -76,10 +76,10 @@ func (l *Log) truncationPoint(s *segment, offset int64) (pos, end int64, err err
 	}
 	end, err = endBefore(s, h.f, from, pos)
 	if errors.Is(err, errBadHeader) || from >= pos {
-		end, err = endBefore(s, h.f, 0, pos) // the index is wrong
+		end, err = endBefore(s, h.f, 0, pos) // the index is invalid
 	}
 	if errors.Is(err, errBadHeader) {
-		return 0, 0, l.corrupt(s, pos, end, "no valid batch follows")
+		return 0, 0, l.corrupt(s, pos, end, "invalid batch header")
 	}
 	return pos, end, l.storage("read segment in", err)
 }
@@ -102,8 +102,8 @@ func endBefore(s *segment, r io.ReaderAt, from, pos int64) (int64, error) {
 	}
 }
 
-// truncateAtLocked truncates segment i at position pos, which is the end of the log at offset end,
-// and removes the later segments.
+// truncateAtLocked truncates segment i at position pos and removes all later segments. end is the resulting log end
+// offset.
 func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	if err := l.lowerRecoveryPointLocked(end); err != nil {
 		return err
@@ -117,7 +117,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	l.segments.Store(&keep)
 	l.next = end
 	l.publish(end, s, pos)
-	l.seen.clear()
+	l.readHints.clear()
 	l.closeSegment(old)
 	if err := l.removeSegments(list[i+1:]); err != nil {
 		return l.failLocked("remove segment in", err)
@@ -131,7 +131,7 @@ func (l *Log) truncateAtLocked(list []*segment, i int, pos, end int64) error {
 	return l.afterTruncateLocked(s, end)
 }
 
-// afterTruncateLocked updates everything derived from the batches for a log that ends at end.
+// afterTruncateLocked updates all derived state after a truncation to offset end.
 func (l *Log) afterTruncateLocked(s *segment, end int64) error {
 	l.epochs.truncateEnd(end)
 	if err := l.dropSnapshotsLocked(func(off int64) bool { return off > end }); err != nil {
@@ -169,14 +169,14 @@ func (l *Log) TruncateFullyAndStartAt(offset int64) error {
 	defer l.layoutMu.Unlock()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err := l.changeableLocked(); err != nil {
+	if err := l.checkWritableLocked(); err != nil {
 		return err
 	}
 	return l.truncateFullyLocked(offset)
 }
 
-// truncateFullyLocked creates and syncs the new first segment before it removes the others: a
-// directory without segments does not show where its log begins.
+// truncateFullyLocked empties the log and restarts it at offset. It creates and syncs the new segment before removing
+// the old ones, because a directory without segments does not record the log start offset.
 func (l *Log) truncateFullyLocked(offset int64) error {
 	if err := l.commitLocked(); err != nil {
 		return err
@@ -184,7 +184,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	list := l.segmentList()
 	from := offset
 	if len(list) > 0 {
-		from = min(from, list[0].base) // what a crash leaves of it is checked again
+		from = min(from, list[0].base) // segments that survive a crash are verified again
 	}
 	if err := l.lowerRecoveryPointLocked(from); err != nil {
 		return err
@@ -196,7 +196,7 @@ func (l *Log) truncateFullyLocked(offset int64) error {
 	l.start.Store(offset)
 	l.recoveryPoint.Store(offset)
 	l.publish(offset, nil, 0)
-	l.seen.clear()
+	l.readHints.clear()
 	s, err := l.replaceSegmentsLocked(list, offset)
 	if err != nil {
 		return err

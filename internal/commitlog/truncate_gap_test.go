@@ -5,10 +5,9 @@ import (
 	"testing"
 )
 
-// TestTruncateInsideCompactionGap: after a restart, the end of a log is that of its last
-// batch, and not an offset in a gap left by compaction. So a log that is truncated in such a
-// gap ends after the last remaining batch. Otherwise a kill would look like the loss of
-// flushed data.
+// TestTruncateInsideCompactionGap verifies that a log truncated inside a compaction gap ends after the last remaining
+// batch. A restart derives the end offset from the last batch, so an end offset in the gap would look like a loss of
+// flushed data after a kill.
 func TestTruncateInsideCompactionGap(t *testing.T) {
 	for _, tc := range []struct{ to, end int64 }{
 		{6, 5}, // after the last batch of a segment and before the next one
@@ -18,7 +17,7 @@ func TestTruncateInsideCompactionGap(t *testing.T) {
 		{1, 1},
 	} {
 		t.Run(fmt.Sprint("to ", tc.to), func(t *testing.T) {
-			w := newCompactWorld(t)
+			w := newCompactEnv(t)
 			l := w.open()
 			for i, key := range []string{"a", "b", "c", "c", "c", "d", "d"} {
 				w.append(l, 1, keyed(w.nowMs, put(key, fmt.Sprint(i))))

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// txnEntrySize is version int16, producerId, firstOffset, lastOffset and
-// lastStableOffset, int64 each.
+// txnEntrySize is the size of a transaction index entry: version int16, followed by producerId, firstOffset, lastOffset
+// and lastStableOffset as int64.
 const txnEntrySize = 34
 
 // maxTxnIndex limits the size of a .txnindex that is read.
@@ -20,8 +20,8 @@ const maxTxnIndex = 64 << 20
 type AbortedTxn struct {
 	ProducerID       int64
 	FirstOffset      int64
-	LastOffset       int64 // of the abort marker
-	LastStableOffset int64 // after the marker
+	LastOffset       int64 // offset of the abort marker
+	LastStableOffset int64 // last stable offset after the marker
 }
 
 func (t *AbortedTxn) encode() []byte {
@@ -33,8 +33,8 @@ func (t *AbortedTxn) encode() []byte {
 	return be.AppendUint64(b, uint64(t.LastStableOffset))
 }
 
-// decodeTxnIndex returns the entries of a .txnindex; ok is false if any of them is impossible
-// in a segment that starts at base.
+// decodeTxnIndex returns the entries of a .txnindex file. ok is false if any entry is invalid for a segment that starts
+// at base.
 func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 	if len(b)%txnEntrySize != 0 {
 		return nil, false
@@ -58,8 +58,8 @@ func decodeTxnIndex(b []byte, base int64) (out []AbortedTxn, ok bool) {
 	return out, true
 }
 
-// AbortedTxns returns the aborted transactions that overlap [from, to). The list does not cover
-// records that were read before the call, whose segment may be gone by now: use ReadCommitted for those.
+// AbortedTxns returns the aborted transactions that overlap [from, to). The result may not cover records read before
+// the call, whose segment may have been removed since. Use ReadCommitted to get a consistent view of both.
 func (l *Log) AbortedTxns(from, to int64) ([]AbortedTxn, error) {
 	if err := l.Load(); err != nil {
 		return nil, err
@@ -92,19 +92,18 @@ func (l *Log) collectAborted(from, to int64) ([]AbortedTxn, error) {
 	return out, nil
 }
 
-// txnEntries are the entries of a transaction index in memory: a read_committed fetch needs those
-// of every segment up to the end of the log, and must not read a file for each.
+// txnEntries caches the entries of a transaction index. A read_committed fetch may need the entries of every segment up
+// to the log end, and must not read a file for each.
 type txnEntries struct {
-	known bool // false: they have to be read again
+	known bool // false if the file must be read again
 	list  []AbortedTxn
 }
 
-// maxKeptTxns limits how many entries of a segment stay in memory (32 bytes each).
+// maxKeptTxns limits the number of cached entries per segment (32 bytes each).
 const maxKeptTxns = 4096
 
-// readTxnIndex returns the aborted transactions whose marker is in s; the caller must not change
-// them. As in Kafka, a missing file means that there are none; only loading compares it with the
-// batches.
+// readTxnIndex returns the aborted transactions whose marker is in s. The caller must not modify the result. As in
+// Kafka, a missing file means that there are none; this is verified against the batches only when the log is loaded.
 func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 	before := s.aborts.Load()
 	if before != nil && before.known {
@@ -112,7 +111,7 @@ func (l *Log) readTxnIndex(s *segment) ([]AbortedTxn, error) {
 	}
 	b, err := vfs.ReadFile(l.env.FS, l.path(s.base, txnSuffix), maxTxnIndex)
 	if errors.Is(err, fs.ErrNotExist) {
-		s.aborts.CompareAndSwap(before, &txnEntries{known: true}) // unless one has been written in the meantime
+		s.aborts.CompareAndSwap(before, &txnEntries{known: true}) // fails if an entry was written concurrently
 		return nil, nil
 	}
 	if err != nil && !errors.Is(err, vfs.ErrTooLarge) {
@@ -144,7 +143,7 @@ func (l *Log) appendTxnLocked(s *segment, t *completedTxn) error {
 		return l.failLocked("write transaction index in", err)
 	}
 	l.flush.txnDirty = append(l.flush.txnDirty, s.base)
-	l.flush.dirDirty = l.flush.dirDirty || size == 0 // the name of a new file has to be synced too
+	l.flush.dirDirty = l.flush.dirDirty || size == 0 // a new file's directory entry must be synced too
 	return nil
 }
 
@@ -179,9 +178,9 @@ func (l *Log) rebuildTxnIndex(s *segment) ([]AbortedTxn, error) {
 	return out, l.storage("write transaction index in", vfs.WriteFileAtomic(l.env.FS, path, b))
 }
 
-// repairTxnIndexesLocked rebuilds the transaction indexes whose damage later writes would hide: one that ends within an
-// entry, and one that is missing together with its segment's offset index (as Kafka's LogLoader does). entries are the
-// files that the directory had before the log was loaded.
+// repairTxnIndexesLocked rebuilds transaction indexes whose damage would be masked by later writes: an index that ends
+// in a partial entry, or one that is missing along with its segment's offset index (as in Kafka's LogLoader). entries
+// is the directory listing from before the log was loaded.
 func (l *Log) repairTxnIndexesLocked(entries []fs.DirEntry) error {
 	indexed, aborted := map[int64]bool{}, map[int64]bool{}
 	for _, e := range entries {

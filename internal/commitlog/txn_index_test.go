@@ -10,10 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNoTransactionsCostNoFiles: without aborted transactions, a read_committed reader opens
-// no index files. It notices the first transaction that aborts.
-func TestNoTransactionsCostNoFiles(t *testing.T) {
-	w := newWorld(t)
+// TestReadCommittedWithoutAbortsOpensNoIndex verifies that a read_committed reader opens no index files if no transaction was
+// aborted, and that it still sees the first abort.
+func TestReadCommittedWithoutAbortsOpensNoIndex(t *testing.T) {
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 400
 	opened := 0
 	w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, name string) error {
@@ -51,7 +51,8 @@ func TestNoTransactionsCostNoFiles(t *testing.T) {
 	}
 }
 
-// TestTransactionIndexesAreRebuiltOnLoad damages the files of a closed log. Another transaction aborts before the first read.
+// TestTransactionIndexesAreRebuiltOnLoad verifies that damaged transaction indexes are rebuilt even if another
+// transaction aborts before the first read.
 func TestTransactionIndexesAreRebuiltOnLoad(t *testing.T) {
 	damages := map[string]func(fsys vfs.FS, path string) error{
 		"truncated": func(fsys vfs.FS, path string) error {
@@ -71,7 +72,7 @@ func TestTransactionIndexesAreRebuiltOnLoad(t *testing.T) {
 	for name, damage := range damages {
 		for start, option := range map[string]func(int64) func(*Options){"clean": cleanAt, "unclean": recoveryPoint} {
 			t.Run(name+"/"+start, func(t *testing.T) {
-				w := newWorld(t)
+				w := newTestEnv(t)
 				w.cfg.SegmentBytes = 800
 				abort := func(l *Log, producer int64) {
 					w.append(l, 0, txnBatch(producer, 0, 0, 1, true))

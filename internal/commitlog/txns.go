@@ -6,7 +6,7 @@ import "math"
 type completedTxn struct {
 	producerID  int64
 	firstOffset int64
-	lastOffset  int64 // of the marker
+	lastOffset  int64 // offset of the marker
 	lastStable  int64 // last stable offset after the marker
 	aborted     bool
 }
@@ -19,8 +19,8 @@ func (ps *producers) firstUnstable() int64 {
 	return ps.open[0].firstOffset
 }
 
-// LastStableOffset returns the offset up to which a read_committed consumer
-// may read: everything below it is decided and below highWatermark.
+// LastStableOffset returns the offset up to which a read_committed consumer may read. All records below it are below
+// highWatermark and are not part of an undecided transaction.
 func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	if l.txnState.Load() == txnsNone {
 		return highWatermark, nil
@@ -46,7 +46,7 @@ func (l *Log) LastStableOffset(highWatermark int64) (int64, error) {
 	return max(lso, min(l.start.Load(), highWatermark)), nil
 }
 
-// Whether a log has transactions that LastStableOffset must consider.
+// Values of Log.txnState, which tracks whether LastStableOffset must consider any transactions.
 const (
 	txnsUnknown int32 = iota // the producer state is not loaded
 	txnsNone
@@ -61,7 +61,7 @@ func (l *Log) noteTxnStateLocked() {
 	l.txnState.Store(state)
 }
 
-// OpenTransactions returns the first offset of every open transaction by producer id.
+// OpenTransactions returns the first offset of every open transaction, keyed by producer ID.
 func (l *Log) OpenTransactions() (map[int64]int64, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -2,25 +2,24 @@ package commitlog
 
 import "io/fs"
 
-// A log is at rest from its Open after an orderly end until its first use. What
-// is asked of all logs now and then (sizes, retention) must not end that: a
-// broker may have a hundred thousand of them.
+// After a clean shutdown, a log stays unloaded until its first use. Periodic queries across all logs (size, retention)
+// must not load it, because a broker may have 100,000 logs.
 
-// Unused reports whether the log is unloaded and never had a record, so that its directory is
-// empty.
+// Unused reports whether the log is unloaded and has never contained a record, so it has no segments.
 func (l *Log) Unused() bool { return l.unused.Load() && !l.loaded.Load() }
 
-// Overview is what is known about a log without loading it.
+// Overview holds the information that is available without loading a log.
 type Overview struct {
-	Bytes      int64 // in all segments, without indexes
+	Bytes      int64 // total size of all segments, excluding indexes
 	Segments   int
-	Start, End int64 // offsets; Unknown if the log would have to be loaded
+	Start, End int64 // offsets; Unknown if they cannot be determined without loading
 }
 
 // Size returns the number of bytes in all segments, without indexes. It does not load the log.
 func (l *Log) Size() int64 { return l.Overview().Bytes }
 
-// Overview does not load the log. For an unloaded log the directory is listed once.
+// Overview returns the size and offsets of the log without loading it. The directory of an unloaded log is listed once,
+// and the result is cached.
 func (l *Log) Overview() Overview {
 	if l.loaded.Load() {
 		o := Overview{Start: l.start.Load(), End: l.end.Load()}
@@ -37,14 +36,14 @@ func (l *Log) Overview() Overview {
 	if o := l.listing.Load(); o != nil {
 		return *o
 	}
-	o := l.listed()
+	o := l.overviewFromListing()
 	l.listing.Store(&o)
 	return o
 }
 
-// listed looks at the names and sizes in the directory. After a clean close the recovery point
-// is the end.
-func (l *Log) listed() Overview {
+// overviewFromListing computes an Overview from the directory listing. After a clean close, the recovery point is the log end
+// offset.
+func (l *Log) overviewFromListing() Overview {
 	recoveryPoint, start, _ := l.Checkpoints()
 	o := Overview{Start: Unknown, End: recoveryPoint}
 	entries, err := l.env.FS.ReadDir(l.Dir())
@@ -68,7 +67,7 @@ func (l *Log) listed() Overview {
 	return o
 }
 
-// unusedDirectory reports whether a directory has nothing that needs recovery.
+// unusedDirectory reports whether a directory contains no files that need recovery.
 func unusedDirectory(entries []fs.DirEntry) bool {
 	for _, e := range entries {
 		if _, _, ok := parseOffsetName(e.Name()); ok || isLeftover(e.Name()) {

@@ -11,15 +11,14 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// verifyBytes is the size of one read.
+// verifyBytes is the size of each read during verification.
 const verifyBytes = 1 << 20
 
-// Verify reads the whole log and checks the CRC and order of every batch and the start of
-// every segment. Recovery does less, because it trusts flushed data. The error joins an ErrCorrupt for
-// each corrupt segment; it is nil for a log that is truncated, closed or deleted in the meantime. An
-// intact log that is not loaded stays so.
+// Verify reads the whole log and checks the CRC and order of every batch and the base offset of every segment. This
+// goes further than recovery, which trusts flushed data. The returned error joins one ErrCorrupt per corrupt segment.
+// It is nil if the log is truncated, closed or deleted concurrently. An intact log that is unloaded stays unloaded.
 //
-// After each read it calls pause with the number of bytes; false ends Verify.
+// After each read, Verify calls pause with the number of bytes verified, and stops if it returns false.
 func (l *Log) Verify(pause func(n int) bool) error {
 	if !l.loaded.Load() && l.verifyUnloaded(pause) {
 		return nil
@@ -42,12 +41,12 @@ func (l *Log) Verify(pause func(n int) bool) error {
 		}
 		err := v.segment(s, size, end)
 		switch {
-		case errors.Is(err, fs.ErrNotExist): // deleted in the meantime
-		case errors.Is(err, errVerified), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
+		case errors.Is(err, fs.ErrNotExist): // deleted concurrently
+		case errors.Is(err, errVerifyStopped), errors.Is(err, ErrClosed), errors.Is(err, ErrCorrupt) && cuts != l.truncations.Load():
 			return nil
 		case errors.Is(err, ErrCorrupt):
 			corrupt = append(corrupt, err)
-			v.epoch = 0 // it may be the corrupt field
+			v.epoch = 0 // the epoch itself may be corrupt
 		case err != nil:
 			return errors.Join(append(corrupt, err)...)
 		}
@@ -55,8 +54,8 @@ func (l *Log) Verify(pause func(n int) bool) error {
 	return errors.Join(corrupt...)
 }
 
-// verifyUnloaded checks the files of a log without loading it, and reports whether Verify can end. It
-// takes no lock, so what it rejects has to be checked again.
+// verifyUnloaded verifies the files of a log without loading it, and reports whether Verify is done. It takes no lock,
+// so any error it finds must be confirmed on the loaded log.
 func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 	entries, err := l.readDir()
 	if err != nil {
@@ -81,25 +80,24 @@ func (l *Log) verifyUnloaded(pause func(n int) bool) (done bool) {
 		err := v.segment(s, s.size.Load(), end)
 		l.closeSegment(s)
 		if err != nil {
-			return errors.Is(err, errVerified)
+			return errors.Is(err, errVerifyStopped)
 		}
 	}
 	return true
 }
 
-// errVerified ends a verification early.
-var errVerified = errors.New("verification has ended")
+// errVerifyStopped ends a verification early.
+var errVerifyStopped = errors.New("verification stopped")
 
-// verification is the state of a Verify.
+// verification holds the state of a Verify call.
 type verification struct {
 	l     *Log
 	pause func(n int) bool
 	buf   []byte
-	epoch int32 // of the last batch
+	epoch int32 // leader epoch of the last batch
 }
 
-// segment checks the first size bytes of a segment, whose batches must not reach beyond the
-// offset end.
+// segment verifies the first size bytes of s, whose batches must not extend beyond offset end.
 func (v *verification) segment(s *segment, size, end int64) error {
 	h, err := v.l.openLog(s)
 	if err != nil {
@@ -110,27 +108,27 @@ func (v *verification) segment(s *segment, size, end int64) error {
 	for pos := int64(0); pos < size; {
 		b, err := v.readAt(h.f, pos, min(want, size-pos))
 		if errors.Is(err, io.ErrUnexpectedEOF) {
-			return v.l.corrupt(s, pos, next, "the file is shorter than it was")
+			return v.l.corrupt(s, pos, next, "file is shorter than expected")
 		}
 		if err != nil {
 			return v.l.storage("read segment in", err)
 		}
 		n, to, reason := v.run(b, s.base, next)
 		want = verifyBytes
-		if n == 0 && reason == "" { // a batch that is larger than the buffer
-			if want = need(b); pos+want > size || want <= int64(len(b)) {
-				reason = "no valid batch follows"
+		if n == 0 && reason == "" { // the batch is larger than the buffer
+			if want = peekBatchSize(b); pos+want > size || want <= int64(len(b)) {
+				reason = "invalid batch header"
 			}
 		}
 		if reason == "" && to > end {
-			reason = fmt.Sprintf("a batch reaches up to %d, and %d follows", to, end)
+			reason = fmt.Sprintf("batch ends at offset %d, beyond the segment's end offset %d", to, end)
 		}
 		if reason != "" {
 			return v.l.corrupt(s, pos+int64(n), to, reason)
 		}
 		next, pos = to, pos+int64(n)
 		if !v.pause(n) {
-			return errVerified
+			return errVerifyStopped
 		}
 	}
 	return nil
@@ -143,8 +141,8 @@ func (v *verification) readAt(r io.ReaderAt, pos, n int64) ([]byte, error) {
 	return v.buf[:n], vfs.ReadFull(r, v.buf[:n], pos)
 }
 
-// need returns the size of the batch at the beginning of b, 0 if there is none.
-func need(b []byte) int64 {
+// peekBatchSize returns the size of the batch at the beginning of b, 0 if there is none.
+func peekBatchSize(b []byte) int64 {
 	h, err := batch.ParseHeader(b)
 	if err != nil {
 		return 0
@@ -152,20 +150,21 @@ func need(b []byte) int64 {
 	return int64(h.Size())
 }
 
-// run checks the whole batches in b. It returns their size, the offset after them, and what is
-// wrong with the next batch, or "".
+// run verifies the complete batches in b. It returns the size of the valid ones, the offset after them, and the reason
+// why the next batch is invalid, if any.
 func (v *verification) run(b []byte, base, next int64) (n int, end int64, reason string) {
 	for len(b)-n >= batch.HeaderSize {
 		h, raw, _, err := batch.Next(b[n:])
 		switch {
-		case err != nil && need(b[n:]) > int64(len(b)-n):
-			return n, next, "" // the buffer ends inside it
+		case err != nil && peekBatchSize(b[n:]) > int64(len(b)-n):
+			return n, next, "" // the batch extends past the buffer
 		case err != nil:
 			return n, next, err.Error()
 		case checkOrder(base, next, &h) != nil:
-			return n, next, fmt.Sprintf("batch offset %d of leader epoch %d, expected offset %d", h.BaseOffset, h.PartitionLeaderEpoch, next)
+			return n, next, fmt.Sprintf("batch has offset %d and leader epoch %d, expected offset "+
+				"%d", h.BaseOffset, h.PartitionLeaderEpoch, next)
 		case h.PartitionLeaderEpoch >= 0 && h.PartitionLeaderEpoch < v.epoch:
-			return n, next, fmt.Sprintf("leader epoch %d after %d", h.PartitionLeaderEpoch, v.epoch)
+			return n, next, fmt.Sprintf("leader epoch %d follows epoch %d", h.PartitionLeaderEpoch, v.epoch)
 		case !batch.CheckCRC(raw):
 			return n, next, "CRC mismatch"
 		}

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestVerifyFindsEveryFlippedBit in the flushed part of a log, whether the CRC covers it or
-// not. The exception is a leader epoch that has become larger: it only contradicts later
-// batches, and in the last epoch there are none.
+// TestVerifyFindsEveryFlippedBit verifies that Verify detects every flipped bit in the flushed part of a log, whether
+// or not the CRC covers it. The exception is an increased leader epoch in the last epoch, which no later batch
+// contradicts.
 func TestVerifyFindsEveryFlippedBit(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -46,8 +46,7 @@ func TestVerifyFindsEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// TestVerifyOfALogInUse: appends, truncations and deletions in the meantime do not look like
-// damage.
+// TestVerifyOfALogInUse verifies that concurrent appends, truncations and deletions are not reported as corruption.
 func TestVerifyOfALogInUse(t *testing.T) {
 	w := filled(t)
 	l := w.open(recoveryPoint(30))

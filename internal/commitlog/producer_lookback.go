@@ -7,17 +7,16 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// A snapshot holds only the last batch of each producer, as Kafka's format has
-// it, but duplicates of the last five are to be recognised after a restart too.
-// What a snapshot lacks is in the log: it is read when a producer sends something
-// that does not follow its last batch, which after a restart is what a retry does.
+// Kafka's snapshot format stores only the last batch of each producer, but duplicates of the last five batches must
+// also be detected after a restart. The other four are read from the log on demand, when a producer sends a batch that
+// does not follow its last one, as a retry after a restart does.
 
-// recallSegments limits how far back the log is searched for one producer.
-const recallSegments = 2
+// maxLookbackSegments is the maximum number of segments searched for a producer's earlier batches.
+const maxLookbackSegments = 2
 
-// recallLocked adds the missing batches of h's producer if its state came from a snapshot and
-// h may repeat one of them.
-func (l *Log) recallLocked(h *batch.Header, origin Origin) error {
+// loadRecentBatchesLocked loads the earlier batches of h's producer if its state came from a snapshot and h may be a duplicate of
+// one of them.
+func (l *Log) loadRecentBatchesLocked(h *batch.Header, origin Origin) error {
 	p := l.producers.byID[h.ProducerID]
 	if p == nil || !p.partial || origin != Client || h.IsControl() || p.epoch != h.ProducerEpoch {
 		return nil
@@ -25,37 +24,37 @@ func (l *Log) recallLocked(h *batch.Header, origin Origin) error {
 	if p.n == 0 || p.n == keptBatches || p.checkSequence(h) == nil || p.duplicate(h) != nil {
 		return nil
 	}
-	p.partial = false // only once, whatever is found
-	before, room := p.batches[0].firstOffset(), keptBatches-int(p.n)
+	p.partial = false // search only once, regardless of the result
+	before, missing := p.batches[0].firstOffset(), keptBatches-int(p.n)
 	var found []batchMeta // ascending
 	list := l.segmentList()
-	for i := len(list) - 1; i >= max(0, len(list)-recallSegments) && len(found) < room; i-- {
+	for i := len(list) - 1; i >= max(0, len(list)-maxLookbackSegments) && len(found) < missing; i-- {
 		earlier, err := l.batchesOf(list[i], p, before)
 		if err != nil {
 			return err
 		}
 		found = append(earlier, found...)
 	}
-	found = found[max(0, len(found)-room):]
+	found = found[max(0, len(found)-missing):]
 	known := append(found, p.batches[:p.n]...)
 	p.n = int8(copy(p.batches[:], known))
 	return nil
 }
 
-// batchesOf returns the last batches of p in s below an offset, at most keptBatches.
+// batchesOf returns up to keptBatches of the last batches of p in s that end below offset before.
 func (l *Log) batchesOf(s *segment, p *producer, before int64) ([]batchMeta, error) {
 	f, err := l.openLog(s)
 	if err != nil {
 		return nil, l.storage("open segment in", err)
 	}
 	defer f.release()
-	hop := newHeaderScanner(f.f, 0, s.size.Load())
-	defer hop.free()
+	scanner := newHeaderScanner(f.f, 0, s.size.Load())
+	defer scanner.free()
 	var found []batchMeta
 	for {
-		h, err := hop.next()
+		h, err := scanner.next()
 		if errors.Is(err, io.EOF) || errors.Is(err, errBadHeader) {
-			return found, nil // others report the damage
+			return found, nil // other code paths report the corruption
 		}
 		if err != nil {
 			return nil, l.storage("read segment in", err)
@@ -73,7 +72,7 @@ func (l *Log) batchesOf(s *segment, p *producer, before int64) ([]batchMeta, err
 	}
 }
 
-// metaOf returns what is remembered of a batch.
+// metaOf returns the batchMeta for a batch header.
 func metaOf(h *batch.Header) batchMeta {
 	return batchMeta{lastOffset: h.LastOffset(), timestamp: h.MaxTimestamp, lastSeq: h.LastSequence(), offsetDelta: h.LastOffsetDelta}
 }

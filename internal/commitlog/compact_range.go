@@ -4,23 +4,21 @@ import "math"
 
 // Dirt is the part of a log that can be compacted (Kafka's LogToClean).
 type Dirt struct {
-	From int64 // first offset that was never compacted
-	To   int64 // base offset of the first segment that must not change
+	From int64 // first offset that has never been compacted
+	To   int64 // base offset of the first uncleanable segment
 
-	CleanBytes int64 // in segments below From
-	DirtyBytes int64 // in segments between From and To
-	// Overdue is set if a record has waited for max.compaction.lag.ms; then the dirty ratio does
-	// not matter.
+	CleanBytes int64 // size of the segments below From
+	DirtyBytes int64 // size of the segments between From and To
+	// Overdue is set if a record is older than max.compaction.lag.ms, in which case the dirty ratio is ignored.
 	Overdue bool
-	// Reset is set if the checkpoint was outside the log or above a truncation, and has to be
-	// replaced by From.
+	// Reset is set if the checkpoint was outside the log or above a truncation point and must be replaced with From.
 	Reset bool
 
-	// NoPurge, set by the caller, keeps tombstones and markers although delete.retention.ms has passed.
+	// NoPurge is set by the caller to retain tombstones and markers even after delete.retention.ms.
 	NoPurge bool
 }
 
-// Ratio returns which fraction of the compactable bytes is dirty.
+// Ratio returns the dirty fraction of the cleanable bytes.
 func (d *Dirt) Ratio() float64 {
 	if total := d.CleanBytes + d.DirtyBytes; total > 0 {
 		return float64(d.DirtyBytes) / float64(total)
@@ -28,10 +26,9 @@ func (d *Dirt) Ratio() float64 {
 	return 0
 }
 
-// Dirt returns what a compaction would process. checkpoint is the offset up to which the log
-// was compacted, or Unknown. Records stay untouched if they are in the active segment, at or
-// above highWatermark, not synced, part of an open transaction, or younger than
-// min.compaction.lag.ms.
+// Dirt returns the range that a compaction would process. checkpoint is the offset up to which the log has been
+// compacted, or Unknown. Records are excluded if they are in the active segment, at or above highWatermark, unsynced,
+// part of an open transaction, or younger than min.compaction.lag.ms.
 func (l *Log) Dirt(checkpoint, highWatermark, nowMs int64) (Dirt, error) {
 	stable, err := l.LastStableOffset(highWatermark)
 	if err != nil {
@@ -104,7 +101,7 @@ func (l *Log) MayCompact() (bool, error) {
 	}
 	entries, err := l.env.FS.ReadDir(l.Dir())
 	if err != nil {
-		return false, l.unlessClosed(l.storage("list", err))
+		return false, l.mapClosedError(l.storage("list", err))
 	}
 	n := 0
 	for _, e := range entries {

@@ -5,14 +5,13 @@ import (
 	"testing"
 )
 
-// TestEveryMethodAtRest: every method works, or returns an error, on a log that has not been
-// used since it was opened.
-func TestEveryMethodAtRest(t *testing.T) {
+// TestAllMethodsOnUnloadedLog verifies that every method either works or returns an error on an unloaded log.
+func TestAllMethodsOnUnloadedLog(t *testing.T) {
 	methods := reflect.TypeFor[*Log]()
 	for i := range methods.NumMethod() {
 		m := methods.Method(i)
 		t.Run(m.Name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			l := w.open()
 			w.append(l, 0, produced(1, 0, 0, 3, 1))
 			if err := l.Close(true); err != nil {

@@ -5,25 +5,25 @@ import (
 	"testing"
 )
 
-// TestLastFiveSurviveRestart: after a restart, a retry of any of a producer's last five
-// batches is recognised, although a snapshot only contains the last one.
+// TestLastFiveSurviveRestart verifies that a retry of any of a producer's last five batches is detected after a
+// restart, although a snapshot contains only the last one.
 func TestLastFiveSurviveRestart(t *testing.T) {
-	for name, reopen := range map[string]func(w *world, l *Log) *Log{
-		"clean": func(w *world, l *Log) *Log {
+	for name, reopen := range map[string]func(w *testEnv, l *Log) *Log{
+		"clean": func(w *testEnv, l *Log) *Log {
 			if err := l.Close(true); err != nil {
 				t.Fatal(err)
 			}
 			return w.open(cleanAt(l.EndOffset()))
 		},
-		"killed": func(w *world, l *Log) *Log { return w.open() },
+		"killed": func(w *testEnv, l *Log) *Log { return w.open() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			l := w.open()
 			const batches = 8
 			for i := range int32(batches) {
 				w.append(l, 0, produced(7, 0, i*2, 2, w.nowMs))
-				w.append(l, 0, produced(8, 0, i, 1, w.nowMs)) // a batch of another producer in between
+				w.append(l, 0, produced(8, 0, i, 1, w.nowMs)) // interleave a batch from another producer
 			}
 			end := l.EndOffset()
 			l = reopen(w, l)

@@ -14,17 +14,18 @@ import (
 
 var errPowerLoss = errors.New("power loss")
 
-// Each test is named after a bug in another product.
+// errDisk is the I/O error injected by the tests in this file, most of which are named after the Kafka bug that they
+// cover.
 
 var errDisk = errors.New("input/output error")
 
 // failing makes the nth operation op on a file with this suffix fail.
-func (w *world) failing(op vfs.Op, nth int64, suffix string) {
+func (w *testEnv) failing(op vfs.Op, nth int64, suffix string) {
 	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(op, nth, func(name string) bool { return strings.HasSuffix(name, suffix) }, errDisk))
 }
 
-// TestKAFKA10778NoAppendAfterFailedWrite: after one failed write or fsync nothing more is appended or acknowledged,
-// even if the disk works again.
+// TestKAFKA10778NoAppendAfterFailedWrite verifies that nothing is appended or acknowledged after a failed write or
+// fsync, even if the disk recovers.
 func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 	for name, c := range map[string]struct {
 		op     vfs.Op
@@ -39,7 +40,7 @@ func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 		"checkpoint": {vfs.OpRename, 1, epochCheckpointName + vfs.TempSuffix},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.SegmentBytes = 500
 			w.failing(c.op, c.nth, c.suffix)
 			l := w.open(recoveryPoint(0))
@@ -83,9 +84,9 @@ func TestKAFKA10778NoAppendAfterFailedWrite(t *testing.T) {
 	}
 }
 
-// TestStagedBatchesOfAFailedLog: if a write fails, no staged batch is reported as stored.
+// TestStagedBatchesOfAFailedLog verifies that no staged batch is reported as stored if the write fails.
 func TestStagedBatchesOfAFailedLog(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.failing(vfs.OpWrite, 1, logSuffix)
 	l := w.open()
 	for range 2 {
@@ -99,17 +100,17 @@ func TestStagedBatchesOfAFailedLog(t *testing.T) {
 	}
 }
 
-// TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates: a truncated, damaged or missing producer snapshot must not make the log
-// accept duplicates.
+// TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates verifies that duplicates are still detected if a producer
+// snapshot is truncated, corrupt or missing.
 func TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates(t *testing.T) {
-	for name, spoil := range map[string]func(w *world, name string){
-		"cut":     func(w *world, name string) { b := w.get(name); w.put(name, b[:len(b)-20]) },
-		"empty":   func(w *world, name string) { w.put(name, nil) },
-		"flipped": func(w *world, name string) { b := w.get(name); b[15] ^= 1; w.put(name, b) },
-		"gone":    func(w *world, name string) { w.mem.Remove(filepath.Join(testDir, name)) },
+	for name, spoil := range map[string]func(w *testEnv, name string){
+		"cut":     func(w *testEnv, name string) { b := w.get(name); w.put(name, b[:len(b)-20]) },
+		"empty":   func(w *testEnv, name string) { w.put(name, nil) },
+		"flipped": func(w *testEnv, name string) { b := w.get(name); b[15] ^= 1; w.put(name, b) },
+		"gone":    func(w *testEnv, name string) { w.mem.Remove(filepath.Join(testDir, name)) },
 	} {
 		for _, clean := range []bool{false, true} {
-			w := newWorld(t)
+			w := newTestEnv(t)
 			w.cfg.SegmentBytes = 300
 			l := w.open(recoveryPoint(0))
 			for i := range 8 {
@@ -141,10 +142,10 @@ func TestKAFKA12520DamagedProducerSnapshotAdmitsNoDuplicates(t *testing.T) {
 	}
 }
 
-// TestKAFKA10432And10706RebuiltEpochCacheIsIdentical: a rebuilt epoch cache is identical to the original. It has no
-// additional epoch 0, and a truncation removes the epochs after it.
+// TestKAFKA10432And10706RebuiltEpochCacheIsIdentical verifies that a rebuilt epoch cache equals the original: it has no
+// spurious epoch 0, and truncation removes later epochs.
 func TestKAFKA10432And10706RebuiltEpochCacheIsIdentical(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes = 500
 	l := w.open(recoveryPoint(0))
 	for i := range 12 {
@@ -204,11 +205,11 @@ func equalEpochs(a, b []EpochEntry) bool {
 	return true
 }
 
-// TestKAFKA16541EpochCheckpointSurvivesPowerLoss: after a power loss during a change of epoch, the checkpoint is readable and
-// has the epochs of all flushed records.
+// TestKAFKA16541EpochCheckpointSurvivesPowerLoss verifies that after a power loss during an epoch change, the
+// checkpoint is readable and contains the epochs of all flushed records.
 func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 	for stopAt := int64(1); ; stopAt++ {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		ops := int64(0)
 		w.env.FS = vfs.NewErrorFS(w.mem, func(op vfs.Op, _ string) error {
 			if !op.Changes() {
@@ -239,7 +240,7 @@ func TestKAFKA16541EpochCheckpointSurvivesPowerLoss(t *testing.T) {
 }
 
 // changeEpochs appends and syncs one record in each of five epochs.
-func changeEpochs(w *world) (synced int64, err error) {
+func changeEpochs(w *testEnv) (synced int64, err error) {
 	l, err := w.tryOpen(recoveryPoint(0))
 	for epoch := int32(1); epoch <= 5 && err == nil; epoch++ {
 		if err = l.AssignEpoch(epoch, l.EndOffset()); err != nil {
@@ -255,10 +256,10 @@ func changeEpochs(w *world) (synced int64, err error) {
 	return synced, err
 }
 
-// TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets: if only the transaction index cannot be written, no later append gets the
-// same offsets again.
+// TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets verifies that offsets are not reused after a failed write to
+// the transaction index.
 func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.failing(vfs.OpWrite, 1, txnSuffix)
 	l := w.open()
 	o := batch.NoProducer()
@@ -285,10 +286,10 @@ func TestKAFKA7866FailedTransactionIndexWriteReusesNoOffsets(t *testing.T) {
 	w.checked(l)
 }
 
-// TestKAFKA9144MarkerKeepsProducerFromExpiring: a marker keeps a producer from expiring, because its state contains the
-// coordinator epoch that fences markers of an old coordinator.
+// TestKAFKA9144MarkerKeepsProducerFromExpiring verifies that a marker keeps a producer from expiring. Its state holds
+// the coordinator epoch, which fences markers from an old coordinator.
 func TestKAFKA9144MarkerKeepsProducerFromExpiring(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.env.ProducerIDExpirationMs = 1000
 	l := w.open()
 	o := batch.NoProducer()
@@ -316,9 +317,10 @@ func TestKAFKA9144MarkerKeepsProducerFromExpiring(t *testing.T) {
 	}
 }
 
-// TestOpenTransactionsDoNotExpire: without its producer's state, a transaction could not end.
+// TestOpenTransactionsDoNotExpire verifies that a producer with an open transaction is retained, because its state is
+// needed to end the transaction.
 func TestOpenTransactionsDoNotExpire(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.env.ProducerIDExpirationMs, w.env.MaxProducerIDs = 1, 3
 	l := w.open()
 	for id := range int64(20) {
@@ -336,9 +338,9 @@ func TestOpenTransactionsDoNotExpire(t *testing.T) {
 	}
 }
 
-// TestDeletedSegmentStaysReadable: a slice remains valid after its file was deleted.
+// TestDeletedSegmentStaysReadable verifies that a slice remains valid after its file is deleted.
 func TestDeletedSegmentStaysReadable(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	w.cfg.SegmentBytes, w.cfg.RetentionBytes, w.cfg.FileDeleteDelayMs = 200, 0, 100
 	l := w.open()
 	first := records(1, 50, w.nowMs)
@@ -375,11 +377,10 @@ func TestDeletedSegmentStaysReadable(t *testing.T) {
 	}
 }
 
-// TestWholeLogExpired: before the last data is deleted, an empty segment with the end offset
-// is synced.
+// TestWholeLogExpired verifies that an empty segment at the log end offset is synced before the last data is deleted.
 func TestWholeLogExpired(t *testing.T) {
 	for stopAt := 1; ; stopAt++ {
-		w := newWorld(t)
+		w := newTestEnv(t)
 		w.cfg.RetentionMs = 1000
 		l := w.open(recoveryPoint(0))
 		w.append(l, 0, records(5, 10, w.nowMs))

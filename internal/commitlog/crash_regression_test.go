@@ -9,12 +9,12 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Bugs that random scripts have found.
+// Regression tests for bugs found by the random crash scripts.
 
-// losePower returns the world after a power loss in which no unsynced data survives.
-func (w *world) losePower() { w.become(w.mem.CrashClone(vfs.CrashOptions{})) }
+// losePower simulates a power loss in which no unsynced data survives.
+func (w *testEnv) losePower() { w.setFS(w.mem.CrashClone(vfs.CrashOptions{})) }
 
-func (w *world) become(mem *vfs.Mem) {
+func (w *testEnv) setFS(mem *vfs.Mem) {
 	w.mem = mem
 	env := *w.env
 	env.FS, env.FDs = mem, NewFDCache(64)
@@ -22,7 +22,7 @@ func (w *world) become(mem *vfs.Mem) {
 }
 
 // abortedTxn appends an aborted transaction.
-func (w *world) abortedTxn(l *Log) {
+func (w *testEnv) abortedTxn(l *Log) {
 	w.t.Helper()
 	o := batch.NoProducer()
 	o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = 9, 0, 0, true
@@ -34,7 +34,7 @@ func (w *world) abortedTxn(l *Log) {
 	}
 }
 
-func (w *world) wantAborted(l *Log, n int, what string) {
+func (w *testEnv) wantAborted(l *Log, n int, what string) {
 	w.t.Helper()
 	aborted, err := l.AbortedTxns(l.StartOffset(), l.EndOffset())
 	if err != nil || len(aborted) != n {
@@ -42,19 +42,19 @@ func (w *world) wantAborted(l *Log, n int, what string) {
 	}
 }
 
-func (w *world) sync(l *Log) {
+func (w *testEnv) sync(l *Log) {
 	w.t.Helper()
 	if err := l.Sync(); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// The first aborted transaction creates a file. Sync must make its name durable too.
+// TestNewTransactionIndexIsSynced verifies that Sync persists the directory entry of a newly created transaction index.
 func TestNewTransactionIndexIsSynced(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	w.append(l, 1, records(1, 10, w.nowMs))
-	w.sync(l) // the segment's name
+	w.sync(l) // syncs the segment's directory entry
 	w.abortedTxn(l)
 	w.sync(l)
 	point := l.RecoveryPoint()
@@ -62,10 +62,10 @@ func TestNewTransactionIndexIsSynced(t *testing.T) {
 	w.wantAborted(w.open(recoveryPoint(point)), 1, "after the power loss")
 }
 
-// A killed process may leave files whose names were never synced. The Sync of the next process
-// must do that.
+// TestSyncAfterAKill verifies that the first Sync after a restart persists directory entries that a killed process left
+// unsynced.
 func TestSyncAfterAKill(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	dir := "data/fresh-0"
 	if err := w.mem.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
@@ -95,10 +95,10 @@ func TestSyncAfterAKill(t *testing.T) {
 	}
 }
 
-// If there is a crash before the new start offset is stored, deleted records come back, and
-// with them the epochs in which they were written.
-func TestEpochsOfRecordsThatCameBack(t *testing.T) {
-	w := newWorld(t)
+// TestEpochsOfRestoredRecords verifies that when a crash loses the new log start offset, the deleted records
+// reappear together with their leader epochs.
+func TestEpochsOfRestoredRecords(t *testing.T) {
+	w := newTestEnv(t)
 	l := w.open(recoveryPoint(0))
 	for epoch := range int32(3) {
 		w.append(l, epoch+1, records(4, 10, w.nowMs))
@@ -126,8 +126,8 @@ func TestEpochsOfRecordsThatCameBack(t *testing.T) {
 
 // retained returns a log with two segments, the first of which retention is about to delete.
 // It contains an aborted transaction and the last batch of an idempotent producer.
-func retained(t *testing.T) (*world, *Log) {
-	w := newWorld(t)
+func retained(t *testing.T) (*testEnv, *Log) {
+	w := newTestEnv(t)
 	w.cfg.RetentionBytes, w.cfg.FileDeleteDelayMs = 0, 60_000
 	l := w.open(recoveryPoint(0))
 	w.append(l, 1, produced(3, 0, 0, 1, w.nowMs))
@@ -138,7 +138,8 @@ func retained(t *testing.T) (*world, *Log) {
 	return w, l
 }
 
-// Retention deletes the batches of a producer only after a snapshot with its state is on disk.
+// TestRetentionKeepsProducersDurably verifies that retention deletes a producer's batches only after a snapshot of its
+// state is durable.
 func TestRetentionKeepsProducersDurably(t *testing.T) {
 	w, l := retained(t)
 	if done, err := l.EnforceRetention(w.nowMs, 3); err != nil || len(done.Deleted) != 1 {
@@ -152,14 +153,14 @@ func TestRetentionKeepsProducersDurably(t *testing.T) {
 	}
 }
 
-// A power loss during retention may bring a segment back. Then the index of its aborted
-// transactions must exist too.
-func TestSegmentComesBackWithItsTransactions(t *testing.T) {
+// TestRestoredSegmentKeepsTxnIndex verifies that a segment restored by a power loss during retention still has
+// its transaction index.
+func TestRestoredSegmentKeepsTxnIndex(t *testing.T) {
 	w, l := retained(t)
 	looks := 0
-	k := kills{look: func(op int) {
+	k := crashChecker{look: func(op int) {
 		after := *w
-		after.become(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
+		after.setFS(w.mem.CrashClone(vfs.CrashOptions{KeepChange: func(c vfs.Change) bool {
 			return !strings.HasSuffix(c.Name, logSuffix)
 		}}))
 		again := after.open(recoveryPoint(4))
@@ -178,11 +179,11 @@ func TestSegmentComesBackWithItsTransactions(t *testing.T) {
 	}
 }
 
-// A log that is emptied always keeps one segment, because a directory without any looks as if
-// all flushed data was lost.
+// TestEmptiedLogKeepsItsStart verifies that a fully truncated log always has a segment. Without one, all flushed data
+// would appear to be lost.
 func TestEmptiedLogKeepsItsStart(t *testing.T) {
 	for _, to := range []int64{4, 6, 100} { // the base offset of a segment, an offset inside one, and one beyond the end
-		w := newWorld(t)
+		w := newTestEnv(t)
 		l := w.open(recoveryPoint(0))
 		for range 3 {
 			w.append(l, 1, records(4, 10, w.nowMs))
@@ -197,10 +198,10 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 		}
 		point := l.RecoveryPoint()
 		l.env.LowerRecoveryPoint = func(_ string, offset int64) error { point = offset; return nil }
-		k := kills{look: func(op int) {
+		k := crashChecker{look: func(op int) {
 			for what, disk := range disksAfter(op, 3) {
 				after := *w
-				after.become(w.mem.CrashClone(disk))
+				after.setFS(w.mem.CrashClone(disk))
 				after.env.LowerRecoveryPoint = nil
 				again, err := after.tryOpen(recoveryPoint(point))
 				if err == nil {
@@ -222,10 +223,10 @@ func TestEmptiedLogKeepsItsStart(t *testing.T) {
 	}
 }
 
-// TestFailedSyncIsFinal: after a failed fsync it is unknown what is on the disk, even if the
-// next one succeeds. Nothing more counts as synced, and no appends are accepted.
+// TestFailedSyncIsFinal verifies that after a failed fsync the recovery point stops advancing and appends are rejected,
+// even if a later fsync would succeed.
 func TestFailedSyncIsFinal(t *testing.T) {
-	w := newWorld(t)
+	w := newTestEnv(t)
 	isLog := func(name string) bool { return strings.HasSuffix(name, logSuffix) }
 	w.env.FS = vfs.NewErrorFS(w.mem, vfs.FailNth(vfs.OpSync, 2, isLog, errPowerLoss))
 	l := w.open(recoveryPoint(0))
