@@ -105,7 +105,7 @@ func (h *HangingDisk) check() bool {
 func (h *HangingDisk) logState(hangs bool) {
 	if hangs {
 		h.Log.Warn("Disk is unresponsive; requesting fencing so that other brokers take over leadership until it recovers",
-			"broker", h.Broker, "waited", time.Duration(h.limit)*diskCheckInterval)
+			"broker", h.Broker, "timeout", time.Duration(h.limit)*diskCheckInterval)
 	} else {
 		h.Log.Info("Disk is responsive again", "broker", h.Broker)
 	}

@@ -11,8 +11,8 @@ import (
 )
 
 // ErrApacheKafka indicates that a data directory was written by Apache Kafka.
-var ErrApacheKafka = errors.New("data written by an Apache Kafka node cannot be used in place; start with empty log.dirs and copy " +
-	"the topics with MirrorMaker")
+var ErrApacheKafka = errors.New("the data of an Apache Kafka node cannot be used in place; " +
+	"start with empty log.dirs and copy the topics with MirrorMaker")
 
 // CheckNotKafka returns ErrApacheKafka if Apache Kafka has run in any of dirs, with either ZooKeeper or KRaft. A
 // directory that Kafka has only formatted passes the check, as does an unreadable one. It does not modify any files.

@@ -156,8 +156,9 @@ func (c *cleaners) cleanDirtiest(worker *commitlog.Compactor) bool {
 		return c.handleError(p, err)
 	}
 	c.d.cfg.Logger.Info("Compacted log", "topic", p.tp.Topic, "partition", p.tp.Partition,
-		"from", dirt.From, "to", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
-		"records", done.Records, "kept", done.Kept, "keyless", done.Keyless, "segments", done.Before, "into", done.After)
+		"startOffset", dirt.From, "endOffset", done.Next, "readBytes", done.ReadBytes, "writtenBytes", done.WrittenBytes,
+		"recordsRead", done.Records, "recordsRetained", done.Kept, "recordsWithoutKey", done.Keyless,
+		"segmentsBefore", done.Before, "segmentsAfter", done.After)
 	c.d.setCleaned(p, done.Next)
 	return true
 }

@@ -17,7 +17,7 @@ func (c *cleaners) pickDirtiest() (*partition, commitlog.Dirt) {
 	dirtiest := 0.0
 	candidates, watermarks := c.candidates()
 	for _, p := range candidates {
-		dirt, ok := c.cleanableRange(p, watermarks, nowMs)
+		dirt, ok := c.inspect(p, watermarks, nowMs)
 		if !ok {
 			continue
 		}
@@ -70,8 +70,8 @@ func (c *cleaners) candidates() ([]*partition, func(commitlog.TopicPartition) (i
 	return out, d.watermarks
 }
 
-// cleanableRange returns the cleanable range of p's log, or false if it needs no compaction.
-func (c *cleaners) cleanableRange(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (commitlog.Dirt, bool) {
+// inspect returns the cleanable range of p's log, or false if it needs no compaction.
+func (c *cleaners) inspect(p *partition, watermarks func(commitlog.TopicPartition) (int64, bool), nowMs int64) (commitlog.Dirt, bool) {
 	may, err := p.log.MayCompact()
 	if err == nil && !may {
 		if !p.log.Loaded() {

@@ -159,13 +159,13 @@ func TestIdentity(t *testing.T) {
 		"other node":        {strings.Replace(mine, "node.id=1", "node.id=2", 1), true, "belongs to node 2, but this node is 1"},
 		"other cluster": {strings.Replace(mine, "=AAAA", "=BBBB", 1), true,
 			"belongs to cluster BBBBAAAAAAAAAAAAAAAAAQ, but this node is part of cluster AAAAAAAAAAAAAAAAAAAAAQ"},
-		"ZooKeeper time": {"version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, "used ZooKeeper"},
+		"ZooKeeper time": {"version=0\nbroker.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, "ZooKeeper-based"},
 		"before 3.7":     {"version=1\nnode.id=1\ncluster.id=AAAAAAAAAAAAAAAAAAAAAQ\n", false, ""},
-		"reserved id":    {strings.Replace(mine, "7gAAAAAAAAAAAAAAAAAACQ", "AAAAAAAAAAAAAAAAAAAAAg", 1), false, "is not usable"},
+		"reserved id":    {strings.Replace(mine, "7gAAAAAAAAAAAAAAAAAACQ", "AAAAAAAAAAAAAAAAAAAAAg", 1), false, "invalid directory.id"},
 		"no cluster":     {"version=1\nnode.id=1\n", false, "cluster.id is missing"},
-		"no node":        {"version=1\ncluster.id=x\n", false, "not a node id"},
-		"future version": {"version=9\n", false, `a newer release has written this file: it has version 9`},
-		"future format":  {"version=1\ncluster.id=c\nnode.id=7\nbrolga.format=2\n", false, `its logs have format 2`},
+		"no node":        {"version=1\ncluster.id=x\n", false, "invalid node ID"},
+		"future version": {"version=9\n", false, `written by a newer release (version 9`},
+		"future format":  {"version=1\ncluster.id=c\nnode.id=7\nbrolga.format=2\n", false, `(log format 2`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestEnv(t)

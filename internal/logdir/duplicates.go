@@ -34,7 +34,7 @@ func (d *Dirs) keepDuplicates(tp commitlog.TopicPartition, dirs ...*dataDir) {
 	p.err = fmt.Errorf("%s exists in both %s and %s: %w", tp, dirs[0].path, dirs[1].path, ErrDuplicate)
 	d.cfg.Logger.Warn("Partition exists in two data directories; the cluster metadata will determine which copy is "+
 		"used", "topic", tp.Topic,
-		"partition", tp.Partition, "dir", dirs[0].path, "other", dirs[1].path)
+		"partition", tp.Partition, "dir", dirs[0].path, "otherDir", dirs[1].path)
 	d.setLocked(tp, p)
 }
 

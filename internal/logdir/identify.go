@@ -31,7 +31,7 @@ func openDataDir(fsys vfs.FS, path string, cfg *Config) (*dataDir, error) {
 	}
 	lock, err := fsys.Lock(filepath.Join(path, lockName))
 	if errors.Is(err, vfs.ErrLocked) {
-		return dd, fatalError{fmt.Errorf("the data directory %s is in use by another process: %w", path, err)}
+		return dd, fatalError{fmt.Errorf("the data directory %s is used by another process: %w", path, err)}
 	}
 	if err != nil {
 		return dd, err
@@ -110,7 +110,7 @@ func (dd *dataDir) mayFormat(fsys vfs.FS, cfg *Config, notFormatted error) error
 	case err != nil:
 		return err
 	case holds:
-		return fmt.Errorf("%s contains logs, but its meta.properties is missing", dd.path)
+		return fmt.Errorf("%s holds logs, but its meta.properties is missing", dd.path)
 	case !cfg.Format:
 		return fatalError{notFormatted}
 	}

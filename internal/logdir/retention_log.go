@@ -50,7 +50,7 @@ func (d *Dirs) logLate(p *partition, nowMs int64) bool {
 		p.loggedLate = t.FirstOffset + 1
 		d.cfg.Logger.Warn(fmt.Sprintf("A hanging transaction is blocking read_committed consumers. To abort it, run kafka-transactions "+
 			"abort --topic %s --partition %d --start-offset %d", p.tp.Topic, p.tp.Partition, t.FirstOffset),
-			"producerId", t.ProducerID, "since", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
+			"producerId", t.ProducerID, "lastTimestamp", time.UnixMilli(t.LastTimestamp).UTC().Format(time.RFC3339))
 	}
 	return found
 }

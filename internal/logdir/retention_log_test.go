@@ -27,7 +27,7 @@ func TestRetentionIsLogged(t *testing.T) {
 		"start": {func(c *commitlog.Config) {}, 2, 0, []string{"due to log start offset 2 breach"}},
 		"future": {func(c *commitlog.Config) {
 			c.RetentionMs = 1000
-		}, 0, -60_000, []string{"contains future timestamp(s), making it ineligible to be deleted", "which is of 2026-"}},
+		}, 0, -60_000, []string{"contains future timestamp(s), making it ineligible to be deleted", "largest timestamp (2026-"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer

@@ -105,7 +105,7 @@ func (f *fetcher) syncAppended() {
 	f.unsynced = f.unsynced[:0]
 	for ; w.n > 0; w.n-- {
 		select {
-		case <-w.done: //nolint:errcheck // a failed sync is not durable, and the log knows it
+		case <-w.done: //nolint:errcheck // a failed sync does not advance the recovery point
 		case <-f.stop:
 			return
 		}
