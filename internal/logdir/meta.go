@@ -123,11 +123,11 @@ func WriteMetaProperties(fsys vfs.FS, dir string, m MetaProperties) error {
 // check verifies that a directory belongs to this cluster and node.
 func (m *MetaProperties) check(dir string, cfg *Config) error {
 	if cfg.ClusterID != "" && m.ClusterID != cfg.ClusterID {
-		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; point log.dirs to the correct "+
+		return fmt.Errorf("the data directory %s belongs to cluster %s, but this node is part of cluster %s; point log.dirs to the right "+
 			"directory, or empty this one if its data is not needed", dir, m.ClusterID, cfg.ClusterID)
 	}
 	if m.NodeID != cfg.NodeID {
-		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; set node.id=%d, or point log.dirs to the correct "+
+		return fmt.Errorf("the data directory %s belongs to node %d, but this node is %d; set node.id=%d, or point log.dirs to the right "+
 			"directory", dir, m.NodeID, cfg.NodeID, m.NodeID)
 	}
 	return nil
