@@ -1,6 +1,5 @@
-// Command brolga is a broker that speaks Apache Kafka's protocol, the quorum
-// that keeps its metadata, and the kafka-* tools, in one program. Which of them
-// it is, the name says by which it was called, or its first argument.
+// Command brolga is a Kafka-compatible broker, its metadata quorum and the kafka-* tools in one program. The name
+// under which it is invoked, or its first argument, selects what it runs.
 package main
 
 import (
@@ -40,7 +39,7 @@ func runQuorum(args []string, stdout, stderr io.Writer) int {
 	})
 }
 
-// loadServerConfig is daemon.Load, except that without arguments a container has the configuration of its environment.
+// loadServerConfig is like daemon.Load, but in a container it defaults to the configuration from the environment.
 func loadServerConfig(args []string) (*config.Static, error) {
 	if len(args) > 0 || !container.Inside() {
 		return daemon.Load(args)
@@ -55,7 +54,7 @@ func loadServerConfig(args []string) (*config.Static, error) {
 	return config.LoadFrom(props, nil, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 }
 
-// runContainer gives a container of the image its server, its console and its tools.
+// runContainer implements `brolga container`, providing it with the server, the console and the tools.
 func runContainer(args []string, stdout, stderr io.Writer) int {
 	return container.Run(args, container.Host{
 		Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Environ: os.Environ(), Setenv: os.Setenv,

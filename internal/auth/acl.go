@@ -9,11 +9,11 @@ import (
 type (
 	// ResourceType is the kind of resource that an ACL applies to.
 	ResourceType int8
-	// PatternType says how an ACL's resource name is matched.
+	// PatternType determines how an ACL's resource name is matched.
 	PatternType int8
 	// Operation is the action that an ACL allows or denies.
 	Operation int8
-	// Permission says whether an ACL allows or denies.
+	// Permission specifies whether an ACL allows or denies.
 	Permission int8
 )
 
@@ -29,7 +29,7 @@ const (
 	resourceTypes = 8
 )
 
-// Pattern types: how the name in an ACL is compared with that of a resource.
+// Pattern types.
 const (
 	Literal  PatternType = 3
 	Prefixed PatternType = 4
@@ -76,15 +76,15 @@ type ACL struct {
 	Permission   Permission
 }
 
-// everybody is the principal of ACLs for all users.
-const everybody = UserType + ":" + Wildcard
+// anyUser is the wildcard principal, which matches all users.
+const anyUser = UserType + ":" + Wildcard
 
 // rule is an ACL, prepared for fast comparison. It fits into 64 bytes.
 type rule struct {
 	kind       string       // the principal's type
 	from       netip.Prefix // the zero value matches every host
-	none       bool         // the host is invalid, so it matches none
-	everybody  bool         // the principal is User:*, which stands for other types too
+	none       bool         // the host is invalid, so the rule never matches
+	anyUser    bool         // the principal is User:*, which also matches other principal types
 	operation  Operation
 	permission Permission
 	acl        *ACL
@@ -92,7 +92,7 @@ type rule struct {
 
 func newRule(a ACL) rule {
 	kind, _, _ := strings.Cut(a.Principal, ":")
-	r := rule{kind: kind, everybody: a.Principal == everybody, operation: a.Operation, permission: a.Permission, acl: &a}
+	r := rule{kind: kind, anyUser: a.Principal == anyUser, operation: a.Operation, permission: a.Permission, acl: &a}
 	if a.Host != Wildcard {
 		r.from, r.none = parseHost(a.Host)
 	}
@@ -107,7 +107,7 @@ func parseHost(text string) (from netip.Prefix, none bool) {
 	}
 	from, err := netip.ParsePrefix(text)
 	if mapped := 128 - 32; from.Addr().Is4In6() && from.Bits() >= mapped {
-		from = netip.PrefixFrom(from.Addr().Unmap(), from.Bits()-mapped) // what clients have is unmapped too
+		from = netip.PrefixFrom(from.Addr().Unmap(), from.Bits()-mapped) // client addresses are also unmapped
 	}
 	return from, err != nil
 }
@@ -140,7 +140,7 @@ type Request struct {
 // applies reports whether a rule applies to a request. The names of the resource and of the
 // principal have already been compared.
 func (r *rule) applies(q *Request) bool {
-	return !r.none && (r.everybody || r.kind == q.Principal.Type) && (!r.from.IsValid() || r.from.Contains(q.Host)) && r.grants(q.Operation)
+	return !r.none && (r.anyUser || r.kind == q.Principal.Type) && (!r.from.IsValid() || r.from.Contains(q.Host)) && r.grants(q.Operation)
 }
 
 // Verdict is the result of looking up a request in the ACLs.
@@ -148,11 +148,11 @@ type Verdict struct {
 	Allowed bool
 	// By is the ACL that decided, or nil if none applies.
 	By *ACL
-	// Unruled is true if the resource has no ACLs at all.
+	// Unruled is true if no ACL exists for the resource.
 	Unruled bool
 }
 
-// String writes the type as Kafka's authorizer does.
+// String formats the type as Kafka's authorizer does.
 func (t ResourceType) String() string {
 	names := [...]string{
 		Topic: "Topic", Group: "Group", Cluster: "Cluster", TransactionalID: "TransactionalId", DelegationToken: "DelegationToken",
@@ -164,7 +164,7 @@ func (t ResourceType) String() string {
 	return names[t]
 }
 
-// String writes the operation as Kafka's authorizer does.
+// String formats the operation as Kafka's authorizer does.
 func (o Operation) String() string {
 	names := [...]string{
 		All: "ALL", Read: "READ", Write: "WRITE", Create: "CREATE", Delete: "DELETE", Alter: "ALTER", Describe: "DESCRIBE",
@@ -178,7 +178,7 @@ func (o Operation) String() string {
 	return names[o]
 }
 
-// String writes an ACL as Kafka's authorizer does, which prints a Java record.
+// String formats an ACL as Kafka's authorizer does, which prints a Java record.
 func (a *ACL) String() string {
 	pattern, permission := "LITERAL", "ALLOW"
 	if a.PatternType == Prefixed {

@@ -1,10 +1,10 @@
 package auth
 
-// Authorizer holds those settings that allow requests independently of ACLs.
+// Authorizer holds the settings that allow requests independently of ACLs.
 type Authorizer struct {
-	// Super are the users who may do everything (super.users).
+	// Super lists the super users, who are allowed every operation (super.users).
 	Super []Principal
-	// Everyone allows everybody access to resources without ACLs (allow.everyone.if.no.acl.found).
+	// Everyone allows all principals to access resources that have no ACLs (allow.everyone.if.no.acl.found).
 	Everyone bool
 	// Self, if set, is a super user that no client can authenticate as. A standalone node uses it for its own requests.
 	Self *Principal
@@ -32,7 +32,7 @@ func (a *Authorizer) DecideAny(x *Index, q Request) bool {
 // IsSuper reports whether a principal is a super user.
 func (a *Authorizer) IsSuper(p Principal) bool { return a.isSuper(&p) }
 
-// isSuper copies no principals, which took a fifth of a verdict.
+// isSuper takes a pointer, because copying principals accounted for a fifth of the time of a decision.
 func (a *Authorizer) isSuper(p *Principal) bool {
 	for i := range a.Super {
 		if s := &a.Super[i]; s.Name == p.Name && s.Type == p.Type {

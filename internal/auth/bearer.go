@@ -5,31 +5,31 @@ import (
 	"strings"
 )
 
-// TokenCheck checks an access token of OAUTHBEARER. It returns its user and the wall-clock time,
-// in milliseconds, until which it is valid. The error is for the log, not for the client.
+// TokenCheck validates an OAUTHBEARER access token. It returns the token's user and its expiration time in Unix
+// milliseconds. The error is for the log and must not be sent to the client.
 type TokenCheck func(token string) (user string, untilMs int64, err error)
 
-// bearerServer is the server's side of an OAUTHBEARER login (RFC 7628).
+// bearerServer is the server side of an OAUTHBEARER exchange (RFC 7628).
 type bearerServer struct {
 	check   TokenCheck
 	untilMs int64
 }
 
-// refusedToken is what a client is told about every token that is not accepted.
-const refusedToken = `{"status":"invalid_token"}`
+// rejectedToken is the response to every rejected token.
+const rejectedToken = `{"status":"invalid_token"}`
 
-// step processes the client's first message. A client whose token is refused may send one more
-// message before the login fails (RFC 7628, section 3.2.3).
-func (s *bearerServer) step(message []byte) (answer []byte, user string, err error) {
-	onBehalf, token, err := parseBearer(string(message))
+// step processes the client's first message. A client whose token is rejected may send one more message before
+// authentication fails (RFC 7628, section 3.2.3).
+func (s *bearerServer) step(message []byte) (response []byte, user string, err error) {
+	authzID, token, err := parseBearer(string(message))
 	if err != nil {
 		return nil, "", &LoginError{text: invalidCredentials(OAuthBearer), Reason: err}
 	}
 	user, untilMs, err := s.check(token)
 	if err != nil {
-		return nil, "", &LoginError{text: refusedToken, Reason: err, Answer: []byte(refusedToken)}
+		return nil, "", &LoginError{text: rejectedToken, Reason: err, Answer: []byte(rejectedToken)}
 	}
-	if onBehalf != "" && onBehalf != user {
+	if authzID != "" && authzID != user {
 		return nil, "",
 			loginError("Authentication failed: Client requested an authorization id that is different from the token's principal name")
 	}
@@ -39,20 +39,20 @@ func (s *bearerServer) step(message []byte) (answer []byte, user string, err err
 
 var errBearer = errors.New("Invalid OAUTHBEARER client first message")
 
-// parseBearer splits a message such as n,a=user,^Aauth=Bearer TOKEN^Ahost=x^A^A, where ^A is a byte
-// of value 1. Other keys than auth are extensions (KIP-342), which are checked and ignored.
-func parseBearer(message string) (onBehalf, token string, err error) {
+// parseBearer splits a message such as n,a=user,^Aauth=Bearer TOKEN^Ahost=x^A^A, where ^A is a byte of value 1. Keys
+// other than auth are extensions (KIP-342), which are validated and ignored.
+func parseBearer(message string) (authzID, token string, err error) {
 	header, pairs, ok := strings.Cut(message, "\x01")
-	onBehalf, ends := strings.CutSuffix(strings.TrimPrefix(header, "n,"), ",")
+	authzID, ends := strings.CutSuffix(strings.TrimPrefix(header, "n,"), ",")
 	pairs, closed := strings.CutSuffix(pairs, "\x01")
 	if !ok || !ends || !closed || !strings.HasPrefix(header, "n,") {
 		return "", "", errBearer
 	}
-	if onBehalf != "" {
-		if onBehalf, ok = strings.CutPrefix(onBehalf, "a="); !ok || onBehalf == "" || strings.ContainsAny(onBehalf, ",\x00") {
+	if authzID != "" {
+		if authzID, ok = strings.CutPrefix(authzID, "a="); !ok || authzID == "" || strings.ContainsAny(authzID, ",\x00") {
 			return "", "", errBearer
 		}
-		onBehalf = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(onBehalf)
+		authzID = strings.NewReplacer("=2C", ",", "=3D", "=").Replace(authzID)
 	}
 	for pairs != "" {
 		var pair string
@@ -77,7 +77,7 @@ func parseBearer(message string) (onBehalf, token string, err error) {
 	if token == "" {
 		return "", "", errBearer
 	}
-	return onBehalf, token, nil
+	return authzID, token, nil
 }
 
 func letters(s string) bool {
@@ -91,8 +91,8 @@ func tokenText(s string) bool {
 	})
 }
 
-// BearerMessage returns the message with which a client logs in.
+// BearerMessage returns the client's first message.
 func BearerMessage(token string) []byte { return []byte("n,,\x01auth=Bearer " + token + "\x01\x01") }
 
-// BearerRefused is what a client answers when its token was refused, before the login fails.
+// BearerRefused is the message with which a client acknowledges that its token was rejected.
 var BearerRefused = []byte{1}

@@ -6,8 +6,7 @@ import (
 	"testing"
 )
 
-// TestBearerMessages: the first message of RFC 7628 with and without the optional parts, and what
-// is not one.
+// TestBearerMessages parses valid RFC 7628 first messages, with and without the optional parts, and invalid ones.
 func TestBearerMessages(t *testing.T) {
 	for message, want := range map[string]string{
 		"n,,\x01auth=Bearer a.b-_C9\x01\x01":                       "/a.b-_C9",
@@ -38,31 +37,31 @@ func TestBearerMessages(t *testing.T) {
 	}
 }
 
-// TestBearerLogin: a refused token is answered first, and the login fails with the next message. A
-// user can only be himself.
-func TestBearerLogin(t *testing.T) {
+// TestBearerExchange verifies that a rejected token first gets an error response and that authentication fails on the next
+// message. A client cannot act as another user.
+func TestBearerExchange(t *testing.T) {
 	logins := &Logins{Tokens: func(token string) (string, int64, error) {
 		if token != "right" {
 			return "", 0, errors.New("wrong")
 		}
 		return "alice", 1234, nil
 	}}
-	for message, want := range map[string]struct{ user, answer, err string }{
+	for message, want := range map[string]struct{ user, response, err string }{
 		"n,,\x01auth=Bearer right\x01\x01":        {"alice", "", ""},
 		"n,a=alice,\x01auth=Bearer right\x01\x01": {"alice", "", ""},
 		"n,a=admin,\x01auth=Bearer right\x01\x01": {"", "", "Authentication failed: Client requested an authorization id"},
-		"n,,\x01auth=Bearer x\x01\x01":            {"", refusedToken, refusedToken},
+		"n,,\x01auth=Bearer x\x01\x01":            {"", rejectedToken, rejectedToken},
 		"x": {"", "",
 			"Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER"},
 	} {
 		x := logins.Begin(OAuthBearer, nil, Strangers{})
-		answer, user, err := x.Step([]byte(message))
+		response, user, err := x.Step([]byte(message))
 		if e := (*LoginError)(nil); errors.As(err, &e) {
-			answer = append(answer, e.Answer...)
+			response = append(response, e.Answer...)
 		}
-		if user != want.user || string(answer) != want.answer || (err == nil) != (want.err == "") ||
+		if user != want.user || string(response) != want.response || (err == nil) != (want.err == "") ||
 			err != nil && !strings.HasPrefix(err.Error(), want.err) {
-			t.Errorf("%q: %q, %q, %v", message, answer, user, err)
+			t.Errorf("%q: %q, %q, %v", message, response, user, err)
 		}
 		if err == nil && x.UntilMs() != 1234 {
 			t.Errorf("the login ends at %d", x.UntilMs())

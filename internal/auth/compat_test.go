@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// TestScramAcceptsOnlyTheRepeatedNonce: librdkafka before 2.6.1 sends its own nonce again before that of the server.
+// TestScramAcceptsOnlyTheRepeatedNonce covers librdkafka before 2.6.1, which repeats its own nonce before the server's.
 func TestScramAcceptsOnlyTheRepeatedNonce(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	const bare = "n=alice,r=abc"
@@ -83,13 +83,14 @@ func TestJAASFileOfJavaOptions(t *testing.T) {
 		if _, err := f.Server("OUT", Plain); err == nil {
 			t.Errorf("%s: an undefined property is accepted", path)
 		}
-		if got := must(f.Client(ScramSHA512))(t); got.Options["password"] != "p" || !got.Speaks(ScramSHA512) {
+		if got := must(f.Client(ScramSHA512))(t); got.Options["password"] != "p" || !got.Supports(ScramSHA512) {
 			t.Errorf("%s: got the client entry %v", path, got)
 		}
 	}
 }
 
-// The stores have the key of node.pem. mixed.p12 also has the certificate of another authority, imported with keytool.
+// TestStoresThatKafkaAccepts loads stores that contain the key of node.pem. mixed.p12 also contains another CA's
+// certificate, imported with keytool.
 func TestStoresThatKafkaAccepts(t *testing.T) {
 	for name, store := range map[string][]byte{
 		"PBE-SHA1-3DES": testFile(t, "node-3des.pem"), "one line": bytes.ReplaceAll(testFile(t, "node.pem"), []byte("\n"), []byte(" ")),

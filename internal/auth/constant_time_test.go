@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestSecretsAreComparedInConstantTime looks at the code that checks passwords: of what it reads, it
-// may compare names only. Anything else has to go through crypto/subtle or crypto/hmac
-// (CVE-2021-38153).
+// TestSecretsAreComparedInConstantTime inspects the source code that verifies passwords. It may compare only names
+// directly; everything else must use crypto/subtle or crypto/hmac (CVE-2021-38153).
 func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	files := token.NewFileSet()
 	constant := func(e ast.Expr) bool {
@@ -24,7 +23,7 @@ func TestSecretsAreComparedInConstantTime(t *testing.T) {
 	}
 	isName := func(e ast.Expr) bool {
 		i, ok := e.(*ast.Ident)
-		return ok && (i.Name == "name" || i.Name == "onBehalf")
+		return ok && (i.Name == "name" || i.Name == "authzID")
 	}
 	for _, name := range []string{"plain.go", "scram.go"} {
 		f, err := parser.ParseFile(files, name, nil, 0)
@@ -35,12 +34,12 @@ func TestSecretsAreComparedInConstantTime(t *testing.T) {
 			switch n := n.(type) {
 			case *ast.BinaryExpr:
 				if (n.Op == token.EQL || n.Op == token.NEQ) && !constant(n.X) && !constant(n.Y) && !(isName(n.X) && isName(n.Y)) {
-					t.Errorf("%s: a comparison that takes longer the more is right", files.Position(n.Pos()))
+					t.Errorf("%s: comparison is not constant-time", files.Position(n.Pos()))
 				}
 			case *ast.SelectorExpr:
 				of, _ := n.X.(*ast.Ident)
 				if slices.Contains([]string{"Equal", "Compare", "DeepEqual", "EqualFold"}, n.Sel.Name) && (of == nil || of.Name != "hmac") {
-					t.Errorf("%s: %s takes longer the more is right", files.Position(n.Pos()), n.Sel.Name)
+					t.Errorf("%s: %s is not constant-time", files.Position(n.Pos()), n.Sel.Name)
 				}
 			}
 			return true

@@ -1,14 +1,14 @@
-// Package auth implements authentication and authorisation: principals, SASL logins,
-// certificates and key stores, and access control lists. Everything is a function of its
-// arguments.
+// Package auth implements authentication and authorization: principals, SASL mechanisms, certificates, key stores and
+// access control lists. It keeps no state, and callers supply the functions that read files. Package api decides which
+// permission each request requires.
 //
-// Invariants. Data from a peer never names a file, a class or an address. Secrets are compared
-// in constant time, and a login takes as long for an unknown user as for a wrong password. An
-// Index is immutable. It decides like Kafka's StandardAuthorizer, which
-// test/compat/auth_oracle_test.go compares it with.
+// # Invariants
 //
-// Concurrency. Values are immutable or belong to a single login, so there are no locks.
+// Data from a peer never names a file, a class or an address. Secrets are compared in constant time, and authentication
+// takes as long for an unknown user as for a wrong password. An Index makes the same decisions as Kafka's
+// StandardAuthorizer; test/compat/auth_oracle_test.go compares the two.
 //
-// It deliberately does no I/O, stores nothing and knows no requests. Which API requires which
-// permission is decided in package api.
+// # Concurrency
+//
+// Values, including an Index, are immutable or belong to a single SASL exchange, so there are no locks.
 package auth

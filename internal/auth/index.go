@@ -12,15 +12,15 @@ type Index struct {
 	count int
 }
 
-// resources are the ACLs for one type of resources. Those of a principal have a tree of their own: a
-// verdict looks neither at what others may do nor once more for each prefix of the name.
+// resources holds the ACLs of one resource type. Each principal has its own radix tree, so a lookup skips the ACLs of
+// other principals and finds all prefixes of a name in one pass.
 type resources struct {
-	everybody *node[patterns]        // for User:*
-	named     *node[*node[patterns]] // by the principal's name
-	ruled     *node[counts]          // by the resource's name
+	anyUser *node[patterns]        // for User:*
+	named   *node[*node[patterns]] // by the principal's name
+	hasACLs *node[counts]          // by the resource's name
 }
 
-// patterns are the ACLs of somebody for a name, and for all names that begin with it.
+// patterns holds the literal and prefixed ACLs of one principal for one resource name.
 type patterns struct{ literal, prefixed []rule }
 
 func (p *patterns) at(t PatternType) *[]rule {
@@ -30,7 +30,7 @@ func (p *patterns) at(t PatternType) *[]rule {
 	return &p.literal
 }
 
-// counts are the numbers of everybody's ACLs for a name, and for all names that begin with it.
+// counts holds the numbers of literal and prefixed ACLs for one resource name, across all principals.
 type counts struct{ literal, prefixed int }
 
 // Len returns the number of ACLs.
@@ -46,17 +46,17 @@ func (x *Index) Verdict(q *Request) Verdict {
 	if by := r.decide(q, Literal); by != nil {
 		return Verdict{Allowed: by.permission == Allow, By: by.acl}
 	}
-	return Verdict{Unruled: !ruled(r.ruled, q.Name)}
+	return Verdict{Unruled: !hasACLs(r.hasACLs, q.Name)}
 }
 
-// decide returns the rule that decides about a name or, with Prefixed, about all names that begin
-// with it. It returns nil if no rule applies.
+// decide returns the deciding rule for a name or, with Prefixed, for all names that begin with it. It returns nil if no
+// rule applies.
 func (r *resources) decide(q *Request, pattern PatternType) *rule {
-	return closer(decide(r.everybody, q, pattern), decide(r.named.get(q.Principal.Name), q, pattern))
+	return precedence(decide(r.anyUser, q, pattern), decide(r.named.get(q.Principal.Name), q, pattern))
 }
 
-// closer returns the rule that decides if both apply: a DENY, then the one for fewer names.
-func closer(a, b *rule) *rule {
+// precedence returns the rule that takes precedence: a DENY over an ALLOW, and otherwise the more specific one.
+func precedence(a, b *rule) *rule {
 	switch {
 	case a == nil:
 		return b
@@ -73,7 +73,7 @@ func closer(a, b *rule) *rule {
 	return a
 }
 
-// decide does so with the ACLs of one principal.
+// decide returns the deciding rule among the ACLs of one principal.
 func decide(names *node[patterns], q *Request, pattern PatternType) *rule {
 	if names == nil {
 		return nil
@@ -81,7 +81,7 @@ func decide(names *node[patterns], q *Request, pattern PatternType) *rule {
 	return choose(search(names, q.Name, q, pattern), names.get(Wildcard).literal, q)
 }
 
-// search looks at the ACLs for a name and for all its prefixes, the longest first.
+// search examines the ACLs for a name and for all its prefixes, longest first.
 func search(n *node[patterns], name string, q *Request, pattern PatternType) (by *rule) {
 	if n == nil || !strings.HasPrefix(name, n.label) {
 		return nil
@@ -95,8 +95,8 @@ func search(n *node[patterns], name string, q *Request, pattern PatternType) (by
 	return choose(by, n.value.prefixed, q)
 }
 
-// choose returns the rule that decides: by, which was found before, unless it is an ALLOW and one
-// of the others a DENY.
+// choose returns the deciding rule among by, which was found earlier and may be nil, and others. The first applicable
+// rule wins, except that a DENY overrides an ALLOW.
 func choose(by *rule, others []rule, q *Request) *rule {
 	for i := range others {
 		if by != nil && by.permission == Deny {
@@ -109,8 +109,8 @@ func choose(by *rule, others []rule, q *Request) *rule {
 	return by
 }
 
-// ruled reports whether there are ACLs for a name, whoever they are about.
-func ruled(names *node[counts], name string) bool {
+// hasACLs reports whether any principal has an ACL that matches a name.
+func hasACLs(names *node[counts], name string) bool {
 	for n, rest := names, name; n != nil && strings.HasPrefix(rest, n.label); {
 		rest = rest[len(n.label):]
 		if n.value.prefixed > 0 || rest == "" && n.value.literal > 0 {
@@ -129,13 +129,13 @@ func ruled(names *node[counts], name string) bool {
 func (x *Index) AnyAllowed(q Request) bool {
 	r := &x.types[q.Resource]
 	mine := r.named.get(q.Principal.Name)
-	if by := closer(choose(nil, r.everybody.get(Wildcard).literal, &q), choose(nil, mine.get(Wildcard).literal, &q)); by != nil {
+	if by := precedence(choose(nil, r.anyUser.get(Wildcard).literal, &q), choose(nil, mine.get(Wildcard).literal, &q)); by != nil {
 		return by.permission == Allow
 	}
-	return r.anyAllowed(r.everybody, &q) || r.anyAllowed(mine, &q)
+	return r.anyAllowed(r.anyUser, &q) || r.anyAllowed(mine, &q)
 }
 
-// anyAllowed looks for such an ALLOW at a name and at those that begin with it.
+// anyAllowed searches the subtree at n for an ALLOW that no DENY overrides.
 func (r *resources) anyAllowed(n *node[patterns], q *Request) bool {
 	if n == nil {
 		return false
@@ -160,11 +160,10 @@ func (x *Index) Has(a ACL) bool {
 	return slices.ContainsFunc(*p.at(a.PatternType), func(r rule) bool { return *r.acl == a })
 }
 
-// known reports whether requests may be about a resource type. Others come from later releases.
+// known reports whether this release supports a resource type. Later releases may store others.
 func known(t ResourceType) bool { return t >= 0 && t < resourceTypes }
 
-// Change returns an index with some ACLs removed and others added. How long that takes does not
-// depend on how many others there are.
+// Change returns an index with some ACLs removed and others added. Its cost does not depend on the size of the index.
 func (x *Index) Change(remove, add []ACL) *Index {
 	next := *x
 	for _, a := range remove {
@@ -194,25 +193,25 @@ func (x *Index) change(a *ACL, edit func([]rule) []rule) {
 	*at = edit(*at)
 	more := len(*at) - before
 	names = names.with(a.ResourceName, p, len(p.literal)+len(p.prefixed) > 0)
-	if a.Principal == everybody {
-		r.everybody = names
+	if a.Principal == anyUser {
+		r.anyUser = names
 	} else {
 		r.named = r.named.with(nameOf(a.Principal), names, names != nil)
 	}
-	c := r.ruled.get(a.ResourceName)
+	c := r.hasACLs.get(a.ResourceName)
 	if a.PatternType == Prefixed {
 		c.prefixed += more
 	} else {
 		c.literal += more
 	}
-	r.ruled = r.ruled.with(a.ResourceName, c, c != counts{})
+	r.hasACLs = r.hasACLs.with(a.ResourceName, c, c != counts{})
 	x.count += more
 }
 
-// of returns the ACLs for the name of a principal, whose type may be another one.
+// of returns the ACLs stored under a principal's name, which may include those of other principal types.
 func (r *resources) of(principal string) *node[patterns] {
-	if principal == everybody {
-		return r.everybody
+	if principal == anyUser {
+		return r.anyUser
 	}
 	return r.named.get(nameOf(principal))
 }

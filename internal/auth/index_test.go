@@ -22,7 +22,7 @@ func randomName(r *rand.Rand) string {
 	if r.IntN(12) == 0 {
 		return Wildcard
 	}
-	b := make([]byte, 1+r.IntN(3)) // few names, so that many ACLs are about the same one
+	b := make([]byte, 1+r.IntN(3)) // few distinct names, so that ACLs overlap
 	for i := range b {
 		b[i] = "ab"[r.IntN(2)]
 	}
@@ -55,8 +55,8 @@ func randomRequest(r *rand.Rand) Request {
 	}
 }
 
-// plainVerdict implements the same rules by looking at every ACL.
-func plainVerdict(acls []ACL, q Request) (allowed, unruled bool) {
+// scanDecision is a reference implementation that scans every ACL.
+func scanDecision(acls []ACL, q Request) (allowed, unruled bool) {
 	unruled = true
 	denied := false
 	for _, a := range acls {
@@ -76,8 +76,8 @@ func plainVerdict(acls []ACL, q Request) (allowed, unruled bool) {
 	return allowed && !denied, unruled
 }
 
-// TestIndexOfOverlappingACLsMatchesFullScan: an index that is changed step by step gives the same verdicts as a look
-// at all ACLs.
+// TestIndexOfOverlappingACLsMatchesFullScan verifies that an incrementally updated index makes the same decisions as a
+// full scan.
 func TestIndexOfOverlappingACLsMatchesFullScan(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 3000 {
@@ -102,7 +102,7 @@ func TestIndexOfOverlappingACLsMatchesFullScan(t *testing.T) {
 		}
 		for range 30 {
 			q := randomRequest(r)
-			allowed, unruled := plainVerdict(acls, q)
+			allowed, unruled := scanDecision(acls, q)
 			if v := x.Verdict(&q); v.Allowed != allowed || v.Unruled != unruled {
 				t.Fatalf("%+v: %+v, want allowed %v, unruled %v, by %+v", q, v, allowed, unruled, acls)
 			}
@@ -110,8 +110,8 @@ func TestIndexOfOverlappingACLsMatchesFullScan(t *testing.T) {
 	}
 }
 
-// TestPrincipalNamesAreNotWildcards: a user whose name means something in an ACL has the rights of
-// everybody, and no others.
+// TestPrincipalNamesAreNotWildcards verifies that a user whose name has a special meaning in ACLs gets only the
+// permissions of User:*.
 func TestPrincipalNamesAreNotWildcards(t *testing.T) {
 	x := new(Index).Change(nil, []ACL{
 		{ResourceType: Topic, PatternType: Literal, ResourceName: "t", Principal: "User:alice", Host: "*", Operation: Read, Permission: Allow},
@@ -128,7 +128,7 @@ func TestPrincipalNamesAreNotWildcards(t *testing.T) {
 	}
 }
 
-// TestHosts: an address or a range applies however it is written.
+// TestHosts verifies that an address or range matches regardless of its notation.
 func TestHosts(t *testing.T) {
 	for _, tc := range []struct {
 		host, client string
@@ -149,7 +149,7 @@ func TestHosts(t *testing.T) {
 	}
 }
 
-// Removing all ACLs again results in an empty index.
+// TestRemovedACLsLeaveNothing verifies that removing all ACLs leaves an empty index.
 func TestRemovedACLsLeaveNothing(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	var all []ACL
@@ -193,8 +193,8 @@ func TestAnyAllowed(t *testing.T) {
 	}
 }
 
-// manySets returns 10,000 ACLs, as clusters have them: of a service for its topics, of many users
-// for one topic, and of teams for prefixes within each other.
+// manySets returns realistic sets of 10,000 ACLs: one service with many topics, many users of one topic, and teams with
+// nested prefixes.
 func manySets() map[string][]ACL {
 	const n = 10_000
 	sets := map[string][]ACL{}
@@ -269,8 +269,8 @@ func TestDecideDoesNotAllocate(t *testing.T) {
 	}
 }
 
-// TestChangeCopiesLittle: one ACL more or less among 10,000 allocates little, so that changes do not
-// disturb those who are served meanwhile.
+// TestChangeCopiesLittle verifies that adding or removing one ACL among 10,000 allocates little, so that changes do not
+// affect request latency.
 func TestChangeCopiesLittle(t *testing.T) {
 	const runs, limit = 100, 16 << 10
 	for name, acls := range manySets() {

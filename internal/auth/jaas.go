@@ -11,7 +11,7 @@ import (
 // JAAS is an entry of sasl.jaas.config. It is only data: the module is compared with known
 // names, and no code is loaded.
 type JAAS struct {
-	Module  string // class name without the package, such as PlainLoginModule
+	Module  string // fully qualified class name of the login module
 	Options map[string]string
 }
 
@@ -62,7 +62,7 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 		case name.kind == jaasEnd:
 			return sections, nil
 		case name.kind != jaasWord || !t.next().is('{'):
-			return nil, errors.New("a section of a JAAS file begins with its name and a brace")
+			return nil, errors.New("a section of a JAAS file must begin with its name and an opening brace")
 		}
 		for first := t.next(); !first.is('}'); first = t.next() {
 			entry, err := t.entry(first)
@@ -74,7 +74,7 @@ func ParseJAASFile(text string) (map[string][]JAAS, error) {
 			}
 		}
 		if !t.next().is(';') {
-			return nil, errors.New("a section of a JAAS file ends with a brace and a semi-colon")
+			return nil, errors.New("a section of a JAAS file must end with a closing brace and a semicolon")
 		}
 	}
 }
@@ -111,13 +111,13 @@ func (t *jaasText) entry(module jaasToken) (JAAS, error) {
 	}
 }
 
-// Speaks reports whether the entry is for a SASL mechanism.
-func (e JAAS) Speaks(mechanism string) bool { return e.Module == moduleOf(mechanism) }
+// Supports reports whether the entry is for a SASL mechanism.
+func (e JAAS) Supports(mechanism string) bool { return e.Module == moduleOf(mechanism) }
 
 // Check returns an error if the entry is for another mechanism.
 func (e JAAS) Check(mechanism string) error {
-	if !e.Speaks(mechanism) {
-		return fmt.Errorf("the module of %s is %s", mechanism, moduleOf(mechanism))
+	if !e.Supports(mechanism) {
+		return fmt.Errorf("the login module for %s must be %s", mechanism, moduleOf(mechanism))
 	}
 	return nil
 }
@@ -219,11 +219,11 @@ func (t *jaasText) quoted(quote byte) jaasToken {
 
 // octal parses an octal escape of up to three digits, whose value is at most 0377.
 func octal(s string) (value rune, digits int) {
-	most := 2
+	maxDigits := 2
 	if s[0] <= '3' {
-		most = 3
+		maxDigits = 3
 	}
-	for digits < min(most, len(s)) && s[digits] >= '0' && s[digits] <= '7' {
+	for digits < min(maxDigits, len(s)) && s[digits] >= '0' && s[digits] <= '7' {
 		value = value<<3 | rune(s[digits]-'0')
 		digits++
 	}

@@ -7,14 +7,15 @@ import (
 	"strings"
 )
 
-// JAASFile is the file that the Java system property java.security.auth.login.config names.
+// JAASFile is the file named by the Java system property java.security.auth.login.config.
 type JAASFile struct {
 	Path       string // "" if no file is named
 	sections   map[string][]JAAS
 	properties map[string]string
 }
 
-// LoadJAASFile reads the JAAS file that javaOptions, the value of KAFKA_OPTS, names. Without one it returns an empty file.
+// LoadJAASFile reads the JAAS file named in javaOptions, the value of KAFKA_OPTS. If none is named, it returns an empty
+// JAASFile.
 func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*JAASFile, error) {
 	f := &JAASFile{properties: systemProperties(javaOptions)}
 	// A second equals sign tells Java to use no other file.
@@ -29,7 +30,7 @@ func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*
 	f.Path = strings.TrimPrefix(strings.TrimPrefix(path, "file://"), "file:")
 	text, err := read(f.Path)
 	if err != nil {
-		return nil, fmt.Errorf("KAFKA_OPTS names a JAAS file that cannot be read: %w", err)
+		return nil, fmt.Errorf("failed to read the JAAS file named in KAFKA_OPTS: %w", err)
 	}
 	if f.sections, err = ParseJAASFile(string(text)); err != nil {
 		return nil, fmt.Errorf("%s: %w", f.Path, err)
@@ -37,7 +38,7 @@ func LoadJAASFile(javaOptions string, read func(path string) ([]byte, error)) (*
 	return f, nil
 }
 
-// systemProperties returns the -Dname=value options, and the properties of a JVM that paths usually refer to.
+// systemProperties returns the -Dname=value options, and the standard JVM properties that commonly appear in paths.
 func systemProperties(javaOptions string) map[string]string {
 	all := map[string]string{"/": "/", "file.separator": "/", "path.separator": ":", "java.io.tmpdir": "/tmp"}
 	if dir, err := os.Getwd(); err == nil {
@@ -61,7 +62,7 @@ func systemProperties(javaOptions string) map[string]string {
 	return all
 }
 
-// expand replaces ${name} by a system property. As in Java, an undefined property is an error, and ${{…}} is literal.
+// expand replaces ${name} with a system property. As in Java, an undefined property is an error, and ${{…}} is literal.
 func (f *JAASFile) expand(text string) (string, error) {
 	var b strings.Builder
 	for {
@@ -109,11 +110,11 @@ func (f *JAASFile) Client(mechanism string) (JAAS, error) {
 	return entry, err
 }
 
-// entry merges the entries of a mechanism's module. The first value of an option wins (Kafka's JaasContext).
+// entry merges the entries of a mechanism's module. The first value of an option wins, as in Kafka's JaasContext.
 func (f *JAASFile) entry(section []JAAS, mechanism string) (JAAS, error) {
 	merged := JAAS{Options: map[string]string{}}
 	for i := len(section) - 1; i >= 0; i-- {
-		if section[i].Speaks(mechanism) {
+		if section[i].Supports(mechanism) {
 			merged.Module = section[i].Module
 			maps.Copy(merged.Options, section[i].Options)
 		}

@@ -25,13 +25,13 @@ func scramOf(t testing.TB, mechanism, password, salt string) ScramCredential {
 	return ScramCredential{Salt: []byte(salt), StoredKey: stored.Sum(nil), ServerKey: mac("Server Key"), Iterations: iterations}
 }
 
-// login runs a login between a client and a server. change may modify the client's messages.
+// login runs a SCRAM exchange between a client and a server. change may modify the client's messages.
 func login(t *testing.T, s *ScramServer, mechanism, user, password string, change func(step int, token string) string) (string, error) {
 	t.Helper()
 	c := must(NewScramClient(mechanism, user, password))(t)
-	var answer []byte
+	var response []byte
 	for step := range 3 {
-		token, err := c.Step(answer)
+		token, err := c.Step(response)
 		if err != nil {
 			return "", err
 		}
@@ -42,11 +42,11 @@ func login(t *testing.T, s *ScramServer, mechanism, user, password string, chang
 			token = []byte(change(step, string(token)))
 		}
 		var who string
-		if answer, who, err = s.Step(token); err != nil {
+		if response, who, err = s.Step(token); err != nil {
 			return "", err
 		}
 		if who != "" {
-			if rest, err := c.Step(answer); rest != nil || err != nil {
+			if rest, err := c.Step(response); rest != nil || err != nil {
 				t.Errorf("the client does not believe the server: %q, %v", rest, err)
 			}
 			return who, nil
@@ -101,8 +101,8 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 			"nothing but a comma": {"a,b=c", "päss", func(int, string) string { return "," }},
 		} {
 			who, err := login(t, server(), mechanism, tc.user, tc.password, tc.change)
-			var refused *LoginError
-			if who != "" || !errors.As(err, &refused) ||
+			var errRejected *LoginError
+			if who != "" || !errors.As(err, &errRejected) ||
 				err.Error() != "Authentication failed during authentication due to invalid credentials with SASL mechanism "+mechanism {
 				t.Errorf("%s, %s: %q, %v", mechanism, what, who, err)
 			}
@@ -110,8 +110,8 @@ func TestScramRejectsInvalidExchanges(t *testing.T) {
 	}
 }
 
-// TestScramRejectsReplayedExchange: what a client has sent in one login does not log anybody in again, because the
-// server has chosen another nonce (CVE-2024-56128).
+// TestScramRejectsReplayedExchange verifies that a recorded exchange cannot be replayed, because the server chooses a
+// new nonce (CVE-2024-56128).
 func TestScramRejectsReplayedExchange(t *testing.T) {
 	credential := scramOf(t, ScramSHA256, "pw", "salt")
 	server := func() *ScramServer {
@@ -133,7 +133,7 @@ func TestScramRejectsReplayedExchange(t *testing.T) {
 	}
 }
 
-// TestScramClientLimitsItsWork: a server cannot have a client compute a weak proof, or for hours.
+// TestScramClientLimitsItsWork verifies that the client rejects iteration counts that are too low or too high.
 func TestScramClientLimitsItsWork(t *testing.T) {
 	for iterations, accepted := range map[string]bool{
 		"1": false, "4095": false, "4096": true, "2000000000": false, "99999999999999999999": false,
@@ -147,18 +147,18 @@ func TestScramClientLimitsItsWork(t *testing.T) {
 	}
 }
 
-// A user gets the same salt and number of iterations on every attempt, whether the user exists or
-// not. Unknown users have the numbers of others.
-func TestMadeUpSaltIsSteady(t *testing.T) {
+// TestFakeSaltIsStable verifies that a user gets the same salt and iteration count on every attempt, whether or not
+// the user exists. Unknown users get the iteration counts of real users.
+func TestFakeSaltIsStable(t *testing.T) {
 	ask := func(user, secret string, iterations ...int) string {
 		s := NewScramServer(ScramSHA256, func(string) (ScramCredential, bool) {
 			return ScramCredential{}, false
 		}, Strangers{Secret: []byte(secret), Iterations: iterations})
-		answer, _, err := s.Step([]byte("n,,n=" + user + ",r=nonce"))
+		response, _, err := s.Step([]byte("n,,n=" + user + ",r=nonce"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, salt, _ := strings.Cut(string(answer), ",")
+		_, salt, _ := strings.Cut(string(response), ",")
 		return salt
 	}
 	salt := ask("a", "1")
@@ -171,11 +171,11 @@ func TestMadeUpSaltIsSteady(t *testing.T) {
 	many := 0
 	for i := range 400 {
 		user := fmt.Sprint("user", i)
-		answer := ask(user, "1", 4096, 4096, 4096, 8192)
-		if answer != ask(user, "1", 4096, 4096, 4096, 8192) {
+		response := ask(user, "1", 4096, 4096, 4096, 8192)
+		if response != ask(user, "1", 4096, 4096, 4096, 8192) {
 			t.Fatal("an unknown user gets other iterations the second time")
 		}
-		if strings.HasSuffix(answer, ",i=8192") {
+		if strings.HasSuffix(response, ",i=8192") {
 			many++
 		}
 	}
@@ -220,7 +220,7 @@ func FuzzLogins(f *testing.F) {
 	})
 }
 
-// FuzzScramClient: no server can convince a client without knowing the password.
+// FuzzScramClient verifies that a server cannot authenticate to a client without knowing the password.
 func FuzzScramClient(f *testing.F) {
 	f.Add([]byte("x,s=c2FsdA==,i=4096"), []byte("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="))
 	f.Add([]byte(",s=,i=0,m=x"), []byte("e=other-error"))
@@ -236,7 +236,7 @@ func FuzzScramClient(f *testing.F) {
 	})
 }
 
-// FuzzNameRules: rules that can be parsed give a name or an error for each certificate.
+// FuzzNameRules verifies that valid rules return either a name or an error for every certificate.
 func FuzzNameRules(f *testing.F) {
 	f.Add("RULE:^CN=(.*?),.*$/$1/L,DEFAULT", "CN=Alice,O=x")
 	f.Add(`RULE:(a*)\/(b)/\$$2$11/U`, "a/b")

@@ -7,28 +7,29 @@ import (
 	"hash"
 )
 
-// Logins defines how clients can log in on a listener.
+// Logins holds the SASL configuration of a listener.
 type Logins struct {
 	Mechanisms []string
 	Plain      PlainUsers
-	Tokens     TokenCheck // of OAUTHBEARER
+	Tokens     TokenCheck // validates OAUTHBEARER tokens
 	// Own holds the credentials of the cluster's nodes by mechanism. They are valid in addition to
 	// those in the metadata, because a new quorum has no metadata yet.
 	Own     map[string]ScramCredential
 	OwnUser string
-	// LifeMs limits how long a login is valid before the client must repeat it, by mechanism
+	// LifeMs is the session lifetime by mechanism, after which a client must re-authenticate
 	// (connections.max.reauth.ms). 0 means no limit.
 	LifeMs map[string]int64
 }
 
-// Exchange is the server's side of a login.
+// Exchange is the server side of a SASL exchange.
 type Exchange struct {
 	plain  PlainUsers
 	scram  *ScramServer
 	bearer *bearerServer
 }
 
-// Begin starts a login. find looks up users in the metadata; strangers are the others.
+// Begin starts an exchange. find looks up SCRAM users in the metadata, and strangers provides fake credentials for
+// unknown users.
 func (l *Logins) Begin(mechanism string, find ScramLookup, strangers Strangers) *Exchange {
 	switch mechanism {
 	case Plain:
@@ -47,7 +48,7 @@ func (l *Logins) Begin(mechanism string, find ScramLookup, strangers Strangers) 
 
 // Step processes a message from the client and returns the response. After the last step, user
 // is the authenticated user. An error is meant for the client; see LoginError.
-func (x *Exchange) Step(token []byte) (answer []byte, user string, err error) {
+func (x *Exchange) Step(token []byte) (response []byte, user string, err error) {
 	switch {
 	case x.scram != nil:
 		return x.scram.Step(token)
@@ -58,8 +59,7 @@ func (x *Exchange) Step(token []byte) (answer []byte, user string, err error) {
 	return []byte{}, user, err
 }
 
-// UntilMs returns until when a successful login is valid, in milliseconds of the wall clock, or 0
-// if what the client has shown does not end.
+// UntilMs returns the expiration time of the client's credential in Unix milliseconds, or 0 if it does not expire.
 func (x *Exchange) UntilMs() int64 {
 	if x.bearer == nil {
 		return 0
@@ -69,14 +69,14 @@ func (x *Exchange) UntilMs() int64 {
 
 const (
 	ownSaltBytes  = 24
-	ownIterations = 4096 // Kafka's least
+	ownIterations = 4096 // Kafka's minimum
 )
 
 // NewScramCredential derives the credential that a server stores for a password.
 func NewScramCredential(mechanism, password string) (ScramCredential, error) {
 	newHash := func() hash.Hash { return scramHash(mechanism)() }
 	c := ScramCredential{Salt: make([]byte, ownSaltBytes), Iterations: ownIterations}
-	_, _ = rand.Read(c.Salt) // never fails: Go ends the program if there is no randomness
+	_, _ = rand.Read(c.Salt) // never fails: Go aborts the program if no randomness is available
 	salted, err := pbkdf2.Key(newHash, password, c.Salt, c.Iterations, newHash().Size())
 	if err != nil {
 		return c, err

@@ -36,10 +36,10 @@ type pbkdf2Parameters struct {
 	Hash       pkix.AlgorithmIdentifier `asn1:"optional"`
 }
 
-// maxKeyIterations limits how much time a key file can cost at start.
+// maxKeyIterations limits the time that decrypting a key file can take at startup.
 const maxKeyIterations = 1_000_000
 
-var errKeyScheme = errors.New("the private key's encryption is not supported: write it anew with openssl pkcs8 -topk8 -v2 aes-256-cbc")
+var errKeyScheme = errors.New("the private key's encryption is not supported; convert it with openssl pkcs8 -topk8 -v2 aes-256-cbc")
 
 // keyHashes are the hash functions of PBKDF2 by object identifier. The default is SHA-1.
 var keyHashes = map[string]func() hash.Hash{
@@ -65,7 +65,7 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 		return nil, errKeyScheme
 	}
 	if password == "" {
-		return nil, errors.New("the private key has a password, and none is given (ssl.key.password)")
+		return nil, errors.New("the private key is encrypted, but ssl.key.password is not set")
 	}
 	open := pbes2Cipher
 	if sealed.Algorithm.Algorithm.String() == pbeSHA1TripleDES {
@@ -82,7 +82,7 @@ func decryptPKCS8(der []byte, password string) ([]byte, error) {
 	cipher.NewCBCDecrypter(block, iv).CryptBlocks(clear, sealed.Data)
 	padding := int(clear[len(clear)-1])
 	if padding < 1 || padding > block.BlockSize() {
-		return nil, errors.New("the password of the private key is wrong")
+		return nil, errors.New("incorrect password for the private key")
 	}
 	return clear[:len(clear)-padding], nil
 }

@@ -32,7 +32,7 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 	if len(parts) != 3 {
 		return "", loginError(fmt.Sprintf("Invalid SASL/PLAIN response: expected 3 tokens, got %d", len(parts)))
 	}
-	onBehalf, name, password := parts[0], parts[1], parts[2]
+	authzID, name, password := parts[0], parts[1], parts[2]
 	switch {
 	case name == "":
 		return "", loginError("Authentication failed: username not specified")
@@ -41,10 +41,10 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 	}
 	want, known := u[name]
 	got := sha256.Sum256([]byte(password))
-	if right := subtle.ConstantTimeCompare(got[:], want[:]) == 1; !right || !known {
+	if match := subtle.ConstantTimeCompare(got[:], want[:]) == 1; !match || !known {
 		return "", loginError("Authentication failed: Invalid username or password")
 	}
-	if onBehalf != "" && onBehalf != name {
+	if authzID != "" && authzID != name {
 		return "", loginError("Authentication failed: Client requested an authorization id that is different from username")
 	}
 	return name, nil
@@ -53,10 +53,10 @@ func (u PlainUsers) Check(token []byte) (string, error) {
 // PlainToken returns the message that a client sends.
 func PlainToken(user, password string) []byte { return []byte("\x00" + user + "\x00" + password) }
 
-// LoginError is a failed login; its text is for the client.
+// LoginError is an authentication failure. Its text is sent to the client.
 type LoginError struct {
 	text string
-	// Reason says more, for the log. It may be nil.
+	// Reason is the underlying cause, for the log only. It may be nil.
 	Reason error
 	// Answer, if not nil, is sent first; the error is then the response to the client's next
 	// message.

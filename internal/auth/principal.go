@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// Principal identifies who sends a request. The text form, such as User:alice, is only used in
-// the protocol, logs and configuration.
+// Principal identifies the sender of a request. The text form, such as User:alice, is only used in the protocol, logs
+// and configuration.
 type Principal struct {
 	Type, Name string
-	// Token is true if the client logged in with a delegation token of this principal (KIP-48).
+	// Token is true if the client authenticated with a delegation token of this principal (KIP-48).
 	Token bool
 }
 
@@ -25,7 +25,7 @@ func User(name string) Principal { return Principal{Type: UserType, Name: name} 
 // String formats a principal like Kafka: User:alice.
 func (p Principal) String() string { return p.Type + ":" + p.Name }
 
-// Is reports whether both are the same principal, regardless of how they logged in.
+// Is reports whether both are the same principal, regardless of how they authenticated.
 func (p Principal) Is(other Principal) bool { return p.Name == other.Name && p.Type == other.Type }
 
 // ParsePrincipal parses User:alice. The name may contain colons.

@@ -9,9 +9,9 @@ import (
 
 // PublicRoots returns the certificates of public authorities if the operating system has none, as in
 // a small container image. Otherwise it returns nil, which stands for those of the system.
-var PublicRoots = sync.OnceValue(func() *x509.CertPool { return rootsBeside(x509.SystemCertPool()) })
+var PublicRoots = sync.OnceValue(func() *x509.CertPool { return fallbackRoots(x509.SystemCertPool()) })
 
-func rootsBeside(system *x509.CertPool, err error) *x509.CertPool {
+func fallbackRoots(system *x509.CertPool, err error) *x509.CertPool {
 	if err == nil && !system.Equal(x509.NewCertPool()) {
 		return nil
 	}
@@ -19,7 +19,7 @@ func rootsBeside(system *x509.CertPool, err error) *x509.CertPool {
 	for root := range bundle.Roots() {
 		c, err := x509.ParseCertificate(root.Certificate)
 		switch {
-		case err != nil: // a later Go is stricter than the list
+		case err != nil: // newer Go versions may reject certificates in the bundle
 		case root.Constraint == nil:
 			pool.AddCert(c)
 		default:

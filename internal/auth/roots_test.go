@@ -8,7 +8,7 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// TestPublicRoots: a system with certificates keeps its own; one without trusts public authorities.
+// TestPublicRoots verifies that the system's roots are used if there are any, and the bundled public roots otherwise.
 func TestPublicRoots(t *testing.T) {
 	var one *x509.Certificate
 	for root := range bundle.Roots() {
@@ -19,11 +19,11 @@ func TestPublicRoots(t *testing.T) {
 	}
 	own := x509.NewCertPool()
 	own.AddCert(one)
-	if rootsBeside(own, nil) != nil {
+	if fallbackRoots(own, nil) != nil {
 		t.Error("the system's certificates are not used")
 	}
 	for _, err := range []error{nil, errors.New("no such file")} {
-		if _, err := one.Verify(x509.VerifyOptions{Roots: rootsBeside(x509.NewCertPool(), err), CurrentTime: one.NotBefore}); err != nil {
+		if _, err := one.Verify(x509.VerifyOptions{Roots: fallbackRoots(x509.NewCertPool(), err), CurrentTime: one.NotBefore}); err != nil {
 			t.Errorf("a public authority is not trusted: %v", err)
 		}
 	}

@@ -13,15 +13,15 @@ import (
 type NameRules []nameRule
 
 type nameRule struct {
-	whole       *regexp.Regexp // nil for DEFAULT, which keeps the name unchanged
-	part        *regexp.Regexp // what is replaced in names that match as a whole
-	end         *regexp.Regexp // its first group is the whole name if part matches the empty end, too
-	replacement string
-	letters     byte // L, U or 0
+	whole          *regexp.Regexp // nil for DEFAULT, which keeps the name unchanged
+	part           *regexp.Regexp // the pattern to replace in names that match whole
+	end            *regexp.Regexp // detects whether part also matches the empty string at the end of a name
+	replacement    string
+	caseConversion byte // case conversion: L, U or 0
 }
 
 // ErrNoRule is returned if no rule matches. The client is then rejected.
-var ErrNoRule = errors.New("no rule of ssl.principal.mapping.rules applies")
+var ErrNoRule = errors.New("no rule in ssl.principal.mapping.rules matches")
 
 // ParseNameRules parses rules such as RULE:^CN=(.*?),.*$/$1/L, DEFAULT.
 func ParseNameRules(text string) (NameRules, error) {
@@ -37,12 +37,12 @@ func ParseNameRules(text string) (NameRules, error) {
 			for i := range parts {
 				end := unescapedSlash(rest)
 				if end < 0 {
-					return nil, fmt.Errorf("Invalid rule: `RULE:%s`, it must be RULE:pattern/replacement/ with L or U behind it", rest)
+					return nil, fmt.Errorf("Invalid rule: `RULE:%s`, expected RULE:pattern/replacement/ optionally followed by L or U", rest)
 				}
 				parts[i], rest = rest[:end], rest[end+1:]
 			}
 			if rest != "" && (rest[0] == 'L' || rest[0] == 'U') {
-				r.letters, rest = rest[0], rest[1:]
+				r.caseConversion, rest = rest[0], rest[1:]
 			}
 			var errs [3]error
 			r.part, errs[0] = regexp.Compile(parts[0])
@@ -90,7 +90,7 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 			continue
 		}
 		name := r.replace(distinguished)
-		switch r.letters { // İ and ß become two letters, as in Java: İ as i would make two users one
+		switch r.caseConversion { // as in Java, İ and ß expand to two characters; mapping İ to i would merge distinct users
 		case 'L':
 			name = strings.ToLower(strings.ReplaceAll(name, "İ", "i\u0307"))
 		case 'U':
@@ -104,8 +104,8 @@ func (rules NameRules) Name(distinguished string) (string, error) {
 	return "", ErrNoRule
 }
 
-// replace is Java's replaceAll, with which Kafka applies a rule: it may replace less than the whole
-// name, or the empty end once more. The result is "" if the replacement refers to no group.
+// replace mimics Java's replaceAll, which Kafka uses to apply a rule: a match may cover only part of the name, and the
+// pattern may match again at the empty end. It returns "" if the replacement refers to a group that does not exist.
 func (r *nameRule) replace(name string) string {
 	found := r.part.FindAllStringSubmatchIndex(name, -1)
 	if last := found[len(found)-1]; last[0] < last[1] && last[1] == len(name) {
@@ -126,8 +126,8 @@ func (r *nameRule) replace(name string) string {
 	return b.String()
 }
 
-// expand appends the replacement of a match with its groups for $1 and ${name}. Like Java's Matcher,
-// it takes as many digits as still form the number of an existing group.
+// expand appends the replacement for a match, substituting groups for $1 and ${name}. Like Java's Matcher, it consumes
+// as many digits as form the number of an existing group.
 func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
 	groups, text := len(at)/2, r.replacement
 	for i := 0; i < len(text); i++ {
@@ -153,7 +153,7 @@ func (r *nameRule) expand(b *strings.Builder, name string, at []int) bool {
 		case !isDigit(next) || group >= groups && groups == 1:
 			return false
 		case group >= groups:
-			b.WriteByte(c) // Kafka takes it literally if there are other groups
+			b.WriteByte(c) // Kafka treats the reference as a literal if the pattern has other groups
 			continue
 		default:
 			for i++; i+1 < len(text) && isDigit(text[i+1]) && group*10+int(text[i+1]-'0') < groups; i++ {

@@ -48,7 +48,7 @@ type ScramCredential struct {
 // ScramLookup returns the credential of a user, or false if there is none.
 type ScramLookup func(user string) (ScramCredential, bool)
 
-// ScramServer is the server's side of a SCRAM login.
+// ScramServer is the server side of a SCRAM exchange.
 type ScramServer struct {
 	mechanism    string
 	conversation *scram.ServerConversation
@@ -58,18 +58,19 @@ type ScramServer struct {
 	clientFirst, serverFirst string
 }
 
-// Strangers generates the salt and iteration count of users that do not exist, so that the first SCRAM response does not
-// reveal which users do. The values for a name are stable.
+// Strangers generates a salt and an iteration count for users that do not exist, so that the first SCRAM response does
+// not reveal which users exist. The values for a name are stable.
 type Strangers struct {
 	// Secret must be unknown to clients, and must not be derived from a password: the salts would allow offline guessing.
 	Secret []byte
-	// Iterations are those of a sample of real users. Unknown users get the same distribution; nil means 4096.
+	// Iterations holds the iteration counts of a sample of real users. Unknown users get the same distribution; nil
+	// means 4096.
 	Iterations []int
 	// Salts are the salts of the same users, in the same order. Only their length and alphabet are used; nil means 24 bytes.
 	Salts [][]byte
 }
 
-// NewScramServer starts a login.
+// NewScramServer starts an exchange.
 func NewScramServer(mechanism string, find ScramLookup, strangers Strangers) *ScramServer {
 	s := &ScramServer{mechanism: mechanism}
 	lookup := func(user string) (scram.StoredCredentials, error) {
@@ -85,7 +86,7 @@ func NewScramServer(mechanism string, find ScramLookup, strangers Strangers) *Sc
 	}
 	server, err := scramHash(mechanism).NewServer(lookup)
 	if err != nil {
-		panic("BUG: a SCRAM server without a lookup: " + err.Error())
+		panic("BUG: SCRAM server has no credential lookup: " + err.Error())
 	}
 	s.conversation = server.NewConversation()
 	return s
@@ -97,14 +98,14 @@ const (
 	fakeIterations = 4096
 )
 
-// credential returns that of an unknown user. No password matches it.
+// credential returns a fake credential for an unknown user. No password matches it.
 func (s *Strangers) credential(mechanism, user string) ScramCredential {
 	mac := hmac.New(sha256.New, s.Secret)
 	mac.Write([]byte(mechanism + "\x00" + user))
 	seed, size := mac.Sum(nil), scramHash(mechanism)().Size()
 	c := ScramCredential{Iterations: fakeIterations, StoredKey: make([]byte, size), ServerKey: make([]byte, size)}
 	model := make([]byte, fakeSaltBytes)
-	// Scaling, unlike a remainder, keeps the choice of most names when a sorted sample grows.
+	// Scaling, unlike a modulo, maps most names to the same entry when the sorted sample grows.
 	if i := int(uint64(binary.BigEndian.Uint32(seed)) * uint64(len(s.Iterations)) >> 32); i < len(s.Iterations) {
 		c.Iterations = s.Iterations[i]
 		if i < len(s.Salts) {
@@ -127,26 +128,26 @@ func saltLike(model, seed []byte) []byte {
 		salt[i] = digits[int(b)%len(digits)]
 	}
 	if salt[0] = digits[first]; len(salt) >= longest && model[0] == '1' {
-		salt[0], salt[1] = '1', digits[first%24] // 2^130 begins with 1o
+		salt[0], salt[1] = '1', digits[first%24] // 2^130 starts with "1o" in base 36
 	}
 	return salt
 }
 
-// invalidCredentials is what Kafka says when a mechanism does not accept a message.
+// invalidCredentials returns Kafka's message for a failed authentication.
 func invalidCredentials(mechanism string) string {
 	return "Authentication failed during authentication due to invalid credentials with SASL mechanism " + mechanism
 }
 
 // Step processes a message from the client and returns the response. After the last step, user
 // is the authenticated user. All errors have the same text.
-func (s *ScramServer) Step(token []byte) (answer []byte, user string, err error) {
-	refused := loginError(invalidCredentials(s.mechanism))
+func (s *ScramServer) Step(token []byte) (response []byte, user string, err error) {
+	errRejected := loginError(invalidCredentials(s.mechanism))
 	if s.conversation.Username() == "" && strings.Contains(string(token), ",tokenauth=true") {
-		return nil, "", refused // delegation tokens are not supported
+		return nil, "", errRejected // delegation tokens are not supported
 	}
 	first := s.conversation.Username() == ""
 	if first && (!strings.HasPrefix(string(token), "n,") || strings.HasSuffix(string(token), ",r=")) {
-		return nil, "", refused // Kafka accepts neither a channel binding flag nor an empty nonce
+		return nil, "", errRejected // Kafka accepts neither a channel binding flag nor an empty nonce
 	}
 	final := !first && !s.conversation.Done()
 	text, err := s.conversation.Step(string(token))
@@ -157,25 +158,25 @@ func (s *ScramServer) Step(token []byte) (answer []byte, user string, err error)
 		text, valid = s.finishRepeatedNonce(string(token))
 	}
 	if err != nil && !valid || !first && !final {
-		return nil, "", refused
+		return nil, "", errRejected
 	}
-	name, onBehalf := s.conversation.Username(), s.conversation.AuthzID()
+	name, authzID := s.conversation.Username(), s.conversation.AuthzID()
 	switch {
-	case name == "" || onBehalf != "" && onBehalf != name:
-		return nil, "", refused
+	case name == "" || authzID != "" && authzID != name:
+		return nil, "", errRejected
 	case !s.conversation.Done():
 		return []byte(text), "", nil
 	case !valid || !s.known:
-		return nil, "", refused
+		return nil, "", errRejected
 	}
 	return []byte(text), name, nil
 }
 
-// finishRepeatedNonce verifies the final message of librdkafka before 2.6.1, which has the client's nonce followed by the
-// complete nonce of the server's first message. Only this form is accepted. The proof still covers the server's random
-// nonce, so a recorded exchange cannot be replayed. It returns the server's final message.
+// finishRepeatedNonce verifies the final message of librdkafka before 2.6.1, which sends the client's nonce followed by
+// the complete nonce of the server's first message. Only this form is accepted. The proof still covers the server's
+// random nonce, so a recorded exchange cannot be replayed. It returns the server's final message.
 func (s *ScramServer) finishRepeatedNonce(message string) (response string, valid bool) {
-	fields := strings.Split(s.clientFirst, ",") // flag, authorization id, user, nonce: the library has checked them
+	fields := strings.Split(s.clientFirst, ",") // flag, authorization ID, user and nonce; already validated by the library
 	nonce, _, _ := strings.Cut(strings.TrimPrefix(s.serverFirst, "r="), ",")
 	withoutProof := "c=" + base64.StdEncoding.EncodeToString([]byte(fields[0]+","+fields[1]+",")) + "," + fields[3] + nonce
 	encoded, ok := strings.CutPrefix(message, withoutProof+",p=")
@@ -201,12 +202,12 @@ func (s *ScramServer) finishRepeatedNonce(message string) (response string, vali
 	return "v=" + base64.StdEncoding.EncodeToString(sign(s.credential.ServerKey)), true
 }
 
-// ScramClient is the client's side of a SCRAM login.
+// ScramClient is the client side of a SCRAM exchange.
 type ScramClient struct{ conversation *scram.ClientConversation }
 
-// NewScramClient starts a login.
+// NewScramClient starts an exchange.
 func NewScramClient(mechanism, user, password string) (*ScramClient, error) {
-	// Kafka stores user names and passwords as typed, without the normalisation of RFC 4013.
+	// Kafka stores user names and passwords as typed, without the normalization of RFC 4013.
 	client, err := scramHash(mechanism).NewClientUnprepped(user, password, "")
 	if err != nil {
 		return nil, err
@@ -214,20 +215,20 @@ func NewScramClient(mechanism, user, password string) (*ScramClient, error) {
 	return &ScramClient{client.NewConversation()}, nil
 }
 
-// maxIterations limits what a server can have a client compute. Kafka stores no credentials with
-// more than 16,384; a million take half a second.
+// maxIterations limits the work that a server can demand from a client. Kafka allows at most 16,384 iterations; a
+// million take half a second.
 const maxIterations = 1_000_000
 
 // Step processes the server's response, which is empty at first, and returns the next message.
 // It returns nil when the server has proved that it knows the password too.
-func (c *ScramClient) Step(answer []byte) ([]byte, error) {
-	if _, count, ok := strings.Cut(string(answer), ",i="); ok {
+func (c *ScramClient) Step(response []byte) ([]byte, error) {
+	if _, count, ok := strings.Cut(string(response), ",i="); ok {
 		count, _, _ = strings.Cut(count, ",")
 		if n, err := strconv.Atoi(count); err != nil || n > maxIterations {
-			return nil, fmt.Errorf("the server wants %s iterations, at most %d are made", count, maxIterations)
+			return nil, fmt.Errorf("the server requested %s iterations; the maximum is %d", count, maxIterations)
 		}
 	}
-	text, err := c.conversation.Step(string(answer))
+	text, err := c.conversation.Step(string(response))
 	if err != nil {
 		return nil, err
 	}

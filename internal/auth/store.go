@@ -20,11 +20,11 @@ import (
 // The format of a store is determined by its first bytes, because file names are often wrong.
 const (
 	jksMagic  = 0xfeedfeed
-	derBegins = 0x30 // of PKCS12
+	derBegins = 0x30 // first byte of a PKCS12 store
 )
 
 // errNoKey is returned for a key store that only contains certificates.
-var errNoKey = errors.New("there is no private key in it")
+var errNoKey = errors.New("no private key found")
 
 // ParseKeyStore returns the private key and the certificate chain in a key store. The format
 // is PEM, PKCS12 or JKS. If keyPassword is empty, storePassword is used for the key.
@@ -51,11 +51,11 @@ func ParseKeyStore(store []byte, storePassword, keyPassword string) (tls.Certifi
 	return keyWithChain(key, chain)
 }
 
-// keyWithChain sorts the certificates: first that of the key, followed by its issuers.
+// keyWithChain builds the certificate chain of a key: its own certificate, followed by the issuers.
 func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 	signer, ok := key.(crypto.Signer)
 	if !ok {
-		return tls.Certificate{}, fmt.Errorf("its private key cannot sign: it is a %T", key)
+		return tls.Certificate{}, fmt.Errorf("unsupported private key type %T", key)
 	}
 	own := tls.Certificate{PrivateKey: key}
 	public, ok := signer.Public().(interface{ Equal(crypto.PublicKey) bool })
@@ -67,7 +67,7 @@ func keyWithChain(key any, all []*x509.Certificate) (tls.Certificate, error) {
 		}
 	}
 	if own.Leaf == nil {
-		return tls.Certificate{}, errors.New("its private key belongs to none of its certificates")
+		return tls.Certificate{}, errors.New("the private key does not match any of the certificates")
 	}
 	own.Certificate = [][]byte{own.Leaf.Raw}
 	for last := own.Leaf; !bytes.Equal(last.RawIssuer, last.RawSubject); {
@@ -107,12 +107,12 @@ func parseTrustStore(store []byte, password string, skipped func(error)) ([]*x50
 		return nil, err
 	}
 	var trusted []*x509.Certificate
-	none := errors.New("there is no trusted certificate in it")
+	none := errors.New("no trusted certificate found")
 	for _, der := range encoded {
 		c, err := x509.ParseCertificate(der)
 		if err != nil {
 			skipped(err)
-			none = fmt.Errorf("there is no usable certificate in it: %w", err)
+			none = fmt.Errorf("no usable certificate found: %w", err)
 			continue
 		}
 		trusted = append(trusted, c)
@@ -139,7 +139,8 @@ func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) 
 			return nil, err
 		}
 		trusted = []*x509.Certificate{own.Leaf}
-		// The library reveals the mark only in this error. keytool writes the key's chain first, and the marked entries after it.
+		// The library exposes the trust attribute only through this error. keytool writes the key's chain first,
+		// followed by the trusted entries.
 		_, err = pkcs12.ToPEM(store, password) //nolint:staticcheck // the deprecation concerns the blocks, which are not used
 		if err != nil && strings.Contains(err.Error(), javaTrustAttribute) {
 			trusted = append(trusted, all[min(len(own.Certificate), len(all)-1):]...)
@@ -153,8 +154,8 @@ func pkcs12Trusted(store []byte, password string) (encoded [][]byte, err error) 
 
 func isJKS(store []byte) bool { return len(store) >= 4 && binary.BigEndian.Uint32(store) == jksMagic }
 
-// openJKS verifies the store's digest with the password. Like Java, it skips this without a
-// password, in which case it replaces the digest by a matching one.
+// openJKS verifies the store's digest with the password. Like Java, it skips verification if there is no password,
+// which it does by substituting a matching digest.
 func openJKS(store []byte, password string) (keystore.KeyStore, error) {
 	ks := keystore.New(keystore.WithOrderedAliases())
 	if password == "" && len(store) > sha1.Size {
@@ -179,7 +180,7 @@ func jksKey(store []byte, storePassword, keyPassword string) (any, []*x509.Certi
 		}
 		entry, err := ks.GetPrivateKeyEntry(alias, []byte(keyPassword))
 		if err != nil {
-			return nil, nil, fmt.Errorf("cannot read the private key %s: %w", alias, err)
+			return nil, nil, fmt.Errorf("failed to read the private key %s: %w", alias, err)
 		}
 		key, err := x509.ParsePKCS8PrivateKey(entry.PrivateKey)
 		if err != nil {
@@ -214,7 +215,7 @@ func jksTrusted(store []byte, password string) ([][]byte, error) {
 	return trusted, nil
 }
 
-// ParsePrivateKey returns the private key in a PEM text. The password is for an encrypted one.
+// ParsePrivateKey returns the private key in a PEM text. password is used if the key is encrypted.
 func ParsePrivateKey(text []byte, password string) (any, error) {
 	key, _, err := pemKey(text, password)
 	return key, err
@@ -259,8 +260,8 @@ func pemCertificates(text []byte) (encoded [][]byte) {
 	return encoded
 }
 
-// pemBlocks returns the valid blocks of a PEM text. Like Kafka, and unlike encoding/pem, it needs no line breaks, which
-// the continuation lines of a properties file remove.
+// pemBlocks returns the valid blocks of a PEM text. Like Kafka, and unlike encoding/pem, it does not require line
+// breaks, because continuation lines in a properties file remove them.
 func pemBlocks(text []byte) (blocks []pem.Block) {
 	for _, part := range strings.Split(string(text), "-----BEGIN ")[1:] {
 		kind, rest, _ := strings.Cut(part, "-----")

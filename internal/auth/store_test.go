@@ -18,7 +18,7 @@ func testFile(t testing.TB, name string) []byte {
 	return b
 }
 
-// The files were created with keytool and openssl and contain the same key.
+// TestStores loads files that were created with keytool and openssl and contain the same key.
 func TestStores(t *testing.T) {
 	want, err := ParseTrustStore(testFile(t, "trust.pem"), "")
 	if err != nil || len(want) != 1 {
@@ -56,7 +56,7 @@ func TestStores(t *testing.T) {
 
 func TestKeyNeedsItsCertificate(t *testing.T) {
 	key, _, _ := bytes.Cut(testFile(t, "node.pem"), []byte("-----BEGIN CERT"))
-	if _, err := ParseKeyStore(key, "", "secret"); err == nil || !strings.Contains(err.Error(), "none of its certificates") {
+	if _, err := ParseKeyStore(key, "", "secret"); err == nil || !strings.Contains(err.Error(), "does not match any of the certificates") {
 		t.Error(err)
 	}
 }

@@ -17,9 +17,9 @@ type Settings func(key string) (string, bool)
 // TLS holds the TLS settings of a listener or a client, as configured by the ssl.* configs. It
 // is immutable.
 type TLS struct {
-	own        *tls.Certificate // nil: none to show
+	own        *tls.Certificate // nil if there is no key store
 	trusted    []*x509.Certificate
-	roots      *x509.CertPool // nil means those of the operating system
+	roots      *x509.CertPool // nil selects the operating system's roots
 	min, max   uint16
 	suites     []uint16
 	clientAuth tls.ClientAuthType
@@ -28,15 +28,14 @@ type TLS struct {
 	warnings   []string
 }
 
-// Warnings returns a sentence for each protocol, cipher suite or trusted certificate that was skipped.
+// Warnings returns a message for each protocol, cipher suite or trusted certificate that was skipped.
 func (t *TLS) Warnings() []string { return t.warnings }
 
 func (t *TLS) warn(format string, args ...any) {
 	t.warnings = append(t.warnings, fmt.Sprintf(format, args...))
 }
 
-// LoadTLS reads the settings and the stores they refer to. The error is a sentence that names
-// the config.
+// LoadTLS reads the settings and the stores they refer to. An error names the invalid config.
 func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error) {
 	value := func(key string) string { v, _ := get(key); return v }
 	t := &TLS{checkHost: true}
@@ -60,8 +59,8 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 	case set && how == "":
 		t.checkHost = false
 	case set && !strings.EqualFold(how, "https"):
-		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: "+
-			"it must be https, or empty for no check of host names", how)
+		return nil, fmt.Errorf("Invalid value %s for configuration ssl.endpoint.identification.algorithm: expected https, or an empty "+
+			"value to disable host name verification", how)
 	}
 	return t, nil
 }
@@ -71,17 +70,17 @@ func LoadTLS(get Settings, read func(path string) ([]byte, error)) (*TLS, error)
 func store(kind string, value func(string) string, read func(string) ([]byte, error), inline ...string) ([]byte, string, error) {
 	format, path := strings.ToUpper(value(kind+".type")), value(kind+".location")
 	if !slices.Contains([]string{"", "JKS", "PKCS12", "PEM"}, format) {
-		return nil, "", fmt.Errorf("Invalid value %s for configuration %s.type: it must be JKS, PKCS12 or PEM", format, kind)
+		return nil, "", fmt.Errorf("Invalid value %s for configuration %s.type: expected JKS, PKCS12 or PEM", format, kind)
 	}
 	var text []byte
 	for _, key := range inline {
 		if v := value(key); v != "" {
-			text = append(append(text, '\n'), v...) // with a line break first it is never taken for a binary store
+			text = append(append(text, '\n'), v...) // the leading newline prevents detection as a binary store
 		}
 	}
 	switch {
 	case text != nil && path != "":
-		return nil, "", fmt.Errorf("Both %s and %s.location are set: only one may be", inline[0], kind)
+		return nil, "", fmt.Errorf("Only one of %s and %s.location may be set", inline[0], kind)
 	case text != nil:
 		return text, inline[0], nil
 	case path == "":
@@ -137,28 +136,28 @@ func (t *TLS) loadVersions(value func(string) string) error {
 			case "TLSv1.3":
 				found = append(found, tls.VersionTLS13)
 			default:
-				t.warn("Skipping %s in ssl.enabled.protocols: only TLSv1.2 and TLSv1.3 are available", name)
+				t.warn("Skipping %s in ssl.enabled.protocols: only TLSv1.2 and TLSv1.3 are supported", name)
 			}
 		}
 		if found == nil {
-			return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: none is available, only TLSv1.2 and TLSv1.3 are", enabled)
+			return fmt.Errorf("Invalid value %s for configuration ssl.enabled.protocols: only TLSv1.2 and TLSv1.3 are supported", enabled)
 		}
 		t.min, t.max = slices.Min(found), slices.Max(found)
 	}
 	switch protocol := value("ssl.protocol"); protocol {
 	case "", "TLS", "TLSv1.3":
 	case "TLSv1.2":
-		t.max = t.min // ssl.enabled.protocols wins if it has TLSv1.3 only
+		t.max = t.min // ssl.enabled.protocols takes precedence if it lists only TLSv1.3
 	case "SSL", "TLSv1", "TLSv1.1":
-		t.warn("Ignoring ssl.protocol=%s: only TLSv1.2 and TLSv1.3 are available", protocol)
+		t.warn("Ignoring ssl.protocol=%s: only TLSv1.2 and TLSv1.3 are supported", protocol)
 	default:
-		return fmt.Errorf("Invalid value %s for configuration ssl.protocol: it must be TLSv1.2 or TLSv1.3", protocol)
+		return fmt.Errorf("Invalid value %s for configuration ssl.protocol: expected TLSv1.2 or TLSv1.3", protocol)
 	}
 	return nil
 }
 
-// loadSuites parses the names of cipher suites. Go does not allow selecting single suites of
-// TLS 1.3, so any of them may be negotiated with a client that offers one of those named.
+// loadSuites parses the names of cipher suites. Go cannot restrict the TLS 1.3 suites, so any of them may be negotiated
+// with a client that offers at least one of the configured suites.
 func (t *TLS) loadSuites(names string) error {
 	if names == "" {
 		return nil
@@ -167,7 +166,7 @@ func (t *TLS) loadSuites(names string) error {
 		name = strings.TrimSpace(name)
 		i := slices.IndexFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return s.Name == name })
 		if i < 0 {
-			t.warn("Skipping %s in ssl.cipher.suites: it is not available, or it is not safe", name)
+			t.warn("Skipping %s in ssl.cipher.suites: the suite is unsupported or insecure", name)
 			continue
 		}
 		suite := tls.CipherSuites()[i]
@@ -178,7 +177,7 @@ func (t *TLS) loadSuites(names string) error {
 		}
 	}
 	if t.suites == nil && t.suites13 == nil {
-		return fmt.Errorf("Invalid value %s for configuration ssl.cipher.suites: there is no such suite, or it is not safe", names)
+		return fmt.Errorf("Invalid value %s for configuration ssl.cipher.suites: all listed suites are unsupported or insecure", names)
 	}
 	if len(t.suites) == 0 {
 		t.min = tls.VersionTLS13
@@ -195,15 +194,15 @@ func (t *TLS) loadSuites(names string) error {
 // Server returns the TLS configuration of a listener.
 func (t *TLS) Server() (*tls.Config, error) {
 	if t.own == nil {
-		return nil, errors.New("a listener with TLS needs a certificate: " +
-			"set ssl.keystore.location, or ssl.keystore.key and ssl.keystore.certificate.chain")
+		return nil, errors.New("a TLS listener requires a certificate: set ssl.keystore.location, or ssl.keystore.key and " +
+			"ssl.keystore.certificate.chain")
 	}
 	conf := &tls.Config{
 		Certificates: []tls.Certificate{*t.own}, ClientCAs: t.roots, ClientAuth: t.clientAuth,
 		MinVersion: t.min, MaxVersion: t.max, CipherSuites: t.suites,
 		// A session ticket would remain valid after its certificate has been replaced.
 		SessionTicketsDisabled: true,
-		// Kafka's responses are long, so starting with small records has no benefit.
+		// Kafka's responses are large, so starting with small TLS records has no benefit.
 		DynamicRecordSizingDisabled: true,
 	}
 	if t.suites13 != nil && t.max == tls.VersionTLS13 {
@@ -254,7 +253,7 @@ func (t *TLS) verify(chain []*x509.Certificate, host string) error {
 	return own.VerifyHostname(host)
 }
 
-// TrustsItself returns an error unless two nodes with these settings accept each other.
+// TrustsItself returns an error unless two nodes with these settings would accept each other's certificates.
 func (t *TLS) TrustsItself() error {
 	if t.own == nil {
 		return nil
@@ -270,31 +269,33 @@ func (t *TLS) TrustsItself() error {
 	anyHost := *t
 	anyHost.checkHost = false
 	if err := anyHost.verify(chain, ""); err != nil {
-		return fmt.Errorf("the truststore does not accept the keystore's own certificate, so nodes could not reach each other: %w", err)
+		return fmt.Errorf("the truststore does not trust the keystore's certificate, so nodes could not connect to each other: %w", err)
 	}
 	return nil
 }
 
-// Replaces returns an error if the certificate must not replace an earlier one while the node
-// runs. A change of its names has to be allowed, because others may rely on them
-// (ssl.allow.dn.changes, ssl.allow.san.changes).
+// Replaces returns an error if these settings must not replace earlier ones while the node runs. Changing a
+// certificate's names requires ssl.allow.dn.changes or ssl.allow.san.changes, because peers may rely on them.
 func (t *TLS) Replaces(earlier *TLS, otherName, otherHosts bool) error {
 	if t.roots == nil && earlier.roots != nil {
-		return errors.New("the truststore cannot be removed while the node runs: every public authority would be trusted")
+		return errors.New("the truststore cannot be removed while the node is running, because all public certificate authorities would " +
+			"then be trusted")
 	}
 	if t.own == nil || earlier.own == nil {
 		return nil
 	}
 	now, was := t.own.Leaf, earlier.own.Leaf
 	if !otherName && !bytes.Equal(now.RawSubject, was.RawSubject) {
-		return fmt.Errorf("the new certificate is for %s, the old one for %s: allow it with ssl.allow.dn.changes=true", now.Subject, was.Subject)
+		return fmt.Errorf("the new certificate is for %s, but the current one is for %s; set ssl.allow.dn.changes=true to allow "+
+			"this", now.Subject, was.Subject)
 	}
 	if otherHosts {
 		return nil
 	}
 	for _, name := range hostsOf(was) {
 		if !slices.Contains(hostsOf(now), name) {
-			return fmt.Errorf("the new certificate is not for %s, as the old one is: allow it with ssl.allow.san.changes=true", name)
+			return fmt.Errorf("the new certificate does not cover %s, but the current one does; set ssl.allow.san.changes=true to allow "+
+				"this", name)
 		}
 	}
 	return nil
@@ -308,7 +309,7 @@ func hostsOf(c *x509.Certificate) []string {
 	return hosts
 }
 
-// Certificate returns our own certificate, or nil.
+// Certificate returns the key store's certificate, or nil.
 func (t *TLS) Certificate() *x509.Certificate {
 	if t.own == nil {
 		return nil

@@ -37,10 +37,10 @@ func TestVersionsAndSuites(t *testing.T) {
 		{"TLSv1.2, TLSv1.3", "TLSv1.2", "", tls.VersionTLS12, tls.VersionTLS12, ""},
 		{"TLSv1.3", "TLSv1.2", "", tls.VersionTLS13, tls.VersionTLS13, ""},
 		{"TLSv1.2,TLSv1.1,TLSv1", "", "", tls.VersionTLS12, tls.VersionTLS12, ""},
-		{"TLSv1.1,TLSv1", "", "", 0, 0, "none is available"},
+		{"TLSv1.1,TLSv1", "", "", 0, 0, "only TLSv1.2 and TLSv1.3 are supported"},
 		{"", "SSL", "", tls.VersionTLS12, tls.VersionTLS13, ""},
 		{"", "", "TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", tls.VersionTLS12, tls.VersionTLS12, ""},
-		{"", "", "TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,TLS_RSA_WITH_RC4_128_SHA", 0, 0, "no such suite"},
+		{"", "", "TLS_DHE_RSA_WITH_AES_256_GCM_SHA384,TLS_RSA_WITH_RC4_128_SHA", 0, 0, "unsupported or insecure"},
 		{"", "", "TLS_AES_256_GCM_SHA384", tls.VersionTLS13, tls.VersionTLS13, ""},
 		{"", "", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", tls.VersionTLS12, tls.VersionTLS12, ""},
 		{"TLSv1.3", "", "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", 0, 0, "has no suite for the versions"},
@@ -72,7 +72,8 @@ func certified(t *testing.T, name string, hosts ...string) *TLS {
 	return x
 }
 
-// ssl.allow.dn.changes and ssl.allow.san.changes allow a new certificate with other names.
+// TestReplacedCertificates verifies that ssl.allow.dn.changes and ssl.allow.san.changes allow a new certificate with
+// different names.
 func TestReplacedCertificates(t *testing.T) {
 	old := certified(t, "node", "a", "b")
 	for _, tc := range []struct {
@@ -93,8 +94,8 @@ func TestReplacedCertificates(t *testing.T) {
 	}
 }
 
-// A certificate is valid for its alternative names or, without any, for its common name, as in
-// Java.
+// TestHostsOfCertificates verifies that a certificate is valid for its alternative names or, if it has none, for its
+// common name, as in Java.
 func TestHostsOfCertificates(t *testing.T) {
 	for _, tc := range []struct {
 		cert *TLS

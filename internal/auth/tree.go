@@ -5,21 +5,21 @@ import (
 	"strings"
 )
 
-// node is a radix tree from strings to values, in which all prefixes of a string are found on
-// the way to it. It is immutable: a change copies only the nodes on the way. nil is the empty tree.
+// node is an immutable radix tree that maps strings to values. All prefixes of a key lie on the path to it. An update
+// copies only the nodes on that path. nil is the empty tree.
 //
-// A step down reads two cache lines, which is what a verdict takes its time for: a node that stands
-// for a single byte has no label to be compared.
+// Lookup time is dominated by the two cache lines that each step reads. A node that represents a single byte has an
+// empty label, which saves a comparison.
 type node[V any] struct {
-	label    string     // what the node adds to the string of its parent, after edge
-	edges    [4]uint64  // a bit for each byte that a child begins with
-	children []*node[V] // in the order of their edges
+	label    string     // the key bytes that follow edge
+	edges    [4]uint64  // bitmap of the children's edge bytes
+	children []*node[V] // sorted by edge
 	value    V
 	edge     byte
-	holds    bool // whether the string has a value, or only others begin with it
+	holds    bool // false for an interior node without a value
 }
 
-// place returns how many children have a smaller edge.
+// place returns the number of children with a smaller edge.
 func (n *node[V]) place(edge byte) int {
 	i := bits.OnesCount64(n.edges[edge/64] & (1<<(edge%64) - 1))
 	for _, word := range n.edges[:edge/64] {
@@ -30,7 +30,7 @@ func (n *node[V]) place(edge byte) int {
 
 func (n *node[V]) has(edge byte) bool { return n.edges[edge/64]&(1<<(edge%64)) != 0 }
 
-// next returns the child on the way to a string, or nil.
+// next returns the child for an edge byte, or nil.
 func (n *node[V]) next(edge byte) *node[V] {
 	if !n.has(edge) {
 		return nil
@@ -38,7 +38,7 @@ func (n *node[V]) next(edge byte) *node[V] {
 	return n.children[n.place(edge)]
 }
 
-// get returns the value of a string, or the zero value.
+// get returns the value of key, or the zero value.
 func (n *node[V]) get(key string) (value V) {
 	for n != nil && strings.HasPrefix(key, n.label) {
 		if key = key[len(n.label):]; key == "" {
@@ -49,7 +49,7 @@ func (n *node[V]) get(key string) (value V) {
 	return value
 }
 
-// with returns a tree in which a string has a value, or has none if holds is false.
+// with returns a tree in which key maps to value or, if holds is false, is absent.
 func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 	if n == nil {
 		if !holds {
@@ -80,7 +80,7 @@ func (n *node[V]) with(key string, value V, holds bool) *node[V] {
 	case changed.holds || len(changed.children) > 1:
 	case len(changed.children) == 0:
 		return nil
-	default: // a node with one child is one with it
+	default: // merge a node without a value into its only child
 		child := *changed.children[0]
 		child.edge, child.label = changed.edge, changed.label+string([]byte{child.edge})+child.label
 		return &child

@@ -49,6 +49,6 @@ func TestWebTLS(t *testing.T) {
 	if _, err := tryStart(t, t.TempDir(), "console.listener=https://127.0.0.1:0"); err == nil {
 		t.Error("a console with https needs no certificate")
 	} else {
-		mustSay(t, err.Error(), "for configuration console.listener: a listener with TLS needs a certificate")
+		mustSay(t, err.Error(), "for configuration console.listener: a TLS listener requires a certificate")
 	}
 }

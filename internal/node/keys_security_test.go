@@ -24,7 +24,7 @@ var securityKeys = []keyCheck{
 		mustEqual(t, resp.ErrorCode, wire.UnsupportedSaslMechanism)
 		mustEqual(t, strings.Join(resp.Mechanisms, ","), "SCRAM-SHA-256")
 	}, withLogins()...)},
-	{"sasl.enabled.mechanisms", rejectsSASL("GSSAPI", "Kerberos (GSSAPI) is not available")},
+	{"sasl.enabled.mechanisms", rejectsSASL("GSSAPI", "Kerberos (GSSAPI) is not supported")},
 	{"sasl.login.callback.handler.class", rejects("com.vendor.Handler", "Class com.vendor.Handler could not be found.")},
 	{"sasl.login.class", rejects("com.vendor.Login", "Class com.vendor.Login could not be found.")},
 	{"sasl.oauthbearer.jwt.retriever.class", rejects("com.vendor.Retriever", "Class com.vendor.Retriever could not be found.")},
@@ -32,25 +32,25 @@ var securityKeys = []keyCheck{
 	{"sasl.mechanism.controller.protocol", authenticatesWithMechanism((*security.Listeners).DialController, singleVoter...)},
 	{"sasl.mechanism.inter.broker.protocol", authenticatesWithMechanism((*security.Listeners).DialBroker,
 		"listeners=C://127.0.0.1:0", "inter.broker.listener.name=C")},
-	{"sasl.mechanism.inter.broker.protocol", rejectsSASL("SCRAM-SHA-512", "nodes reach each other by it and have to log in")},
+	{"sasl.mechanism.inter.broker.protocol", rejectsSASL("SCRAM-SHA-512", "nodes must authenticate to each other")},
 	{"sasl.server.callback.handler.class", rejects("com.vendor.Handler", "Class com.vendor.Handler could not be found.")},
 
 	// TLS.
-	{"ssl.cipher.suites", rejectsTLS("TLS_RSA_WITH_RC4_128_SHA", "there is no such suite")},
+	{"ssl.cipher.suites", rejectsTLS("TLS_RSA_WITH_RC4_128_SHA", "unsupported or insecure")},
 	{"ssl.enabled.protocols", rejectsTLS("TLSv1.1", "only TLSv1.2 and TLSv1.3 are")},
-	{"ssl.endpoint.identification.algorithm", rejectsTLS("ldaps", "it must be https")},
+	{"ssl.endpoint.identification.algorithm", rejectsTLS("ldaps", "expected https")},
 	{"ssl.engine.factory.class", rejects("com.vendor.Engine", "Class com.vendor.Engine could not be found.")},
-	{"ssl.key.password", rejectsTLS("wrong", "cannot read the private key")},
-	{"ssl.keystore.certificate.chain", rejectsTLS("x", "Both ssl.keystore.certificate.chain and ssl.keystore.location are set")},
-	{"ssl.keystore.key", rejectsTLS("x", "Both ssl.keystore.certificate.chain and ssl.keystore.location are set")},
+	{"ssl.key.password", rejectsTLS("wrong", "failed to read the private key")},
+	{"ssl.keystore.certificate.chain", rejectsTLS("x", "Only one of ssl.keystore.certificate.chain and ssl.keystore.location")},
+	{"ssl.keystore.key", rejectsTLS("x", "Only one of ssl.keystore.certificate.chain and ssl.keystore.location")},
 	{"ssl.keystore.location", rejectsTLS("/none", "Failed to load ssl.keystore.location")},
 	{"ssl.keystore.password", rejectsTLS("wrong", "password was incorrect")},
-	{"ssl.keystore.type", rejectsTLS("BCFKS", "it must be JKS, PKCS12 or PEM")},
-	{"ssl.protocol", rejectsTLS("SSLv3", "it must be TLSv1.2 or TLSv1.3")},
-	{"ssl.truststore.certificates", rejectsTLS("x", "Both ssl.truststore.certificates and ssl.truststore.location are set")},
+	{"ssl.keystore.type", rejectsTLS("BCFKS", "expected JKS, PKCS12 or PEM")},
+	{"ssl.protocol", rejectsTLS("SSLv3", "expected TLSv1.2 or TLSv1.3")},
+	{"ssl.truststore.certificates", rejectsTLS("x", "Only one of ssl.truststore.certificates and ssl.truststore.location")},
 	{"ssl.truststore.location", rejectsTLS("/none", "Failed to load ssl.truststore.location")},
 	{"ssl.truststore.password", rejectsTLS("wrong", "password was incorrect")},
-	{"ssl.truststore.type", rejectsTLS("x", "it must be JKS, PKCS12 or PEM")},
+	{"ssl.truststore.type", rejectsTLS("x", "expected JKS, PKCS12 or PEM")},
 }
 
 // delaysFailedAuthentication checks a lower bound only, which a slow machine cannot violate.

@@ -17,21 +17,21 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// assertion says how to make the signed statement that tells an identity provider who this process
-// is (RFC 7523). Its fields are sasl.oauthbearer.assertion.…; the zero value stands for none.
+// assertion configures the signed JWT with which this process authenticates to an identity provider (RFC 7523). Its
+// fields correspond to sasl.oauthbearer.assertion.*; the zero value means no assertion.
 type assertion struct {
-	File              string            // has a finished one; then the others do not matter
-	Algorithm         string            // RS256 or ES256
-	Key, Passphrase   string            // private.key.file and ….passphrase
-	Template          string            // template.file
-	Claims            map[string]string // claim.aud, iss and sub
-	Expires, NotSince time.Duration     // claim.exp.seconds, from now on, and claim.nbf.seconds, before now
-	ID                bool              // claim.jti.include
+	File               string            // a pre-generated assertion; overrides the other fields
+	Algorithm          string            // RS256 or ES256
+	Key, Passphrase    string            // private.key.file and private.key.passphrase
+	Template           string            // template.file
+	Claims             map[string]string // claim.aud, iss and sub
+	Expires, NotBefore time.Duration     // claim.exp.seconds (after now) and claim.nbf.seconds (before now)
+	ID                 bool              // claim.jti.include
 }
 
 const assertionKeys = "sasl.oauthbearer.assertion."
 
-// assertion reads the settings.
+// assertion reads the sasl.oauthbearer.assertion.* settings.
 func (s Settings) assertion(errs *[]error) assertion {
 	get := func(key string) string { return s.Get(assertionKeys + key) }
 	seconds := func(key string, orElse float64) time.Duration {
@@ -41,7 +41,7 @@ func (s Settings) assertion(errs *[]error) assertion {
 		File: get("file"), Algorithm: strings.ToUpper(orElse(get("algorithm"), "RS256")), Key: get("private.key.file"),
 		Passphrase: get("private.key.passphrase"),
 		Template:   get("template.file"), Claims: map[string]string{},
-		Expires: seconds("claim.exp.seconds", 300), NotSince: seconds("claim.nbf.seconds", 60), ID: get("claim.jti.include") == "true",
+		Expires: seconds("claim.exp.seconds", 300), NotBefore: seconds("claim.nbf.seconds", 60), ID: get("claim.jti.include") == "true",
 	}
 	for _, claim := range []string{"aud", "iss", "sub"} {
 		if value := get("claim." + claim); value != "" {
@@ -51,21 +51,21 @@ func (s Settings) assertion(errs *[]error) assertion {
 	return a
 }
 
-// make returns an assertion. The files are read each time, for they may be replaced.
+// make returns a new assertion. The files are read on every call, because they may be rotated.
 func (a *assertion) make(now time.Time) (string, error) {
 	if a.File != "" {
 		text, err := os.ReadFile(a.File)
 		return strings.TrimSpace(string(text)), err
 	}
 	if a.Key == "" {
-		return "", errors.New("an assertion needs a key that signs it: set " + assertionKeys + "private.key.file")
+		return "", errors.New("an assertion requires a signing key: set " + assertionKeys + "private.key.file")
 	}
 	text, err := os.ReadFile(a.Key)
 	if err != nil {
 		return "", err
 	}
 	if a.Passphrase == "" && bytes.Contains(text, []byte("BEGIN ENCRYPTED PRIVATE KEY")) {
-		return "", fmt.Errorf("the key in %sprivate.key.file has a password: set %[1]sprivate.key.passphrase", assertionKeys)
+		return "", fmt.Errorf("the key in %sprivate.key.file is encrypted: set %[1]sprivate.key.passphrase", assertionKeys)
 	}
 	key, err := auth.ParsePrivateKey(text, a.Passphrase)
 	if err != nil {
@@ -81,11 +81,11 @@ func (a *assertion) make(now time.Time) (string, error) {
 			return "", err
 		}
 		if err := json.Unmarshal(text, &template); err != nil {
-			return "", fmt.Errorf("%stemplate.file is not JSON with header and payload: %w", assertionKeys, err)
+			return "", fmt.Errorf("%stemplate.file must be a JSON object with header and payload: %w", assertionKeys, err)
 		}
 	}
 	maps.Copy(claims, template.Payload)
-	claims["iat"], claims["exp"], claims["nbf"] = now.Unix(), now.Add(a.Expires).Unix(), now.Add(-a.NotSince).Unix()
+	claims["iat"], claims["exp"], claims["nbf"] = now.Unix(), now.Add(a.Expires).Unix(), now.Add(-a.NotBefore).Unix()
 	if a.ID {
 		claims["jti"] = rand.Text()
 	}
@@ -95,7 +95,7 @@ func (a *assertion) make(now time.Time) (string, error) {
 	}
 	signer, err := jose.NewSigner(jose.SigningKey{Algorithm: jose.SignatureAlgorithm(a.Algorithm), Key: key}, options.WithType("JWT"))
 	if err != nil {
-		return "", fmt.Errorf("the key of %sprivate.key.file does not sign with %s: %w", assertionKeys, a.Algorithm, err)
+		return "", fmt.Errorf("the key in %sprivate.key.file cannot sign with %s: %w", assertionKeys, a.Algorithm, err)
 	}
 	return jwt.Signed(signer).Claims(claims).Serialize()
 }

@@ -11,37 +11,36 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// Rules says which tokens are accepted. The fields are named after their configuration keys,
-// sasl.oauthbearer.….
+// Rules defines which tokens are accepted. The fields are named after their sasl.oauthbearer.* keys.
 type Rules struct {
-	ExpectedAudience []string // a token must be for one of them; none: for anybody
-	ExpectedIssuer   string   // "": any
+	ExpectedAudience []string // a token must have one of these audiences; empty accepts any
+	ExpectedIssuer   string   // "" accepts any issuer
 	ScopeClaim       string   // scope.claim.name
-	SubClaim         string   // sub.claim.name: the claim with the user
+	SubClaim         string   // sub.claim.name, the claim that holds the user name
 	ClockSkew        time.Duration
 }
 
-// Checker checks tokens that a provider has signed.
+// Checker validates tokens signed by an identity provider.
 type Checker struct {
 	Rules Rules
-	// Keys returns the provider's keys with an id, or all of them for "".
+	// Keys returns the provider's keys with the given ID, or all keys for "".
 	Keys func(id string) []jose.JSONWebKey
 	Now  func() time.Time
 }
 
-// algorithms are those with a public key. With HMAC, whoever knows the public key could sign.
+// algorithms lists only asymmetric algorithms. With HMAC, anyone who knows the public key could forge a signature.
 var algorithms = []jose.SignatureAlgorithm{
 	jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512, jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// The header of a token is read before its signature is checked, so it is short. A token without a
-// key's id is tried with so many keys at most.
+// Limits on unauthenticated work: the size of a token's header, which is parsed before the signature is verified, and
+// the number of keys tried for a token without a key ID.
 const (
 	maxHeaderBytes = 8 << 10
 	maxTriedKeys   = 16
 )
 
-var errSignature = errors.New("none of the provider's keys has signed the token")
+var errSignature = errors.New("the token is not signed by any of the provider's keys")
 
 // Check implements auth.TokenCheck.
 func (c *Checker) Check(token string) (user string, untilMs int64, err error) {
@@ -50,7 +49,7 @@ func (c *Checker) Check(token string) (user string, untilMs int64, err error) {
 	}
 	parsed, err := jwt.ParseSigned(token, algorithms)
 	if err != nil {
-		return "", 0, fmt.Errorf("the token cannot be read: %w", err)
+		return "", 0, fmt.Errorf("malformed token: %w", err)
 	}
 	header := parsed.Headers[0]
 	keys := c.Keys(header.KeyID)
@@ -63,17 +62,17 @@ func (c *Checker) Check(token string) (user string, untilMs int64, err error) {
 		if err := parsed.Claims(keys[i].Key, &claims, &all); errors.Is(err, jose.ErrCryptoFailure) {
 			continue
 		} else if err != nil {
-			return "", 0, fmt.Errorf("the token cannot be read: %w", err)
+			return "", 0, fmt.Errorf("malformed token: %w", err)
 		}
 		return c.Rules.check(&claims, all, c.Now())
 	}
 	return "", 0, errSignature
 }
 
-// check checks the content of a token whose signature is right.
+// check validates the claims of a token whose signature has been verified.
 func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (user string, untilMs int64, err error) {
 	if claims.Expiry == nil || claims.IssuedAt == nil {
-		return "", 0, errors.New("the token has no exp or no iat")
+		return "", 0, errors.New("the token is missing the exp or iat claim")
 	}
 	expected := jwt.Expected{Issuer: r.ExpectedIssuer, AnyAudience: r.ExpectedAudience, Time: now}
 	if err := claims.ValidateWithLeeway(expected, r.ClockSkew); err != nil {
@@ -84,13 +83,12 @@ func (r *Rules) check(claims *jwt.Claims, all map[string]any, now time.Time) (us
 	}
 	user, _ = all[r.SubClaim].(string)
 	if strings.TrimSpace(user) == "" {
-		return "", 0, fmt.Errorf("the token's claim %s names no user", r.SubClaim)
+		return "", 0, fmt.Errorf("the token's %s claim does not contain a user name", r.SubClaim)
 	}
 	return user, claims.Expiry.Time().Add(r.ClockSkew).UnixMilli(), nil
 }
 
-// checkScope refuses scopes that are empty or named twice, as Kafka does. What somebody may do is
-// for the ACLs to say, not for scopes.
+// checkScope rejects empty and duplicate scopes, as Kafka does. Scopes are not used for authorization; ACLs are.
 func checkScope(name string, value any) error {
 	var scopes []string
 	switch v := value.(type) {
@@ -104,7 +102,7 @@ func checkScope(name string, value any) error {
 	}
 	for i, s := range scopes {
 		if s = strings.TrimSpace(s); s == "" || slices.Contains(scopes[:i], s) {
-			return fmt.Errorf("the token's claim %s has an empty scope, or one twice", name)
+			return fmt.Errorf("the token's %s claim has an empty or duplicate scope", name)
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// signed returns a token. The header may have more than alg and kid.
+// signed returns a signed token. header holds any fields in addition to alg.
 func signed(t testing.TB, alg jose.SignatureAlgorithm, key any, header, claims map[string]any) string {
 	t.Helper()
 	o := &jose.SignerOptions{}
@@ -37,7 +37,7 @@ func signed(t testing.TB, alg jose.SignatureAlgorithm, key any, header, claims m
 	return token
 }
 
-// raw returns a token with any header and signature.
+// raw returns a token with an arbitrary header and signature.
 func raw(t testing.TB, header string, claims map[string]any, signature string) string {
 	t.Helper()
 	body, err := json.Marshal(claims)
@@ -86,7 +86,7 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 	if err != nil || len(keys) != 2 {
 		t.Fatalf("%d keys, %v", len(keys), err)
 	}
-	k := &Keys{hurry: make(chan struct{}, 1)}
+	k := &Keys{refreshNow: make(chan struct{}, 1)}
 	k.current.Store(&keys)
 	return rsaKey, ecKey, &Checker{
 		Rules: Rules{
@@ -97,8 +97,8 @@ func provided(t testing.TB) (rsaKey *rsa.PrivateKey, ecKey *ecdsa.PrivateKey, c 
 	}
 }
 
-// TestOnlyValidSignedTokensAreAccepted: only a token that the provider has signed for this cluster, and that is valid
-// now, gets in.
+// TestOnlyValidSignedTokensAreAccepted verifies that a token must be signed by the provider, issued for this cluster
+// and currently valid.
 func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 	r, e, c := provided(t)
 	stranger, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -168,7 +168,7 @@ func TestOnlyValidSignedTokensAreAccepted(t *testing.T) {
 	}
 }
 
-// TestClaimNames: sub.claim.name and the rules that are switched off.
+// TestClaimNames covers sub.claim.name and disabled validation rules.
 func TestClaimNames(t *testing.T) {
 	_, e, c := provided(t)
 	c.Rules = Rules{SubClaim: "client_id", ScopeClaim: "scp"}
@@ -199,7 +199,7 @@ func verifies(key crypto.PublicKey, token string) bool {
 	return err == nil
 }
 
-// FuzzTokens changes tokens: whoever gets in is named by a token that the provider has signed.
+// FuzzTokens mutates tokens and verifies that every accepted user is named in a token that the provider signed.
 func FuzzTokens(f *testing.F) {
 	r, e, c := provided(f)
 	f.Add(signed(f, jose.RS256, r, map[string]any{"kid": "r"}, claims()))
@@ -220,7 +220,7 @@ func FuzzTokens(f *testing.F) {
 	})
 }
 
-// TestUnsecuredTokens: what the options of the login module say.
+// TestUnsecuredTokens covers the unsecured options of the login module.
 func TestUnsecuredTokens(t *testing.T) {
 	now := func() time.Time { return at }
 	options := map[string]string{

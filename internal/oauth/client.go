@@ -14,17 +14,16 @@ import (
 	"time"
 )
 
-// Client talks HTTP with an identity provider.
+// Client is an HTTP client for an identity provider.
 type Client struct{ http http.Client }
 
 const (
-	maxAnswerBytes = 1 << 20
-	defaultTimeout = 10 * time.Second
+	maxResponseBytes = 1 << 20
+	defaultTimeout   = 10 * time.Second
 )
 
-// NewClient returns a client. connect is sasl.login.connect.timeout.ms and read
-// sasl.login.read.timeout.ms, which begins with the whole request; 0 means 10 s each. A nil conf
-// trusts the certificates of the operating system.
+// NewClient returns a client. connect is sasl.login.connect.timeout.ms and read is sasl.login.read.timeout.ms, measured
+// from the end of the request; both default to 10 s if 0. A nil conf trusts the certificates of the operating system.
 func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 	orDefault := func(d time.Duration) time.Duration {
 		if d <= 0 {
@@ -41,24 +40,24 @@ func NewClient(connect, read time.Duration, conf *tls.Config) *Client {
 			ResponseHeaderTimeout: orDefault(read),
 			TLSClientConfig:       conf,
 			ForceAttemptHTTP2:     true,
-			DisableKeepAlives:     true, // the next request is minutes away
+			DisableKeepAlives:     true, // requests are minutes apart
 		},
-		// A redirect could lead to an address that nobody has configured.
+		// A redirect could lead to an address that was not configured.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// statusError is an answer other than 200.
+// statusError is an HTTP response with a status other than 200.
 type statusError struct {
 	code int
 	text string
 }
 
 func (e *statusError) Error() string {
-	return strings.TrimSpace(fmt.Sprintf("the answer is %d %s %s", e.code, http.StatusText(e.code), e.text))
+	return strings.TrimSpace(fmt.Sprintf("unexpected HTTP status %d %s %s", e.code, http.StatusText(e.code), e.text))
 }
 
-// Get returns the content of an address, which may be a file.
+// Get returns the content of an http, https or file URL.
 func (c *Client) Get(ctx context.Context, from *url.URL) ([]byte, error) {
 	if from.Scheme == "file" {
 		return os.ReadFile(from.Path)
@@ -70,7 +69,7 @@ func (c *Client) Get(ctx context.Context, from *url.URL) ([]byte, error) {
 	return c.do(req)
 }
 
-// do sends a request and returns the body of the answer, which must be 200.
+// do sends a request and returns the response body. Any status other than 200 is an error.
 func (c *Client) do(req *http.Request) ([]byte, error) {
 	req.Header.Set("Accept", "application/json")
 	resp, err := c.http.Do(req)
@@ -78,19 +77,19 @@ func (c *Client) do(req *http.Request) ([]byte, error) {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswerBytes+1))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes+1))
 	switch {
 	case err != nil:
 		return nil, err
 	case resp.StatusCode != http.StatusOK:
 		return nil, &statusError{resp.StatusCode, oauthError(body)}
-	case len(body) > maxAnswerBytes:
-		return nil, errors.New("the answer is too long")
+	case len(body) > maxResponseBytes:
+		return nil, errors.New("the response is too large")
 	}
 	return body, nil
 }
 
-// ParseURL checks an address in the configuration; key names it in the error.
+// ParseURL parses and validates the URL in the configuration key named key.
 func ParseURL(key, value string) (*url.URL, error) {
 	at, err := url.Parse(strings.TrimSpace(value))
 	switch {
@@ -102,7 +101,7 @@ func ParseURL(key, value string) (*url.URL, error) {
 		return nil, fmt.Errorf(`The OAuth configuration option %s contains a URL (%s) that contains an invalid protocol (%s); `+
 			`only "http", "https", and "file" protocol are supported`, key, value, at.Scheme)
 	case at.Scheme != "file" && at.Host == "", at.Scheme == "file" && at.Path == "":
-		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that names no host or file", key, value)
+		return nil, fmt.Errorf("The OAuth configuration option %s contains a URL (%s) that is missing the host or path", key, value)
 	}
 	return at, nil
 }

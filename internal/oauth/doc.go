@@ -1,16 +1,17 @@
-// Package oauth deals with an OAuth identity provider (KIP-768): it fetches the provider's keys,
-// checks the access tokens of clients with them, and gets tokens for this process. It also has
-// Kafka's unsecured tokens, which are for trying things out.
+// Package oauth integrates with an OAuth identity provider (KIP-768). It fetches the provider's keys, validates
+// clients' access tokens with them, and obtains tokens for this process. It also implements Kafka's unsecured tokens,
+// which are for development only.
 //
-// Invariants. A token is accepted only if one of the provider's public keys has signed it, with an
-// algorithm that fits that key; a token never says which keys are used or where they are. Nothing
-// of its content is read before. Addresses come from the configuration, redirects are not
-// followed, and answers have a limit.
+// The SASL exchange is implemented in package auth. Token introspection (RFC 7662) is not supported.
 //
-// Concurrency. A login never waits for the provider: one goroutine per Keys (run) fetches the keys
-// and swaps them. A token with an unknown key only makes it hurry. All types may be used by many
-// goroutines.
+// # Invariants
 //
-// It deliberately does not know SASL (package auth) and does not ask the provider about single
-// tokens (RFC 7662).
+// A token is accepted only if it is signed by one of the provider's keys, with an algorithm that matches that key. A
+// token can never supply keys or their location, and its claims are not read until the signature is verified. URLs come
+// only from the configuration, redirects are not followed, and response sizes are limited.
+//
+// # Concurrency
+//
+// Validating a token never waits for the provider: each Keys has one goroutine that fetches the keys and swaps them in
+// atomically. A token with an unknown key ID only triggers an early refresh. All types are safe for concurrent use.
 package oauth

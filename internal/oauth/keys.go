@@ -16,50 +16,49 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// KeysConfig configures Keys. The fields are named after sasl.oauthbearer.jwks.endpoint.….
+// KeysConfig configures Keys. The fields are named after sasl.oauthbearer.jwks.endpoint.*.
 type KeysConfig struct {
-	Read                          func(context.Context) ([]byte, error) // what url has
-	Name                          string                                // of url, for the log
+	Read                          func(context.Context) ([]byte, error) // fetches the content of the URL
+	Name                          string                                // the URL, for log messages
 	Refresh                       time.Duration                         // refresh.ms
 	RetryBackoff, RetryBackoffMax time.Duration
 	Log                           *slog.Logger
 }
 
-// Keys holds the public keys of an identity provider (a JWKS, RFC 7517). They are fetched again
-// after Refresh, and soon after a token has named an unknown key.
+// Keys holds the public keys of an identity provider (a JWKS, RFC 7517). They are fetched again after Refresh, and
+// early when a token refers to an unknown key.
 type Keys struct {
-	cfg     KeysConfig
-	current atomic.Pointer[[]jose.JSONWebKey]
-	hurry   chan struct{} // capacity 1
+	cfg        KeysConfig
+	current    atomic.Pointer[[]jose.JSONWebKey]
+	refreshNow chan struct{} // capacity 1
 
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-// leastBetweenFetches is the shortest time between two fetches. Tokens with invented key ids cannot
-// cause more.
-const leastBetweenFetches = 10 * time.Second
+// minFetchInterval is the minimum time between successful fetches, so that tokens with random key IDs cannot flood
+// the provider.
+const minFetchInterval = 10 * time.Second
 
-// OpenKeys fetches the keys once, so that they are usually there before the first client, and
-// starts the goroutine that renews them. If the provider cannot be reached, this is logged and
-// tried again; until then all tokens are refused.
+// OpenKeys fetches the keys once, so that they are normally available before the first client connects, and starts the
+// goroutine that refreshes them. If the provider is unreachable, the error is logged and the fetch is retried; until it
+// succeeds, all tokens are rejected.
 func OpenKeys(cfg KeysConfig) *Keys {
 	ctx, stop := context.WithCancel(context.Background())
-	k := &Keys{cfg: cfg, hurry: make(chan struct{}, 1), stop: stop}
+	k := &Keys{cfg: cfg, refreshNow: make(chan struct{}, 1), stop: stop}
 	k.current.Store(&[]jose.JSONWebKey{})
 	err := k.fetch(ctx)
 	k.done.Go(func() { k.run(ctx, err) })
 	return k
 }
 
-// Close ends a running fetch and the goroutine.
+// Close aborts any fetch in progress and stops the goroutine.
 func (k *Keys) Close() {
 	k.stop()
 	k.done.Wait()
 }
 
-// Find returns the keys with an id, or all of them for "". If there is none, the keys are fetched
-// soon.
+// Find returns the keys with the given ID, or all keys for "". An unknown ID triggers an early refresh.
 func (k *Keys) Find(id string) []jose.JSONWebKey {
 	all := *k.current.Load()
 	if id == "" {
@@ -73,34 +72,34 @@ func (k *Keys) Find(id string) []jose.JSONWebKey {
 	}
 	if found == nil {
 		select {
-		case k.hurry <- struct{}{}:
+		case k.refreshNow <- struct{}{}:
 		default:
 		}
 	}
 	return found
 }
 
-// run fetches the keys again and again. failed is the result of the last fetch.
+// run refreshes the keys until ctx is done. failed is the error of the previous fetch.
 func (k *Keys) run(ctx context.Context, failed error) {
 	backoff := k.cfg.RetryBackoff
 	for {
-		wait, hurry := max(k.cfg.Refresh, leastBetweenFetches), k.hurry
+		wait, refreshNow := max(k.cfg.Refresh, minFetchInterval), k.refreshNow
 		if failed != nil {
-			k.cfg.Log.Warn("The identity provider's keys cannot be fetched: new ones are unknown", "url", k.cfg.Name, "err", failed)
-			wait, hurry = backoff, nil
+			k.cfg.Log.Warn("Failed to fetch the identity provider's keys; retrying", "url", k.cfg.Name, "err", failed)
+			wait, refreshNow = backoff, nil
 			backoff = min(2*backoff, k.cfg.RetryBackoffMax)
 		} else {
 			backoff = k.cfg.RetryBackoff
 		}
-		least := time.NewTimer(min(wait, leastBetweenFetches))
-		if !await(ctx, least, nil) || !await(ctx, time.NewTimer(wait-min(wait, leastBetweenFetches)), hurry) {
+		minWait := time.NewTimer(min(wait, minFetchInterval))
+		if !await(ctx, minWait, nil) || !await(ctx, time.NewTimer(wait-min(wait, minFetchInterval)), refreshNow) {
 			return
 		}
 		failed = k.fetch(ctx)
 	}
 }
 
-// await returns true when the timer fires or something arrives, and false when ctx ends.
+// await returns true when the timer fires or early is signaled, and false when ctx is done.
 func await(ctx context.Context, timer *time.Timer, early <-chan struct{}) bool {
 	defer timer.Stop()
 	select {
@@ -112,14 +111,14 @@ func await(ctx context.Context, timer *time.Timer, early <-chan struct{}) bool {
 	return true
 }
 
-// fetch replaces the keys. After an error the old ones stay.
+// fetch replaces the keys. On error it keeps the current ones.
 func (k *Keys) fetch(ctx context.Context) error {
 	content, err := k.cfg.Read(ctx)
 	if err != nil {
 		return err
 	}
 	keys, err := parseKeys(content, func(id string, why error) {
-		k.cfg.Log.Warn("Skipping a key of the identity provider", "url", k.cfg.Name, "kid", id, "err", why)
+		k.cfg.Log.Warn("Skipping an unusable key of the identity provider", "url", k.cfg.Name, "kid", id, "err", why)
 	})
 	if err == nil {
 		k.current.Store(&keys)
@@ -127,8 +126,8 @@ func (k *Keys) fetch(ctx context.Context) error {
 	return err
 }
 
-// ParseKeys reads a JWKS and returns the keys that can check signatures. Others, such as secret
-// ones and those for encryption, are left out.
+// ParseKeys parses a JWKS and returns the keys that can verify signatures. Symmetric keys and encryption keys are
+// omitted.
 func ParseKeys(content []byte) ([]jose.JSONWebKey, error) {
 	return parseKeys(content, func(string, error) {})
 }
@@ -151,7 +150,7 @@ func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
 	switch public, isRSA := key.Key.(*rsa.PublicKey); {
 	case err != nil:
 	case !key.IsPublic():
-		err = errors.New("it is not a public key")
+		err = errors.New("not a public key")
 	case isRSA && public.N.BitLen() < minRSABits:
 		err = fmt.Errorf("an RSA key must have at least %d bits", minRSABits)
 	}
@@ -161,7 +160,7 @@ func parseKey(fields map[string]any) (key jose.JSONWebKey, err error) {
 func parseKeys(content []byte, skipped func(id string, why error)) ([]jose.JSONWebKey, error) {
 	var set struct{ Keys []any }
 	if err := json.Unmarshal(content, &set); err != nil {
-		return nil, fmt.Errorf("not a JWKS: %w", err)
+		return nil, fmt.Errorf("invalid JWKS: %w", err)
 	}
 	var keys []jose.JSONWebKey
 	for _, entry := range set.Keys {
@@ -177,7 +176,7 @@ func parseKeys(content []byte, skipped func(id string, why error)) ([]jose.JSONW
 		}
 	}
 	if len(keys) == 0 {
-		return nil, errors.New("the JWKS has no public key for signatures")
+		return nil, errors.New("the JWKS contains no public signing key")
 	}
 	return keys, nil
 }

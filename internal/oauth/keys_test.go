@@ -18,12 +18,12 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// TestKeysAreRenewed: after refresh.ms, soon after an unknown key is named but not for each such
-// token, and again and again while the provider does not answer.
+// TestKeysAreRenewed verifies that keys are fetched after refresh.ms, early (but rate-limited) for an unknown key ID,
+// and repeatedly while the provider is down.
 func TestKeysAreRenewed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mu sync.Mutex
-		var fetches []time.Duration // under mu
+		var fetches []time.Duration // guarded by mu
 		var broken atomic.Bool
 		var ids atomic.Int32
 		began := time.Now()
@@ -60,7 +60,7 @@ func TestKeysAreRenewed(t *testing.T) {
 		const ms = time.Millisecond
 		expect(750*ms, 0, 100*ms, 300*ms, 600*ms)
 		broken.Store(false)
-		expect(time.Second, 900*ms) // now there is a key
+		expect(time.Second, 900*ms) // the key is now available
 		if len(k.Find("0")) != 1 || len(k.Find("")) != 1 {
 			t.Error("the key is not found")
 		}

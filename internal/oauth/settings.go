@@ -19,21 +19,20 @@ import (
 type Settings struct {
 	// Get returns the value of a key such as sasl.oauthbearer.token.endpoint.url, or "".
 	Get func(key string) string
-	// Options are those of OAuthBearerLoginModule. The ones called ssl.… are for connections to the
-	// identity provider.
+	// Options are the options of OAuthBearerLoginModule. The ssl.* options apply to connections to the identity
+	// provider.
 	Options map[string]string
 	Now     func() time.Time
 }
 
-// The Java classes that stand for what is built in. Those with secured in their name are of Kafka
-// 3.1 to 3.3.
+// Names of Java classes that have built-in equivalents.
 const (
 	packageName       = "org.apache.kafka.common.security.oauthbearer."
 	unsecuredHandler  = packageName + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler"
 	assertedRetriever = packageName + "JwtBearerJwtRetriever"
 )
 
-// Token returns how this process gets its tokens.
+// Token returns a function that obtains access tokens for this process.
 func (s Settings) Token() (func(context.Context) (string, error), error) {
 	const key = "sasl.oauthbearer.token.endpoint.url"
 	switch {
@@ -43,7 +42,7 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 		}
 		return func(context.Context) (string, error) { return UnsecuredToken(s.Options, s.Now()) }, nil
 	case s.Get(key) == "":
-		return nil, errors.New("OAUTHBEARER needs to know where its tokens come from: set " + key)
+		return nil, errors.New("OAUTHBEARER requires a token endpoint: set " + key)
 	}
 	at, err := ParseURL(key, s.Get(key))
 	if err != nil {
@@ -51,12 +50,12 @@ func (s Settings) Token() (func(context.Context) (string, error), error) {
 	}
 	cfg, err := s.tokens(at)
 	if err == nil && cfg.Assertion.Claims != nil {
-		_, err = cfg.Assertion.make(s.Now()) // a wrong key is told at once
+		_, err = cfg.Assertion.make(s.Now()) // report an invalid key at startup
 	}
 	return NewTokens(cfg).Token, err
 }
 
-// tokens reads what is needed to get tokens from an address.
+// tokens returns the configuration for obtaining tokens from a URL.
 func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 	cfg := TokensConfig{
 		URL: at, Now: s.Now,
@@ -68,14 +67,13 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 	var errs []error
 	switch cfg.Bearer = s.Get("sasl.oauthbearer.jwt.retriever.class") == assertedRetriever; {
 	case at.Scheme == "file" && cfg.Bearer:
-		return cfg, errors.New("JwtBearerJwtRetriever asks an identity provider: " +
-			"sasl.oauthbearer.token.endpoint.url must begin with http or https")
+		return cfg, errors.New("JwtBearerJwtRetriever requires an http or https URL in sasl.oauthbearer.token.endpoint.url")
 	case at.Scheme == "file":
 	case cfg.Bearer, s.Get(assertionKeys+"file") != "", s.Get(assertionKeys+"claim.iss") != "":
 		cfg.Assertion = s.assertion(&errs)
 	case cfg.ClientID == "" || cfg.ClientSecret == "":
-		return cfg, errors.New("the token endpoint wants sasl.oauthbearer.client.credentials.client.id and " +
-			"….client.secret, or a signed assertion (sasl.oauthbearer.assertion.…)")
+		return cfg, errors.New("the token endpoint requires sasl.oauthbearer.client.credentials.client.id and " +
+			"sasl.oauthbearer.client.credentials.client.secret, or a signed assertion (sasl.oauthbearer.assertion.*)")
 	}
 	number := func(key string, orElse float64) float64 { return s.number(key, orElse, &errs) }
 	cfg.RetryBackoff = time.Duration(number("sasl.login.retry.backoff.ms", 100)) * time.Millisecond
@@ -90,18 +88,19 @@ func (s Settings) tokens(at *url.URL) (TokensConfig, error) {
 	return cfg, errors.Join(errs...)
 }
 
-// Check returns how a broker checks tokens. close ends what runs in the background.
+// Check returns the function with which a broker validates tokens. close stops the background key refresh.
 func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), err error) {
 	const key = "sasl.oauthbearer.jwks.endpoint.url"
 	unsecured := s.Get("sasl.server.callback.handler.class") == unsecuredHandler
 	switch address := s.Get(key); {
 	case address != "" && unsecured:
-		return nil, nil, errors.New("unsecured tokens cannot be checked with keys: remove " + key + " or sasl.server.callback.handler.class")
+		return nil, nil, errors.New("unsecured tokens cannot be validated with keys: " +
+			"remove " + key + " or sasl.server.callback.handler.class")
 	case address == "" && !unsecured && s.validatorKey() != "":
-		return nil, nil, fmt.Errorf("%s asks for signed tokens, but they cannot be checked without the identity provider's keys: "+
-			"set %s, with the listener's name in lower case if it has a prefix", s.validatorKey(), key)
+		return nil, nil, fmt.Errorf("%s requires signed tokens, which cannot be validated without the identity provider's keys: set %s (a "+
+			"listener prefix must be in lower case)", s.validatorKey(), key)
 	case address == "" && !unsecured && !WantsUnsecured(s.Options):
-		return nil, nil, errors.New("tokens cannot be checked without the identity provider's keys: set " + key +
+		return nil, nil, errors.New("tokens cannot be validated without the identity provider's keys: set " + key +
 			`. To accept unsigned tokens, for development only, add unsecuredLoginStringClaim_sub="…" to the OAuthBearerLoginModule, ` +
 			"or set sasl.server.callback.handler.class=" + unsecuredHandler)
 	case address == "":
@@ -109,7 +108,7 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 		if err != nil {
 			return nil, nil, err
 		}
-		log.Warn("Unsecured tokens are accepted: anybody can log in as anyone. Set " + key + " for production")
+		log.Warn("Unsecured tokens are accepted, so any client can authenticate as any user. Set " + key + " for production")
 		return u.Check, func() {}, nil
 	}
 	rules, err := s.rules(log)
@@ -121,7 +120,8 @@ func (s Settings) Check(log *slog.Logger) (check auth.TokenCheck, close func(), 
 		return nil, nil, err
 	}
 	if at.Scheme == "http" && !slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, at.Hostname()) {
-		log.Warn("The identity provider's keys come without encryption: whoever can change them on their way can log in as anyone. Use https",
+		log.Warn("The identity provider's keys are fetched over unencrypted HTTP; an attacker on the network could replace them and "+
+			"authenticate as any user. Use https",
 			"url", at.Redacted())
 	}
 	cfg, err := s.keys(at, log)
@@ -147,7 +147,7 @@ func (s Settings) validatorKey() string {
 	return ""
 }
 
-// keys reads what is needed to get the provider's keys from an address.
+// keys returns the configuration for fetching the provider's keys from a URL.
 func (s Settings) keys(at *url.URL, log *slog.Logger) (KeysConfig, error) {
 	var errs []error
 	ms := func(key string, orElse float64) time.Duration {
@@ -160,8 +160,8 @@ func (s Settings) keys(at *url.URL, log *slog.Logger) (KeysConfig, error) {
 	}, errors.Join(errs...)
 }
 
-// rules reads what a token must say. As in Kafka 4.4, issuer and audience have to be configured, or
-// it has to be said that they do not matter.
+// rules returns the validation rules for tokens. As in Kafka 4.4, the issuer and the audience must be configured unless
+// their verification is explicitly disabled.
 func (s Settings) rules(log *slog.Logger) (Rules, error) {
 	var errs []error
 	r := Rules{
@@ -182,14 +182,14 @@ func (s Settings) rules(log *slog.Logger) (Rules, error) {
 		case s.Get(allow) != "true":
 			errs = append(errs, fmt.Errorf("set sasl.oauthbearer.expected.%s, or %s=true to accept tokens with any %[1]s", what, allow))
 		default:
-			log.Warn("Tokens with any " + what + " are accepted, because " + allow + " is true")
+			log.Warn("Tokens with any " + what + " are accepted because " + allow + " is true")
 		}
 	}
 	return r, errors.Join(errs...)
 }
 
-// client returns a client for an address. It trusts the operating system's certificates unless the
-// options have a trust store.
+// client returns an HTTP client for a URL. It trusts the operating system's certificates unless the options specify a
+// trust store.
 func (s Settings) client(at *url.URL, errs *[]error) *Client {
 	ms := func(key string) time.Duration { return time.Duration(s.number(key, 0, errs)) * time.Millisecond }
 	secure, err := auth.LoadTLS(func(key string) (string, bool) { v, set := s.Options[key]; return v, set }, os.ReadFile)
@@ -200,7 +200,7 @@ func (s Settings) client(at *url.URL, errs *[]error) *Client {
 	return NewClient(ms("sasl.login.connect.timeout.ms"), ms("sasl.login.read.timeout.ms"), secure.Client(at.Hostname()))
 }
 
-// number reads a number that is not negative.
+// number parses a non-negative number.
 func (s Settings) number(key string, orElse float64, errs *[]error) float64 {
 	text := s.Get(key)
 	if text == "" {
@@ -208,7 +208,7 @@ func (s Settings) number(key string, orElse float64, errs *[]error) float64 {
 	}
 	n, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(n >= 0) {
-		*errs = append(*errs, fmt.Errorf("Invalid value %s for configuration %s: it must be a number that is not negative", text, key))
+		*errs = append(*errs, fmt.Errorf("Invalid value %s for configuration %s: expected a non-negative number", text, key))
 	}
 	return n
 }

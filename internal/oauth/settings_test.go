@@ -33,7 +33,7 @@ func withDefaults(values map[string]string) Settings {
 	return Settings{Get: func(key string) string { return all[key] }, Now: time.Now}
 }
 
-// TestConfiguredValuesReachOptions: each property arrives, in the right unit, in the option that it stands for.
+// TestConfiguredValuesReachOptions verifies that each property is passed to its option in the right unit.
 func TestConfiguredValuesReachOptions(t *testing.T) {
 	const oauth, login, claim = "sasl.oauthbearer.", "sasl.login.", assertionKeys + "claim."
 	props := config.Standalone()
@@ -60,7 +60,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 	}
 	s := Settings{Get: func(key string) string {
 		if key == oauth+"header.urlencode" {
-			return "true" // a key of clients only
+			return "true" // a client-only key
 		}
 		return cfg.String(key)
 	}}
@@ -92,7 +92,7 @@ func TestConfiguredValuesReachOptions(t *testing.T) {
 		Refresh: Refresh{WindowFactor: 0.7, WindowJitter: 0.07, MinPeriod: 10 * time.Second, Buffer: 9 * time.Second},
 		Assertion: assertion{
 			File: "assertion", Algorithm: "ES256", Key: "key", Passphrase: "passphrase", Template: "template",
-			Claims: map[string]string{"aud": "A", "iss": "I", "sub": "S"}, Expires: 11 * time.Second, NotSince: 12 * time.Second, ID: true,
+			Claims: map[string]string{"aud": "A", "iss": "I", "sub": "S"}, Expires: 11 * time.Second, NotBefore: 12 * time.Second, ID: true,
 		},
 	})
 	keys.Read = nil
@@ -137,7 +137,7 @@ func TestAssertionHasConfiguredClaims(t *testing.T) {
 	for _, withID := range []bool{false, true} {
 		a := assertion{
 			Algorithm: "ES256", Key: "../auth/testdata/node.pem", Passphrase: "secret",
-			Claims: map[string]string{"aud": "A", "iss": "I", "sub": "S"}, Expires: 11 * time.Second, NotSince: 12 * time.Second, ID: withID,
+			Claims: map[string]string{"aud": "A", "iss": "I", "sub": "S"}, Expires: 11 * time.Second, NotBefore: 12 * time.Second, ID: withID,
 		}
 		text, err := a.make(time.Unix(100, 0))
 		if err != nil {
@@ -191,9 +191,9 @@ func TestTokenRequestsCarryScopeAndBackOffUpToMaximum(t *testing.T) {
 	})
 }
 
-// TestSettingsRefuse: a listener does not start if its tokens would not be checked, unless that is
-// said.
-func TestSettingsRefuse(t *testing.T) {
+// TestUnsafeSettingsAreRejected verifies that a listener does not start with unvalidated tokens unless that is explicitly
+// configured.
+func TestUnsafeSettingsAreRejected(t *testing.T) {
 	const handler = "sasl.server.callback.handler.class"
 	for _, tc := range []struct {
 		values  map[string]string
@@ -206,7 +206,7 @@ func TestSettingsRefuse(t *testing.T) {
 			"sasl.oauthbearer.jwks.endpoint.url": "", "sasl.oauthbearer.expected.issuer": "", "sasl.oauthbearer.expected.audience": "",
 		}, map[string]string{"unsecuredLoginStringClaim_sub": "a"}, ""},
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": "", handler: unsecuredHandler}, nil, ""},
-		{map[string]string{handler: unsecuredHandler}, nil, "unsecured tokens cannot be checked with keys"},
+		{map[string]string{handler: unsecuredHandler}, nil, "unsecured tokens cannot be validated with keys"},
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": "ldap://x/"}, nil, "invalid protocol (ldap)"},
 		{map[string]string{"sasl.oauthbearer.jwks.endpoint.url": "/keys"}, nil, "missing the protocol"},
 		{map[string]string{"sasl.oauthbearer.expected.audience": " "}, nil, "sasl.oauthbearer.allow.unverified.audience=true"},

@@ -19,35 +19,35 @@ import (
 // TokensConfig configures Tokens. URL is sasl.oauthbearer.token.endpoint.url; the fields after it
 // are for http and https only.
 type TokensConfig struct {
-	URL                           *url.URL // http, https, or file: then the token is in the file
+	URL                           *url.URL // http or https, or a file that contains the token
 	ClientID, ClientSecret, Scope string
 	EncodeHeader                  bool      // header.urlencode
-	Assertion                     assertion // if not zero, in the place of the secret
-	Bearer                        bool      // the assertion is the grant, and no client is named
+	Assertion                     assertion // if not zero, used instead of the secret
+	Bearer                        bool      // use the assertion as the grant, without a client ID
 	Client                        *Client
-	RetryBackoff, RetryBackoffMax time.Duration // sasl.login.retry.backoff.ms and ….max.ms
+	RetryBackoff, RetryBackoffMax time.Duration // sasl.login.retry.backoff.ms and sasl.login.retry.backoff.max.ms
 	Refresh                       Refresh
 	Now                           func() time.Time
 }
 
-// Refresh says when a token is replaced (sasl.login.refresh.…): after a part of its life, between
-// the two limits if its life is long enough for them.
+// Refresh determines when a token is replaced (sasl.login.refresh.*): after a fraction of its lifetime, bounded by
+// MinPeriod and Buffer if the lifetime is long enough for both.
 type Refresh struct {
 	WindowFactor, WindowJitter float64
 	MinPeriod, Buffer          time.Duration
 }
 
-// Tokens gets access tokens for this process, by the client credentials grant (RFC 6749, section
-// 4.4) or for a signed assertion (RFC 7523), and keeps each until it has to be replaced.
+// Tokens obtains access tokens for this process with the client credentials grant (RFC 6749, section 4.4) or a signed
+// assertion (RFC 7523), and caches each token until it is due for refresh.
 type Tokens struct {
 	cfg TokensConfig
 
-	mu      sync.Mutex // held during a request, so that there is one for all who wait
+	mu      sync.Mutex // held during a request, so that concurrent callers share it
 	token   string
 	renewAt time.Time
 }
 
-// NewTokens returns Tokens that has none yet.
+// NewTokens returns a Tokens with an empty cache.
 func NewTokens(cfg TokensConfig) *Tokens { return &Tokens{cfg: cfg} }
 
 // Token returns a valid token.
@@ -60,11 +60,11 @@ func (t *Tokens) Token(ctx context.Context) (string, error) {
 	}
 	token, err := t.retrieve(ctx)
 	if err != nil {
-		return "", fmt.Errorf("no token from %s: %w", t.cfg.URL.Redacted(), err)
+		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), err)
 	}
 	until, err := expiry(token)
 	if err != nil {
-		return "", fmt.Errorf("no token from %s: %w", t.cfg.URL.Redacted(), err)
+		return "", fmt.Errorf("failed to obtain a token from %s: %w", t.cfg.URL.Redacted(), err)
 	}
 	t.token, t.renewAt = token, t.cfg.Refresh.at(now, until, rand.Float64())
 	return token, nil
@@ -81,8 +81,7 @@ func (r Refresh) at(from, until time.Time, random float64) time.Time {
 	return from.Add(after)
 }
 
-// retrieve gets a token. Answers that may be better the next time are asked for again while ctx
-// lasts.
+// retrieve obtains a token, retrying transient errors until ctx is done.
 func (t *Tokens) retrieve(ctx context.Context) (string, error) {
 	if t.cfg.URL.Scheme == "file" {
 		content, err := t.cfg.Client.Get(ctx, t.cfg.URL)
@@ -100,7 +99,7 @@ func (t *Tokens) retrieve(ctx context.Context) (string, error) {
 	}
 }
 
-// form returns what is asked of the identity provider, and whether it needs the client's secret.
+// form returns the parameters of the token request, and whether the request needs the client secret.
 func (t *Tokens) form() (form url.Values, secret bool, err error) {
 	form = url.Values{"grant_type": {"client_credentials"}}
 	if t.cfg.Scope != "" {
@@ -123,7 +122,7 @@ func (t *Tokens) form() (form url.Values, secret bool, err error) {
 	return form, false, err
 }
 
-// request asks for a token.
+// request sends one token request.
 func (t *Tokens) request(ctx context.Context) (string, error) {
 	form, secret, err := t.form()
 	if err != nil {
@@ -144,40 +143,39 @@ func (t *Tokens) request(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var answer struct {
+	var result struct {
 		AccessToken string `json:"access_token"`
 	}
-	if err := json.Unmarshal(body, &answer); err != nil || answer.AccessToken == "" {
-		return "", errors.New("the answer has no access_token")
+	if err := json.Unmarshal(body, &result); err != nil || result.AccessToken == "" {
+		return "", errors.New("the response has no access_token")
 	}
-	return answer.AccessToken, nil
+	return result.AccessToken, nil
 }
 
-// oauthError returns the reason in an answer of a token endpoint (RFC 6749, section 5.2).
+// oauthError extracts the reason from a token endpoint's error response (RFC 6749, section 5.2).
 func oauthError(body []byte) string {
-	var answer struct {
+	var result struct {
 		Error       string `json:"error"`
 		Description string `json:"error_description"`
 	}
-	if json.Unmarshal(body, &answer) != nil || answer.Error == "" {
+	if json.Unmarshal(body, &result) != nil || result.Error == "" {
 		return ""
 	}
-	return strings.TrimSpace("(" + strings.TrimSpace(answer.Error+" "+answer.Description) + ")")
+	return strings.TrimSpace("(" + strings.TrimSpace(result.Error+" "+result.Description) + ")")
 }
 
-// expiry returns until when one of our own tokens is valid. Its signature is for the broker to
-// check.
+// expiry returns the expiration time of this process's own token. It does not verify the signature; the broker does.
 func expiry(token string) (time.Time, error) {
 	parsed, err := jwt.ParseSigned(token, append([]jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512}, algorithms...))
 	if err != nil {
-		return time.Time{}, fmt.Errorf("it is no JWT: %w", err)
+		return time.Time{}, fmt.Errorf("invalid JWT: %w", err)
 	}
 	var claims jwt.Claims
 	if err := parsed.UnsafeClaimsWithoutVerification(&claims); err != nil {
-		return time.Time{}, fmt.Errorf("it is no JWT: %w", err)
+		return time.Time{}, fmt.Errorf("invalid JWT: %w", err)
 	}
 	if claims.Expiry == nil {
-		return time.Time{}, errors.New("it has no exp")
+		return time.Time{}, errors.New("the token has no exp claim")
 	}
 	return claims.Expiry.Time(), nil
 }

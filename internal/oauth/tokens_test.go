@@ -26,8 +26,8 @@ import (
 	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 )
 
-// settings returns the settings of a client. values are pairs of a key without sasl.oauthbearer.
-// and its value.
+// settings returns the settings of a client. values are pairs of a key without the sasl.oauthbearer. prefix and its
+// value.
 func settings(now func() time.Time, values ...string) oauth.Settings {
 	all := map[string]string{}
 	for i := 0; i < len(values); i += 2 {
@@ -38,9 +38,9 @@ func settings(now func() time.Time, values ...string) oauth.Settings {
 	}, Options: map[string]string{"clientId": "app", "clientSecret": "app"}, Now: now}
 }
 
-// TestTokensAreKept: one request for all connections, and a new token when 80 to 85 % of its life
-// are over.
-func TestTokensAreKept(t *testing.T) {
+// TestTokensAreCached verifies that all connections share one token request, and that the token is refreshed after 80 to
+// 85% of its lifetime.
+func TestTokensAreCached(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
 	now := time.Now()
 	token, err := settings(func() time.Time { return now }, "token.endpoint.url", p.TokenURL()).Token()
@@ -65,9 +65,9 @@ func TestTokensAreKept(t *testing.T) {
 	}
 }
 
-// TestTokenEndpointsFail: a refusal is told at once, other errors are tried again, and redirects are
+// TestTokenEndpointErrors verifies that a rejection is reported immediately, other errors are retried, and redirects are
 // not followed.
-func TestTokenEndpointsFail(t *testing.T) {
+func TestTokenEndpointErrors(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
 	var asked atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -85,9 +85,9 @@ func TestTokenEndpointsFail(t *testing.T) {
 		url, id, want string
 		requests      int32
 	}{
-		{p.TokenURL(), "other", "the answer is 401 Unauthorized (invalid_client)", 0},
-		{s.URL, "app", "it is no JWT", 3},
-		{s.URL + "/away", "app", "the answer is 307", 1},
+		{p.TokenURL(), "other", "HTTP status 401 Unauthorized (invalid_client)", 0},
+		{s.URL, "app", "invalid JWT", 3},
+		{s.URL + "/away", "app", "HTTP status 307", 1},
 	} {
 		asked.Store(0)
 		token, err := settings(time.Now, "token.endpoint.url", tc.url, "client.credentials.client.id", tc.id).Token()
@@ -100,7 +100,7 @@ func TestTokenEndpointsFail(t *testing.T) {
 	}
 }
 
-// TestTokenFromFile: file: addresses, which container platforms use for tokens that they renew.
+// TestTokenFromFile covers file: URLs, which container platforms use for tokens that they rotate.
 func TestTokenFromFile(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
 	want, err := p.Sign(p.Claims("pod"))
@@ -134,8 +134,8 @@ func privateKey(t *testing.T, key any) string {
 	return path
 }
 
-// TestAssertions: instead of a secret, a signed assertion tells the provider who asks, or is itself
-// the grant (KIP-1139, KIP-1258).
+// TestAssertions verifies that a signed assertion can replace the client secret or serve as the grant itself (KIP-1139,
+// KIP-1258).
 func TestAssertions(t *testing.T) {
 	p := oauthtest.Start(t, time.Minute)
 	trusted, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -171,7 +171,7 @@ func TestAssertions(t *testing.T) {
 		{"jwt.retriever.class=" + bearer + " assertion.template.file=" + template + " assertion.algorithm=ES256 assertion.private.key.file=" +
 			key, "from-template", ""},
 		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.private.key.file=" + wrong, "", "401 Unauthorized (invalid_client)"},
-		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.private.key.file=" + key, "", "does not sign with RS256"},
+		{"assertion.claim.iss=svc assertion.claim.sub=svc assertion.private.key.file=" + key, "", "cannot sign with RS256"},
 		{"jwt.retriever.class=" + bearer, "", "set sasl.oauthbearer.assertion.private.key.file"},
 		{"assertion.claim.iss=svc assertion.private.key.file=" + sealed, "", "set sasl.oauthbearer.assertion.private.key.passphrase"},
 		{"assertion.file=/no/such", "", "no such file"},
@@ -207,8 +207,8 @@ func TestAssertions(t *testing.T) {
 	}
 }
 
-// TestFinishedAssertion: sasl.oauthbearer.assertion.file may be replaced while the process runs.
-func TestFinishedAssertion(t *testing.T) {
+// TestAssertionFile verifies that sasl.oauthbearer.assertion.file can be replaced while the process runs.
+func TestAssertionFile(t *testing.T) {
 	var got []string
 	p := oauthtest.Start(t, time.Minute)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

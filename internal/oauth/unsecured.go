@@ -11,9 +11,8 @@ import (
 	"time"
 )
 
-// Kafka's unsecured tokens (RFC 7515, appendix A.5) have no signature, so that anybody can be
-// anyone. They are for trying things out. The options of OAuthBearerLoginModule say what is in them
-// and what is checked.
+// Kafka's unsecured tokens (RFC 7515, appendix A.5) have no signature, so any client can claim any identity. They are
+// for development only. These options of OAuthBearerLoginModule set their claims and how they are validated.
 const (
 	unsecuredOption  = "unsecured"
 	stringClaim      = unsecuredOption + "LoginStringClaim_"
@@ -27,7 +26,7 @@ const (
 	checkedSkewMs    = unsecuredOption + "ValidatorAllowableClockSkewMs"
 )
 
-// WantsUnsecured reports whether options of OAuthBearerLoginModule are about unsecured tokens.
+// WantsUnsecured reports whether any option of OAuthBearerLoginModule configures unsecured tokens.
 func WantsUnsecured(options map[string]string) bool {
 	for key := range options {
 		if strings.HasPrefix(key, unsecuredOption) {
@@ -37,7 +36,7 @@ func WantsUnsecured(options map[string]string) bool {
 	return false
 }
 
-// UnsecuredToken makes a token. The error names the option.
+// UnsecuredToken creates an unsecured token. An error names the invalid option.
 func UnsecuredToken(options map[string]string, now time.Time) (string, error) {
 	claims := map[string]any{}
 	for key, value := range options {
@@ -46,20 +45,20 @@ func UnsecuredToken(options map[string]string, now time.Time) (string, error) {
 		} else if name, ok := strings.CutPrefix(key, numberClaim); ok {
 			n, err := strconv.ParseFloat(value, 64)
 			if err != nil {
-				return "", fmt.Errorf("%s: %s is no number", key, value)
+				return "", fmt.Errorf("%s: %s is not a number", key, value)
 			}
 			claims[name] = n
 		} else if name, ok := strings.CutPrefix(key, listClaim); ok && value != "" {
-			claims[name] = strings.Split(value[1:], value[:1]) // the first character separates them
+			claims[name] = strings.Split(value[1:], value[:1]) // the first character is the separator
 		}
 	}
 	principal := orElse(options[loginPrincipal], "sub")
 	if name, _ := claims[principal].(string); strings.TrimSpace(name) == "" {
-		return "", fmt.Errorf("an unsecured token needs its user: %s%s", stringClaim, principal)
+		return "", fmt.Errorf("an unsecured token requires a principal: set %s%s", stringClaim, principal)
 	}
 	life, err := strconv.ParseInt(orElse(options[lifetimeSeconds], "3600"), 10, 32)
 	if err != nil || life <= 0 {
-		return "", fmt.Errorf("%s: %s is no positive number", lifetimeSeconds, options[lifetimeSeconds])
+		return "", fmt.Errorf("%s: %s is not a positive number", lifetimeSeconds, options[lifetimeSeconds])
 	}
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+life
 	content, err := json.Marshal(claims)
@@ -70,7 +69,7 @@ func UnsecuredToken(options map[string]string, now time.Time) (string, error) {
 	return encode([]byte(`{"alg":"none"}`)) + "." + encode(content) + ".", nil
 }
 
-// Unsecured checks unsecured tokens.
+// Unsecured validates unsecured tokens.
 type Unsecured struct {
 	principal, scope string
 	required         []string
@@ -78,11 +77,11 @@ type Unsecured struct {
 	now              func() time.Time
 }
 
-// NewUnsecured reads the options for the check. The error names the option.
+// NewUnsecured returns a validator for the given options. An error names the invalid option.
 func NewUnsecured(options map[string]string, now func() time.Time) (*Unsecured, error) {
 	skew, err := strconv.ParseInt(orElse(options[checkedSkewMs], "0"), 10, 32)
 	if err != nil || skew < 0 {
-		return nil, fmt.Errorf("%s: %s is no number of milliseconds", checkedSkewMs, options[checkedSkewMs])
+		return nil, fmt.Errorf("%s: %s is not a valid number of milliseconds", checkedSkewMs, options[checkedSkewMs])
 	}
 	return &Unsecured{
 		principal: orElse(options[checkedPrincipal], "sub"), scope: orElse(options[checkedScope], "scope"),
@@ -97,13 +96,13 @@ func (u *Unsecured) Check(token string) (user string, untilMs int64, err error) 
 	var h struct{ Alg string }
 	claims := map[string]any{}
 	if !unsigned || decodePart(header, &h) != nil || h.Alg != "none" || decodePart(content, &claims) != nil {
-		return "", 0, errors.New("this is no unsecured token")
+		return "", 0, errors.New("not an unsecured token")
 	}
 	seconds := func(claim string) (at float64, set bool, err error) {
 		value, set := claims[claim]
 		at, number := value.(float64)
 		if set && (!number || at < 0 || at > maxSeconds) {
-			return 0, true, fmt.Errorf("the token's claim %s is no time", claim)
+			return 0, true, fmt.Errorf("the token's %s claim is not a valid time", claim)
 		}
 		return at, set, nil
 	}
@@ -116,20 +115,20 @@ func (u *Unsecured) Check(token string) (user string, untilMs int64, err error) 
 	now, skew := float64(u.now().UnixMilli())/1000, u.skew.Seconds()
 	switch {
 	case !hasExp || exp <= iat || exp <= nbf || now-skew >= exp:
-		return "", 0, errors.New("the token has expired, or does not say when")
+		return "", 0, errors.New("the token has expired or has no valid expiration time")
 	case now+skew < max(iat, nbf):
 		return "", 0, errors.New("the token is not valid yet")
 	}
 	if has := scopes(claims[u.scope]); slices.ContainsFunc(u.required, func(s string) bool { return !slices.Contains(has, s) }) {
-		return "", 0, fmt.Errorf("the token lacks some of the scopes %v", u.required)
+		return "", 0, fmt.Errorf("the token does not have all required scopes %v", u.required)
 	}
 	if user, _ = claims[u.principal].(string); strings.TrimSpace(user) == "" {
-		return "", 0, fmt.Errorf("the token's claim %s names no user", u.principal)
+		return "", 0, fmt.Errorf("the token's %s claim does not contain a user name", u.principal)
 	}
 	return user, int64((exp + skew) * 1000), nil
 }
 
-// maxSeconds is far in the future and small enough to count with.
+// maxSeconds bounds timestamps, so that converting them to milliseconds cannot overflow.
 const maxSeconds = 1 << 40
 
 func decodePart(text string, into any) error {
@@ -140,7 +139,7 @@ func decodePart(text string, into any) error {
 	return json.Unmarshal(b, into)
 }
 
-// scopes returns the scopes in a claim, which is a text with blanks between them or a list.
+// scopes returns the scopes in a claim, which is a space-separated string or a list.
 func scopes(value any) []string {
 	if text, ok := value.(string); ok {
 		return strings.Fields(text)

@@ -12,9 +12,9 @@ import (
 // Authorizer returns the authorizer with the configured super users, or nil without authorizer.class.name.
 func (s *Listeners) Authorizer() *auth.Authorizer { return s.authorizer }
 
-// openAuthorizer reads who may do everything. among are the listeners by which nodes reach each
-// other.
-func (s *Listeners) openAuthorizer(among []string) error {
+// openAuthorizer creates the authorizer. It warns if this node is not a super user on one of nodeListeners, which nodes
+// use to connect to each other.
+func (s *Listeners) openAuthorizer(nodeListeners []string) error {
 	superUsers, everyone, on := s.cfg.Authorizer()
 	if !on {
 		return nil
@@ -28,22 +28,22 @@ func (s *Listeners) openAuthorizer(among []string) error {
 		s.authorizer.Self = &auth.Principal{Type: "Node", Name: rand.Text()} // random, so that no Envelope can claim it
 		return nil
 	}
-	for _, listener := range among {
-		if who := s.ownPrincipal(listener); !s.authorizer.IsSuper(who) {
-			s.log.Warn(fmt.Sprintf("On listener %s the other nodes know this one as %s, who is not in super.users: "+
-				"without an ACL for ClusterAction on the cluster they refuse whatever it asks", listener, who))
+	for _, listener := range nodeListeners {
+		if principal := s.ownPrincipal(listener); !s.authorizer.IsSuper(principal) {
+			s.log.Warn(fmt.Sprintf("On listener %s this node authenticates as %s, which is not in super.users; other nodes will deny its "+
+				"requests unless an ACL allows ClusterAction on the cluster", listener, principal))
 		}
 	}
 	return nil
 }
 
 // NodePrincipal returns the principal of this node's own requests to brokers, and whether it has all permissions.
-func (s *Listeners) NodePrincipal() (who auth.Principal, unrestricted bool) {
+func (s *Listeners) NodePrincipal() (principal auth.Principal, unrestricted bool) {
 	if s.authorizer != nil && s.authorizer.Self != nil {
 		return *s.authorizer.Self, true
 	}
-	who = s.ownPrincipal(s.cfg.InterBrokerListener())
-	return who, s.authorizer == nil || s.authorizer.IsSuper(who)
+	principal = s.ownPrincipal(s.cfg.InterBrokerListener())
+	return principal, s.authorizer == nil || s.authorizer.IsSuper(principal)
 }
 
 // ownPrincipal returns the principal as which this node authenticates to other nodes on a listener.
@@ -58,15 +58,15 @@ func (s *Listeners) ownPrincipal(listener string) auth.Principal {
 	if l == nil {
 		return auth.Anonymous
 	}
-	var shown tls.ConnectionState
+	var state tls.ConnectionState
 	if wants, _ := s.settings(listener)("ssl.client.auth"); wants == "required" || wants == "requested" {
 		if c := l.current.Load().Certificate(); c != nil {
-			shown.PeerCertificates = []*x509.Certificate{c}
+			state.PeerCertificates = []*x509.Certificate{c}
 		}
 	}
-	who, err := l.rules.Certified(shown)
+	principal, err := l.rules.Certified(state)
 	if err != nil {
 		return auth.Anonymous
 	}
-	return who
+	return principal
 }

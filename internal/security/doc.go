@@ -1,14 +1,15 @@
-// Package security turns the configuration of a node into the TLS and SASL settings of its listeners, its
-// authorizer, and authenticated connections to other nodes. It reloads key stores and trust stores while the node
-// runs.
+// Package security turns the configuration of a node into the TLS and SASL settings of its listeners, its authorizer,
+// and authenticated connections to other nodes. It reloads key stores and trust stores while the node runs.
 //
-// Invariants. New settings replace the old ones only after they have been loaded and validated. Which listeners use
-// TLS or SASL is fixed by Open, and so are all SASL settings. The console presents the node's certificate
-// only on listeners where its user then authenticates with SASL.
+// Packages auth and oauth implement the mechanisms and evaluate ACLs, and package api handles client requests.
 //
-// Concurrency. All methods of Listeners are safe for concurrent use; Close is called once. If any listener has TLS,
-// one goroutine checks the key stores every ten seconds.
+// # Invariants
 //
-// It does not implement mechanisms or evaluate ACLs (packages auth and oauth), and it does not handle the requests
-// of clients (package api).
+// New settings replace the old ones only after they have been loaded and validated. Open fixes which listeners use TLS
+// or SASL, and all SASL settings. The console never presents the node's certificate.
+//
+// # Concurrency
+//
+// All methods of Listeners are safe for concurrent use; Close must be called only once. If any listener uses TLS, one
+// goroutine checks the key stores every ten seconds.
 package security

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// LogIn exposes logIn to the tests in package security_test.
+// LogIn exposes authenticateSASL to the tests in package security_test.
 func (s *Listeners) LogIn(listener string, nc net.Conn) (time.Duration, error) {
-	return s.logIn(listener, nc)
+	return s.authenticateSASL(listener, nc)
 }
 
 // TokenSetting returns the value of a key as package oauth gets it for a listener.

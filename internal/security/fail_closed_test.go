@@ -82,8 +82,8 @@ func TestListenerOverridesGlobalSecurityKeys(t *testing.T) {
 		"ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/$1/", "listener.name.ssl.ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/partner-$1/",
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", at+"connections.max.reauth.ms=7", at+"sasl.server.max.receive.size=99")...))(t)
 	state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{cert.Leaf}}
-	if who := must(s.Server("SSL").Certified(state))(t); who.Name != "partner-admin" {
-		t.Errorf("got %s, want User:partner-admin", who)
+	if principal := must(s.Server("SSL").Certified(state))(t); principal.Name != "partner-admin" {
+		t.Errorf("got %s, want User:partner-admin", principal)
 	}
 	if life, size := s.Logins("SASL_PLAINTEXT").LifeMs[auth.ScramSHA256], s.Server("SASL_PLAINTEXT").MaxLoginBytes; life != 7 || size != 99 {
 		t.Errorf("got a session of %d ms and a limit of %d bytes, want 7 and 99", life, size)

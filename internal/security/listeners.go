@@ -36,10 +36,10 @@ type Listeners struct {
 	// authorizer is nil without authorizer.class.name.
 	authorizer *auth.Authorizer
 
-	mu   sync.Mutex // held while settings are reloaded
-	idle []string   // the dynamic configs without effect that were logged last
-	stop chan struct{}
-	done sync.WaitGroup
+	mu        sync.Mutex // held while settings are reloaded
+	unapplied []string   // the unapplied dynamic configs that were last logged
+	stop      chan struct{}
+	done      sync.WaitGroup
 }
 
 // listenerTLS holds the current TLS settings of a listener.
@@ -51,12 +51,11 @@ type listenerTLS struct {
 	loadedDigest []byte // digest of the settings and stores that were loaded last
 }
 
-// reloadInterval is how often the key stores are checked for a new certificate. In Kafka, the
-// certificate has to be reloaded with kafka-configs, which also works here and takes effect at
-// once.
+// reloadInterval is the interval between checks of the key stores for a new certificate. Kafka requires a reload
+// through kafka-configs, which also works here and takes effect immediately.
 const reloadInterval = 10 * time.Second
 
-// expiryWarning is how long before a certificate expires the log warns about it.
+// expiryWarning is the remaining validity below which a certificate causes a warning.
 const expiryWarning = 30 * 24 * time.Hour
 
 // Open loads the security settings of every listener that a node has or connects to. effective returns the current
@@ -84,14 +83,14 @@ func (s *Listeners) open() error {
 	for _, warning := range warnings {
 		s.log.Warn(warning)
 	}
-	among := s.nodeListeners()
-	names := slices.Clone(among)
+	nodeListeners := s.nodeListeners()
+	names := slices.Clone(nodeListeners)
 	for _, l := range slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()) {
 		names = append(names, l.Name)
 	}
 	for _, name := range names {
 		if p := s.cfg.ListenerProtocol(name); p == config.SSL || p == config.SASLSSL {
-			s.tls[name] = &listenerTLS{betweenNodes: slices.Contains(among, name)}
+			s.tls[name] = &listenerTLS{betweenNodes: slices.Contains(nodeListeners, name)}
 		}
 	}
 	for name, key := range webListeners {
@@ -111,14 +110,14 @@ func (s *Listeners) open() error {
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
 		if c := l.current.Load().Certificate(); c != nil && time.Until(c.NotAfter) < expiryWarning {
-			s.log.Warn(fmt.Sprintf("The certificate of listener %s is valid until %s only", name, c.NotAfter.Format(time.DateOnly)))
+			s.log.Warn(fmt.Sprintf("The certificate of listener %s expires on %s", name, c.NotAfter.Format(time.DateOnly)))
 		}
 	}
 	slices.Sort(names)
 	if err := s.openLogins(slices.Compact(names)); err != nil {
 		return err
 	}
-	return s.openAuthorizer(among)
+	return s.openAuthorizer(nodeListeners)
 }
 
 // nodeListeners returns the listeners that are used for connections between nodes.
@@ -143,7 +142,8 @@ func (s *Listeners) settingsIn(effective *config.Effective, listener string) aut
 	return func(key string) (string, bool) {
 		if key == "ssl.client.auth" && !effective.IsSet(prefix+key) &&
 			(webListeners[listener] != "" || s.cfg.ListenerProtocol(listener) == config.SASLSSL) {
-			// as in Kafka, SASL clients need no certificate unless this listener's own config requires it; browsers neither
+			// As in Kafka, SASL clients need no certificate unless the listener's own config requires one. The same
+			// applies to browsers.
 			return "none", true
 		}
 		return effective.Lookup(prefix + key)
@@ -210,7 +210,7 @@ func (s *Listeners) prepare(name string, l *listenerTLS, get auth.Settings) (*au
 	return next, err
 }
 
-// maxStoreBytes limits a key store or trust store. A store with all public authorities has about 250 KiB.
+// maxStoreBytes limits a key store or trust store. A store with all public certificate authorities has about 250 KiB.
 const maxStoreBytes = 4 << 20
 
 // readStore reads a key store or trust store. A dynamic config can name any path, so it opens only regular files and reads
@@ -245,7 +245,7 @@ func (s *Listeners) CheckStores(perBroker map[string]string) error {
 	return nil
 }
 
-// listens reports whether this node has the listener itself.
+// listens reports whether this node accepts connections on the listener.
 func (s *Listeners) listens(name string) bool {
 	return slices.ContainsFunc(slices.Concat(s.cfg.Listeners(), s.cfg.ControllerListeners()),
 		func(l config.Listener) bool { return l.Name == name })
@@ -259,16 +259,17 @@ func (s *Listeners) Reload() {
 		before := l.current.Load()
 		switch err := s.load(name, l); {
 		case err != nil:
-			s.log.Warn("The new certificates of listener "+name+" cannot be used: the old ones stay", "err", err)
+			s.log.Warn("Failed to load the new certificates of listener "+name+"; keeping the current ones", "err", err)
 		case l.current.Load() != before:
-			s.log.Info("Listener " + name + " has new certificates or settings of TLS")
+			s.log.Info("Reloaded the TLS certificates and settings of listener " + name)
 		}
 	}
-	idle := slices.DeleteFunc(slices.Sorted(maps.Keys(s.effective().PerBroker)), func(key string) bool { return !config.IsSecurityKey(key) })
-	if len(idle) > 0 && !slices.Equal(idle, s.idle) {
-		s.log.Warn(fmt.Sprintf("The dynamic configs %v are not applied: set them in the configuration file and restart the node", idle))
+	unapplied := slices.DeleteFunc(slices.Sorted(maps.Keys(s.effective().PerBroker)),
+		func(key string) bool { return !config.IsSecurityKey(key) })
+	if len(unapplied) > 0 && !slices.Equal(unapplied, s.unapplied) {
+		s.log.Warn(fmt.Sprintf("The dynamic configs %v are not applied; set them in the configuration file and restart the node", unapplied))
 	}
-	s.idle = idle
+	s.unapplied = unapplied
 }
 
 func (s *Listeners) run() {
@@ -293,7 +294,7 @@ func (s *Listeners) Close() {
 	}
 }
 
-// Server returns the requirements for connections to a listener.
+// Server returns the security requirements for connections to a listener.
 func (s *Listeners) Server(listener string) server.Security {
 	limit := s.cfg.Int(s.cfg.ListenerKey(listener, "", "sasl.server.max.receive.size"))
 	wants := server.Security{Login: s.logins[listener] != nil, MaxLoginBytes: limit}
@@ -342,7 +343,7 @@ func (s *Listeners) dial(listener string, plain peer.Dial) peer.Dial {
 	}
 }
 
-// authenticate does the TLS handshake and the SASL login on a new connection to another node.
+// authenticate performs the TLS handshake and SASL authentication on a new connection to another node.
 func (s *Listeners) authenticate(listener, address string, nc net.Conn) (net.Conn, error) {
 	if l := s.tls[listener]; l != nil {
 		host, _, err := net.SplitHostPort(address)
@@ -355,6 +356,6 @@ func (s *Listeners) authenticate(listener, address string, nc net.Conn) (net.Con
 		}
 		nc = secured
 	}
-	life, err := s.logIn(listener, nc)
+	life, err := s.authenticateSASL(listener, nc)
 	return peer.Limited(nc, life), err
 }

@@ -17,8 +17,8 @@ func (s *Listeners) tokenSettings(listener string) oauth.Settings {
 	}}
 }
 
-// loadTokens applies the settings of OAUTHBEARER: how clients' tokens are checked if this node has
-// the listener, and where its own come from if it connects to others with them.
+// loadTokens applies the OAUTHBEARER settings: token validation if this node serves the listener, and token retrieval
+// if it authenticates to other nodes with tokens.
 func (s *Listeners) loadTokens(next *auth.Logins, l *listenerLogins, settings oauth.Settings, listens, own bool) error {
 	if own {
 		token, err := settings.Token()

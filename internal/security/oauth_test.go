@@ -15,9 +15,9 @@ import (
 	"github.com/brolga-io/brolga/internal/security"
 )
 
-// TestNodesLogInWithTokens: a node logs in on a listener between nodes with a token, and knows when
-// that ends. A token for somebody without the scope is refused.
-func TestNodesLogInWithTokens(t *testing.T) {
+// TestNodesAuthenticateWithTokens verifies that a node authenticates to an inter-node listener with a token and learns the
+// session lifetime, and that a token without the required scope is rejected.
+func TestNodesAuthenticateWithTokens(t *testing.T) {
 	t.Parallel()
 	const jaas = "listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=" + auth.OAuthModule +
 		` required unsecuredLoginStringClaim_sub="node"`
@@ -51,7 +51,8 @@ func withOAuth(more ...string) []string {
 	return append([]string{listeners, "sasl.enabled.mechanisms=OAUTHBEARER"}, more...)
 }
 
-// TestOAuthKeysReachPackageOAuth: every key is passed on, with each prefix that it may have. Package oauth tests their effects.
+// TestOAuthKeysReachPackageOAuth verifies that every key is passed on with each possible prefix. Package oauth tests
+// their effects.
 func TestOAuthKeysReachPackageOAuth(t *testing.T) {
 	t.Parallel()
 	for _, d := range config.BrokerDefs() {

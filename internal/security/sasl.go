@@ -15,12 +15,12 @@ import (
 	"github.com/brolga-io/brolga/internal/peer"
 )
 
-// listenerLogins defines how clients log in on a SASL listener, and how this node logs in on
-// the same listener of others.
+// listenerLogins defines how clients authenticate on a SASL listener, and how this node authenticates to the same
+// listener on other nodes.
 type listenerLogins struct {
 	current   *auth.Logins
 	own       *peer.Login
-	closeKeys func() // ends the background work of current.Tokens
+	closeKeys func() // stops the key refresh of current.Tokens
 }
 
 const migrationKey = "sasl.node.migration.listeners"
@@ -38,14 +38,14 @@ func (s *Listeners) openLogins(names []string) error {
 			return fmt.Errorf("Listener %s: %w", name, err)
 		}
 		if s.tls[name] == nil && slices.Contains(l.current.Mechanisms, auth.Plain) {
-			s.log.Warn("Listener " + name + " takes passwords in the clear: use SASL_SSL, or a SCRAM mechanism")
+			s.log.Warn("Listener " + name + " accepts unencrypted passwords; use SASL_SSL or a SCRAM mechanism")
 		}
 	}
 	for _, name := range s.cfg.List(migrationKey) {
 		if s.logins[strings.ToUpper(name)] == nil {
-			s.log.Warn(migrationKey + " names " + name + ", which is not a SASL listener of this node")
+			s.log.Warn(migrationKey + " lists " + name + ", which is not a SASL listener of this node")
 		} else {
-			s.log.Warn("Listener " + name + " accepts the nodes' own credential: remove " + migrationKey + " after the migration")
+			s.log.Warn("Listener " + name + " accepts the nodes' own credential; remove " + migrationKey + " after the migration")
 		}
 	}
 	return nil
@@ -66,10 +66,11 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 	tokens := s.tokenSettings(name)
 	for _, m := range enabled {
 		if m == "GSSAPI" {
-			return fmt.Errorf("Kerberos (GSSAPI) is not available: set sasl.enabled.mechanisms to some of %s", strings.Join(auth.Mechanisms, ", "))
+			return fmt.Errorf("Kerberos (GSSAPI) is not supported: set sasl.enabled.mechanisms to one or more of "+
+				"%s", strings.Join(auth.Mechanisms, ", "))
 		}
 		if !slices.Contains(auth.Mechanisms, m) {
-			return fmt.Errorf("the SASL mechanism %s is not available: set sasl.enabled.mechanisms to some of %s",
+			return fmt.Errorf("the SASL mechanism %s is not supported: set sasl.enabled.mechanisms to one or more of %s",
 				m, strings.Join(auth.Mechanisms, ", "))
 		}
 		next.LifeMs[m] = s.cfg.Long(s.cfg.ListenerKey(name, m, "connections.max.reauth.ms"))
@@ -94,10 +95,10 @@ func (s *Listeners) loadLogins(name string, l *listenerLogins, file func() (*aut
 	}
 	switch {
 	case slices.Contains(enabled, auth.Plain) && next.Plain == nil:
-		return fmt.Errorf("PLAIN needs its users: set %splain.sasl.jaas.config, or name a JAAS file with a section KafkaServer in KAFKA_OPTS",
+		return fmt.Errorf("PLAIN has no users: set %splain.sasl.jaas.config, or specify a JAAS file with a KafkaServer section in KAFKA_OPTS",
 			prefix)
 	case own != "" && l.own == nil:
-		return fmt.Errorf("nodes reach each other by it and have to log in: set %s%s.sasl.jaas.config with username and password",
+		return fmt.Errorf("nodes must authenticate to each other on this listener: set %s%s.sasl.jaas.config with username and password",
 			prefix, strings.ToLower(own))
 	}
 	l.current = next
@@ -115,7 +116,7 @@ func (s *Listeners) jaasEntry(
 			return entry, "", err
 		}
 		entry, err = f.Server(listener, mechanism)
-		return entry, "the entry of " + mechanism + " in " + f.Path, err
+		return entry, "the entry for " + mechanism + " in " + f.Path, err
 	}
 	if entry, err = auth.ParseJAAS(s.cfg.String(key)); err == nil {
 		err = entry.Check(mechanism)
@@ -144,8 +145,8 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	for option, value := range entry.Options {
 		accepted := mechanism == auth.Plain && strings.HasPrefix(option, "user_") || mechanism != auth.Plain && forNodes && option == "password"
 		if accepted && config.HasPlaceholder(value) {
-			return fmt.Errorf("the option %s contains a placeholder that nothing has replaced, so its text would be the password: "+
-				"set config.providers, or write the password", option)
+			return fmt.Errorf("the option %s contains an unresolved placeholder, which would become the password: set config.providers, or "+
+				"specify the password directly", option)
 		}
 	}
 	if mechanism == auth.Plain {
@@ -155,7 +156,7 @@ func addEntry(next *auth.Logins, l *listenerLogins, mechanism string, entry auth
 	switch {
 	case user != "" && password != "":
 	case own:
-		return errors.New("nodes log in with it: username and password are needed")
+		return errors.New("username and password are required, because nodes authenticate with this entry")
 	default:
 		return nil
 	}
@@ -179,8 +180,8 @@ func (s *Listeners) Logins(listener string) *auth.Logins {
 	return nil
 }
 
-// logIn authenticates this node on a new connection.
-func (s *Listeners) logIn(listener string, nc net.Conn) (life time.Duration, err error) {
+// authenticateSASL authenticates this node on a new connection.
+func (s *Listeners) authenticateSASL(listener string, nc net.Conn) (life time.Duration, err error) {
 	l := s.logins[listener]
 	if l == nil {
 		return 0, nil

@@ -17,9 +17,9 @@ import (
 	"github.com/brolga-io/brolga/internal/peer"
 )
 
-// TestCertificatesAreRenewed: clients are identified by their certificates (ssl.client.auth,
-// ssl.principal.mapping.rules). A new certificate of the node is used without a restart,
-// unless it has a different name.
+// TestCertificatesAreRenewed verifies that clients are identified by their certificates (ssl.client.auth,
+// ssl.principal.mapping.rules). A new certificate of the node is used without a restart, unless it has a different
+// name.
 func TestCertificatesAreRenewed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -59,17 +59,16 @@ func TestCertificatesAreRenewed(t *testing.T) {
 		func() { os.Remove(filepath.Join(dir, "node.pem")) },
 	} {
 		foreign()
-		before := strings.Count(n.text.String(), "the old ones stay")
+		before := strings.Count(n.text.String(), "keeping the current ones")
 		n.Security().Reload()
 		n.Security().Reload()
-		if !shown(conf).Equal(second.Leaf) || strings.Count(n.text.String(), "the old ones stay") != before+1 {
+		if !shown(conf).Equal(second.Leaf) || strings.Count(n.text.String(), "keeping the current ones") != before+1 {
 			t.Errorf("a store that does not do was used, or not told of once:\n%s", n.text)
 		}
 	}
 }
 
-// TestTrustIsRenewed: after a change of the trust store, only those get in whom the new authority
-// knows.
+// TestTrustIsRenewed verifies that after the trust store changes, only clients certified by the new CA are accepted.
 func TestTrustIsRenewed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -101,8 +100,8 @@ func TestTrustIsRenewed(t *testing.T) {
 	}
 }
 
-// TestTLSListenerRejectsInvalidHandshakes: a client without TLS, with an old TLS version, or without a required
-// certificate gets no response, and others are not affected.
+// TestTLSListenerRejectsInvalidHandshakes verifies that a client without TLS, with an old TLS version, or without a
+// required certificate gets no response, and others are not affected.
 func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -118,7 +117,7 @@ func TestTLSListenerRejectsInvalidHandshakes(t *testing.T) {
 	plain.Write([]byte("\x00\x00\x00\x0c\x00\x12\x00\x00\x00\x00\x00\x01\x00\x01xx"))
 	for b := make([]byte, 100); ; {
 		n, err := plain.Read(b)
-		if n > 0 && b[0] != 21 { // an alert of TLS
+		if n > 0 && b[0] != 21 { // 21 is a TLS alert record
 			t.Errorf("answered %x", b[:n])
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {

@@ -9,18 +9,17 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// The console and the metrics have TLS if their address begins with https. Their names are those
-// of listeners in keys such as listener.name.console.ssl.keystore.location; without these keys
-// the ssl.* keys of the node apply.
+// The console and the metrics use TLS if their address begins with https. These constants are their listener names in
+// keys such as listener.name.console.ssl.keystore.location. Without such keys, the node's ssl.* keys apply.
 const (
 	Console = "console"
 	Metrics = "metrics"
 )
 
-// webListeners maps these names to the keys with the addresses.
+// webListeners maps Console and Metrics to the keys that hold their addresses.
 var webListeners = map[string]string{Console: "console.listener", Metrics: "metrics.listener"}
 
-// WebTLS returns a function that gives the current TLS settings of Console or Metrics, or nil without TLS.
+// WebTLS returns a function that provides the current TLS settings of Console or Metrics, or nil without TLS.
 func (s *Listeners) WebTLS(name string) func() *tls.Config {
 	if l := s.tls[name]; l != nil {
 		return l.server.Load
@@ -28,7 +27,7 @@ func (s *Listeners) WebTLS(name string) func() *tls.Config {
 	return nil
 }
 
-// ConsoleAccess returns who can use the console of this node, and the listener that it connects to.
+// ConsoleAccess returns the access mode of this node's console, and the listener that it connects to.
 func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
 	n := config.NodeAuth{
 		InterBroker: s.cfg.InterBrokerListener(), DenyByDefault: s.authorizer != nil && !s.authorizer.Everyone,
@@ -52,9 +51,9 @@ func (s *Listeners) ConsoleAccess() config.ConsoleAccess {
 	return n.Console()
 }
 
-// ConsoleHandshake does the TLS handshake on a connection of the console. It never presents this node's
-// certificate, which would lend the node's identity to the console's users.
-// On a listener without TLS it returns nc. On an error it closes nc.
+// ConsoleHandshake performs the TLS handshake on a connection from the console. It never presents this node's
+// certificate, which would lend the node's identity to the console's users. On a listener without TLS it returns nc. On
+// an error it closes nc.
 func (s *Listeners) ConsoleHandshake(ctx context.Context, listener, address string, nc net.Conn) (net.Conn, error) {
 	l := s.tls[listener]
 	if l == nil {

@@ -77,7 +77,7 @@ func TestClientsWithTokens(t *testing.T) {
 		}
 	}
 	if r := list(harness.BrolgaTools(), "wrong"); r.Code == 0 ||
-		!strings.Contains(r.Stdout+r.Stderr, "the answer is 401 Unauthorized (invalid_client)") {
+		!strings.Contains(r.Stdout+r.Stderr, "HTTP status 401 Unauthorized (invalid_client)") {
 		t.Errorf("a wrong secret: %+v", r)
 	}
 	for audience, right := range map[string]bool{oauthtest.Audience: true, "other": false} {

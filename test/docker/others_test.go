@@ -106,7 +106,7 @@ func TestRefusals(t *testing.T) {
 		env  []string
 		want string
 	}{
-		{[]string{"KAFKA_OPTS=-Djava.security.auth.login.config=/x"}, "KAFKA_OPTS names a JAAS file that cannot be read"},
+		{[]string{"KAFKA_OPTS=-Djava.security.auth.login.config=/x"}, "failed to read the JAAS file named in KAFKA_OPTS"},
 		{[]string{"KAFKA_PROCESS_ROLES=broker"},
 			"KAFKA_ADVERTISED_LISTENERS is required.\nCommand [/usr/local/bin/dub ensure KAFKA_ADVERTISED_LISTENERS] FAILED !"},
 		{[]string{"KAFKA_CFG_AUTHORIZER_CLASS_NAME=com.vendor.Authorizer"}, "Class com.vendor.Authorizer could not be found"},
