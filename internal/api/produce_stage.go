@@ -50,11 +50,16 @@ var errNoBatch = &batch.Error{Kind: batch.InvalidRecord, Message: "Produce reque
 
 // find returns the partition to append to, if the client may.
 func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, error) {
+	if len(t.name) > maxQuotedName {
+		// No topic has such a name. Shortening it bounds the work for each of its partitions.
+		short := *t
+		short.name, t = t.name[:maxQuotedName], &short
+	}
 	part, err := r.look(t, index)
 	if r.api.Authorizer == nil {
 		return part, err
 	}
-	if r.req.transactional != nil && !r.may(auth.TransactionalID, string(r.req.transactional)) {
+	if r.req.transactional != nil && !r.mayUseTransactionalID() {
 		return nil, wire.TransactionalIdAuthorizationFailed
 	}
 	name := ""
@@ -67,6 +72,14 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 		return nil, wire.TopicAuthorizationFailed
 	}
 	return part, err
+}
+
+// mayUseTransactionalID authorizes the request's transactional id. It copies the id only if the last decision was for another one.
+func (r *produceRun) mayUseTransactionalID() bool {
+	if last := &r.mayTransact; last.known && last.name == string(r.req.transactional) {
+		return last.allowed
+	}
+	return r.may(auth.TransactionalID, string(r.req.transactional))
 }
 
 // writeVerdict is whether the client may write to what has that name.
