@@ -153,6 +153,9 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, false
 	}
+	if c.Attached() { // the console may be reachable from hosts that cannot reach this listener
+		ways = ways.WithoutNodeCredential()
+	}
 	resp.Mechanisms = ways.Mechanisms
 	for _, m := range ways.Mechanisms {
 		if m != req.Mechanism {

@@ -21,6 +21,12 @@ type Logins struct {
 	LifeMs map[string]int64
 }
 
+// WithoutNodeCredential returns a copy of l that accepts only users: those in the metadata and those of PLAIN.
+func (l Logins) WithoutNodeCredential() *Logins {
+	l.Own = nil
+	return &l
+}
+
 // Exchange is the server side of a SASL exchange.
 type Exchange struct {
 	plain  PlainUsers

@@ -11,8 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
@@ -201,4 +203,27 @@ func TestOtherBrokersAreNotUsedIfTheAddressMatters(t *testing.T) {
 		t.Error("a host borrows the address that an ACL allows")
 	}
 	mustEqual(t, strings.HasPrefix(must(dial("127.0.0.9"))(t).LocalAddr().String(), "127.0.0.9:"), true)
+}
+
+func TestConsoleRejectsNodeCredential(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), withConsole, "listeners=SASL_PLAINTEXT://127.0.0.1:0", "inter.broker.listener.name=SASL_PLAINTEXT",
+		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
+		"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config="+auth.ScramModule+` required username="node" password="pw";`)
+	defer n.stop()
+	client := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.SASL(scram.Auth{User: "node", Pass: "pw"}.AsSha256Mechanism())))(t)
+	defer client.Close()
+	alice := []kadm.UpsertSCRAM{{User: "alice", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "pw"}}
+	must(kadm.NewClient(client).AlterUserSCRAMs(t.Context(), nil, alice))(t)
+	b := newBrowser(t, n, "127.0.0.1")
+	b.expect(http.StatusUnauthorized, "POST", "/api/v1/login", `{"user":"node","password":"pw"}`)
+	b.login("alice")
+}
+
+func TestConsoleIsLockedIfItCannotCheckPasswords(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), withConsole, "listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0",
+		"advertised.listeners=PLAINTEXT://127.0.0.1:9", "sasl.enabled.mechanisms=SCRAM-SHA-256")
+	defer n.stop()
+	newBrowser(t, n, "127.0.0.1").expect(http.StatusForbidden, "POST", "/api/v1/clusters", `{"name":"x","bootstrapServers":["127.0.0.1:1"]}`)
 }

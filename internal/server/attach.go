@@ -40,6 +40,12 @@ func (s *Server) attach(listener string, from netip.Addr, override *Security) (n
 	return client, nil
 }
 
+// Attached reports whether the connection was created by Attach.
+func (c *Conn) Attached() bool {
+	_, ok := c.socket.(attachedConn)
+	return ok
+}
+
 // attachedConn is the server's end of a connection from Attach.
 type attachedConn struct {
 	*net.UnixConn
