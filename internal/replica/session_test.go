@@ -43,3 +43,16 @@ func TestPartListIsAList(t *testing.T) {
 		}
 	})
 }
+
+// TestSessionIsChargedForItsLargestSize verifies that forgotten partitions still count, because the session's map keeps their memory.
+func TestSessionIsChargedForItsLargestSize(t *testing.T) {
+	cache := newSessions(10, func() int32 { return 1 })
+	s := cache.create(false, maxCachedPartitions, 0)
+	for _, size := range []int{maxCachedPartitions, 1} {
+		s.list.count = size
+		cache.finish(s, 0)
+	}
+	if cache.partitions != maxCachedPartitions {
+		t.Errorf("the cache counts %d partitions, want %d", cache.partitions, maxCachedPartitions)
+	}
+}
