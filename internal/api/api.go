@@ -8,8 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"golang.org/x/sync/semaphore"
-
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/controller"
@@ -113,7 +111,7 @@ type API struct {
 	fetches          sync.Pool // of *fetchCall
 	heartbeats       heartbeatConns
 	markerConns      newestConns
-	expansion        *semaphore.Weighted // see budget.go
+	budget           *memoryBudget
 	metadataRepeats  metadataRepeats
 	connections      atomic.Uint64 // number of accepted connections
 	log              *slog.Logger
@@ -143,7 +141,7 @@ func New(o Options) *API {
 		api, _ := wire.LookupAPI(r.key)
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}
 	}
-	a.expansion = semaphore.NewWeighted(expansionBudget)
+	a.budget = newMemoryBudget()
 	a.metadataRepeats.seed = maphash.MakeSeed()
 	a.sorted = slices.SortedFunc(maps.Values(a.rows), func(x, y *served) int { return int(x.key) - int(y.key) })
 	a.produceRow = a.rows[wire.APIKeyProduce]

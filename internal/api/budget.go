@@ -1,13 +1,10 @@
 package api
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"hash/maphash"
 	"reflect"
 	"slices"
-	"time"
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
@@ -28,18 +25,12 @@ const (
 	// elementCost and byteCost estimate the memory of a request, its handler and its response.
 	elementCost = 512
 	byteCost    = 4
-	// expansionBudget is the memory for all large requests of clients. One that may need more runs alone.
-	expansionBudget = 192 << 20
 	// smallRequestBytes is the size up to which a request needs no reservation.
 	smallRequestBytes = 4 << 10
 	// largeReservation is the reservation above which a fetch waits at most largeFetchWaitMs for records.
 	largeReservation = 8 << 20
 	largeFetchWaitMs = 500
-	// budgetTimeout is how long a request waits for its reservation before its connection is closed.
-	budgetTimeout = 30 * time.Second
 )
-
-var errOverBudget = errors.New("too many large requests are being processed")
 
 // elementLimit returns the number of array elements that a request may have.
 func (a *API) elementLimit(c *Call) int {
@@ -58,7 +49,7 @@ func (a *API) fromNode(c *Call) bool {
 	return node && c.forwarded == nil && a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName)
 }
 
-// decode decodes a request within the budget. The reservation lasts until release.
+// decode decodes a request within the budget. The reservation lasts until c.reserved is released.
 func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 	size := r.Remaining()
 	if size <= smallRequestBytes {
@@ -77,36 +68,37 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		return fmt.Errorf("a request of %d bytes; the limit for API key %d is %d", size, c.Header.APIKey, maxDecodedBytes)
 	}
 	cost := func(elements int) int64 {
-		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost, expansionBudget)
+		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost, clientBudget)
 	}
-	most := cost(min(size, limit))
-	if !a.expansion.TryAcquire(most) {
-		ctx, cancel := context.WithTimeout(context.Background(), budgetTimeout)
-		defer cancel()
-		if a.expansion.Acquire(ctx, most) != nil {
-			return errOverBudget
-		}
+	var err error
+	if c.reserved, err = a.budget.reserve(c.budgetOwner(), cost(min(size, limit))); err != nil {
+		return err
 	}
 	req.Decode(r, c.Version)
-	c.reserved = min(cost(r.Elements()), most)
 	if member {
-		c.reserved = 0
+		c.reserved.release()
+	} else {
+		c.reserved.shrink(cost(r.Elements()))
 	}
-	a.expansion.Release(most - c.reserved)
 	return r.Err()
 }
 
-// release ends the reservation of a request.
-func (a *API) release(c *Call) {
-	if c.reserved > 0 {
-		a.expansion.Release(c.reserved)
-		c.reserved = 0
+// budgetOwner returns the client that a request is charged to.
+func (c *Call) budgetOwner() budgetOwner {
+	owner := budgetOwner{principal: c.principal(), forwarded: c.forwarded != nil}
+	switch {
+	case !owner.principal.Is(auth.Anonymous):
+	case owner.forwarded:
+		owner.host = c.forwarded.host
+	default:
+		owner.host = c.Conn.RemoteAddr().Addr().Unmap()
 	}
+	return owner
 }
 
 // limitWait returns how long a fetch may wait for records, so that it does not keep other large requests out for long.
 func (c *Call) limitWait(waitMs int32) int32 {
-	if c.reserved > largeReservation {
+	if c.reserved.bytes > largeReservation {
 		return min(waitMs, largeFetchWaitMs)
 	}
 	return waitMs

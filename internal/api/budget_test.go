@@ -1,8 +1,11 @@
 package api
 
 import (
+	"errors"
 	"testing"
+	"testing/synctest"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
@@ -23,4 +26,38 @@ func TestRepeatedPartitionsAreDescribedOnce(t *testing.T) {
 			t.Errorf("group %d has the partitions %v, want %d", i, got, want)
 		}
 	}
+}
+
+func TestOneClientCannotExhaustMemoryBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newMemoryBudget()
+		mallory, alice := budgetOwner{principal: auth.User("mallory")}, budgetOwner{principal: auth.User("alice")}
+		held, err := b.reserve(mallory, clientBudget)
+		if err != nil {
+			t.Fatal(err)
+		}
+		second := make(chan error)
+		go func() {
+			_, err := b.reserve(mallory, clientBudget)
+			second <- err
+		}()
+		synctest.Wait()
+		other, err := b.reserve(alice, clientBudget)
+		if err != nil {
+			t.Errorf("another client: %v", err)
+		}
+		if err := <-second; !errors.Is(err, errOverBudget) {
+			t.Errorf("second reservation of one client: got %v, want %v", err, errOverBudget)
+		}
+		if _, err := b.reserve(budgetOwner{principal: auth.User("bob")}, 1); !errors.Is(err, errOverBudget) {
+			t.Errorf("reservation beyond the total: got %v, want %v", err, errOverBudget)
+		}
+		held.shrink(1)
+		held.release()
+		held.release()
+		other.release()
+		if len(b.shares) != 0 || !b.total.TryAcquire(totalBudget) {
+			t.Errorf("memory or %d shares remain after all reservations were released", len(b.shares))
+		}
+	})
 }

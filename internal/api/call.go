@@ -33,8 +33,8 @@ type Call struct {
 	errors errorTally
 
 	reader wire.Reader
-	// reserved is the request's share of API.expansion, logged the number of denials that it has had.
-	reserved int64
+	// reserved is the request's share of API.budget, and logged is the number of its denials.
+	reserved reservation
 	logged   int
 
 	// rows are kept for the next Metadata response: every client asks for its topics again and

@@ -40,7 +40,7 @@ func (a *API) openEnvelope(c *Call, req *wire.EnvelopeRequest) ([]byte, wire.Err
 		Conn: c.Conn, Image: c.Image, NowMs: c.NowMs,
 		forwarded: &forwarded{principal: principal, host: host, broker: broker},
 	}
-	defer a.release(inner)
+	defer inner.reserved.release()
 	inner.reader.Reset(req.RequestData)
 	if err := inner.Header.Decode(&inner.reader); err != nil {
 		return nil, wire.InvalidRequest

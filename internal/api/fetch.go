@@ -39,8 +39,8 @@ type fetchCall struct {
 	resp   wire.FetchResponse
 	fetch  *replica.Fetch
 	hints  []int32
-	// reserved is the request's share of API.expansion, which lasts until the response has been sent.
-	reserved int64
+	// reserved is the request's share of API.budget, which lasts until the response has been sent.
+	reserved reservation
 	// follower: a broker asks, not a client
 	follower bool
 }
@@ -60,7 +60,7 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		return err
 	}
 	f.req.MaxWaitMs = c.limitWait(f.req.MaxWaitMs)
-	f.reserved, c.reserved = c.reserved, 0
+	f.reserved, c.reserved = c.reserved, reservation{}
 	f.resp.SetDefaults()
 	err := f.check(c)
 	if err == nil {
@@ -288,13 +288,9 @@ func (f *fetchCall) Release() {
 		f.fetch = nil
 	}
 	f.image = nil
-	if reserved := f.reserved; reserved > 0 {
-		f.reserved = 0
-		if a.expansion.Release(reserved); reserved > largeReservation {
-			return // too large for the pool
-		}
-	}
-	if cap(f.req.Topics) > keepFetchTopics || cap(f.resp.Responses) > keepFetchTopics {
+	large := f.reserved.bytes > largeReservation
+	f.reserved.release()
+	if large || cap(f.req.Topics) > keepFetchTopics || cap(f.resp.Responses) > keepFetchTopics {
 		return
 	}
 	a.fetches.Put(f)

@@ -91,7 +91,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 }
 
 func (a *API) endCall(c *Call) {
-	a.release(c)
+	c.reserved.release()
 	c.forgetRows()
 	a.calls.Put(c)
 }
