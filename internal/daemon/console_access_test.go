@@ -211,7 +211,8 @@ func TestConsoleRejectsNodeCredential(t *testing.T) {
 		"sasl.enabled.mechanisms=SCRAM-SHA-256", "sasl.mechanism.inter.broker.protocol=SCRAM-SHA-256",
 		"listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config="+auth.ScramModule+` required username="node" password="pw";`)
 	defer n.stop()
-	client := must(kgo.NewClient(kgo.SeedBrokers(n.address()), kgo.SASL(scram.Auth{User: "node", Pass: "pw"}.AsSha256Mechanism())))(t)
+	credential := scram.Auth{User: "node", Pass: "pw"}
+	client := must(kgo.NewClient(kgo.SeedBrokers(n.Address("SASL_PLAINTEXT")), kgo.SASL(credential.AsSha256Mechanism())))(t)
 	defer client.Close()
 	alice := []kadm.UpsertSCRAM{{User: "alice", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "pw"}}
 	must(kadm.NewClient(client).AlterUserSCRAMs(t.Context(), nil, alice))(t)
