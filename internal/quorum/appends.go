@@ -7,31 +7,32 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// appendWork is one task of the append loop. Exactly one of msg, bind, update and probe
-// is set. Tasks are done in the order of the queue.
+// appendWork is one task for the append loop. Exactly one of msg, bind, update and probe is set. Tasks run in queue
+// order.
 type appendWork struct {
 	// msg is raft's MsgStorageAppend, base the base offset of its first entry, and restore the
 	// snapshot that it carries, if any.
 	msg     *raftpb.Message
 	base    int64
 	restore *snapshotHeader
-	// bind makes a first contact durable before its messages are processed.
+	// bind persists the directory of a newly seen raft ID before its messages are processed.
 	bind *binding
-	// update changes fields of the hard state that raft does not know.
+	// update modifies hard state fields that raft does not manage.
 	update func(*hardState)
 	// probe only tests whether the disk responds.
 	probe bool
 }
 
-// binding is the first contact with a raft id.
+// binding associates a raft ID with the directory ID of its first message. held contains the messages that wait for it
+// to be persisted.
 type binding struct {
 	raftID uint64
 	dir    wire.UUID
 	held   []*raftpb.Message
 }
 
-// runAppends is the append loop, the only writer of the log and the hard state. Everything
-// queued in the meantime is written with one sync.
+// runAppends is the append loop, the only writer of the log and the hard state. It writes all queued tasks with a
+// single sync.
 func (q *Quorum) runAppends() {
 	defer q.running.Done()
 	for {
@@ -53,11 +54,11 @@ func (q *Quorum) runAppends() {
 		}
 		began := q.opts.Clock.Now()
 		if err := q.writeAll(todo); err != nil {
-			q.log.Error("the metadata log cannot be written", "err", err)
+			q.log.Error("Failed to write the metadata log", "err", err)
 			q.fail(fmt.Errorf("metadata log: %w", err))
 			continue
 		}
-		q.answerAll(todo, tick)
+		q.completeAll(todo, tick)
 		q.noteBusy(began)
 	}
 }
@@ -72,9 +73,9 @@ func (q *Quorum) writeAll(todo []appendWork) error {
 	return q.disk.sync()
 }
 
-// answerAll tells raft and the other voters what is durable now. The write began at the tick
-// began.
-func (q *Quorum) answerAll(todo []appendWork, began int) {
+// completeAll notifies raft and the other voters that the tasks are durable. began is the tick at which the write
+// started.
+func (q *Quorum) completeAll(todo []appendWork, began int) {
 	_ = q.drive(func() error {
 		q.noteAppendLocked(began)
 		for _, w := range todo {

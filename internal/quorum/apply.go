@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// maxLed is the number of this node's past leaderships whose end is remembered.
+	// maxLed is the number of this node's most recent leader epochs for which the committed offset is retained.
 	maxLed = 4
 	// cacheBytes is how much of the applied log stays in memory, for followers that are slightly
 	// behind.
@@ -21,14 +21,14 @@ const (
 func (q *Quorum) applyLocked(m *raftpb.Message) {
 	for _, e := range m.GetEntries() {
 		if e.GetIndex() != q.applied+1 {
-			panic(fmt.Sprintf("BUG: entry %d is to be applied after %d", e.GetIndex(), q.applied))
+			panic(fmt.Sprintf("BUG: cannot apply entry %d after entry %d", e.GetIndex(), q.applied))
 		}
 		if e.GetType() == raftpb.EntryConfChangeV2 {
 			q.applyConfLocked(e)
 		}
 		q.applied = e.GetIndex()
 		q.high = q.table.endOffset(q.applied)
-		q.unsnapped += q.table.bytes(e.GetIndex(), e.GetIndex())
+		q.bytesSinceSnapshot += q.table.bytes(e.GetIndex(), e.GetIndex())
 		q.commitLocked(e.GetTerm())
 		q.decideConfLocked(e)
 	}
@@ -37,15 +37,15 @@ func (q *Quorum) applyLocked(m *raftpb.Message) {
 	for _, resp := range m.GetResponses() {
 		q.stepLocked(resp)
 	}
-	// What is applied is on disk; the rest must stay cached.
+	// Applied entries are on disk and can be evicted; later entries must stay cached.
 	q.table.trimCache(q.applied+1, cacheBytes)
 	q.effects.committed, q.share = true, true
 	q.wakeObserversLocked()
 	q.campaignLocked()
 }
 
-// commitLocked advances what each leadership of this node knows to be committed. An entry of a
-// newer term ends a leadership: from there on the log belongs to another leader.
+// commitLocked advances the committed offset of each epoch in which this node was the leader. An entry with a higher
+// term freezes that offset, because the rest of the log was written by another leader.
 func (q *Quorum) commitLocked(term uint64) {
 	for i := range q.led {
 		l := &q.led[i]
@@ -58,15 +58,15 @@ func (q *Quorum) commitLocked(term uint64) {
 	}
 }
 
-// stepLocked passes the response of a local storage thread to raft. A node that was removed
-// while it wrote ignores it.
+// stepLocked passes a response from a local storage thread to raft. The response is ignored if the node was removed
+// during the write.
 func (q *Quorum) stepLocked(m *raftpb.Message) {
 	if err := q.rn.Step(m); err != nil && !errors.Is(err, raft.ErrStepPeerNotFound) {
-		panic(fmt.Sprintf("BUG: raft refuses its own %v: %v", m.GetType(), err))
+		panic(fmt.Sprintf("BUG: raft rejected local message %v: %v", m.GetType(), err))
 	}
 }
 
-// confAtLocked returns the configuration in force at an applied index.
+// confAtLocked returns the configuration in effect at an applied index.
 func (q *Quorum) confAtLocked(index uint64) confAt {
 	for i := len(q.history) - 1; i >= 0; i-- {
 		if q.history[i].index <= index {

@@ -8,10 +8,10 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// linger waits for more records before a leader writes, if it was told to. It returns
-// false when the quorum is closed meanwhile.
+// linger waits for Options.Linger so that a leader can batch more records into one write. It returns false if the
+// quorum is closed while it waits.
 func (q *Quorum) linger() bool {
-	if q.opts.Linger <= 0 || !q.lingers() {
+	if q.opts.Linger <= 0 || !q.shouldLinger() {
 		return true
 	}
 	over := make(chan struct{})
@@ -25,9 +25,9 @@ func (q *Quorum) linger() bool {
 	}
 }
 
-// lingers says that nothing but records of this leader waits for the disk: votes and what
-// others wait for are written at once.
-func (q *Quorum) lingers() bool {
+// shouldLinger reports whether this node is the leader and all queued tasks are log appends. Votes and other tasks are
+// written without delay.
+func (q *Quorum) shouldLinger() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.state != raft.StateLeader {
@@ -41,18 +41,17 @@ func (q *Quorum) lingers() bool {
 	return true
 }
 
-// firstBackoff is the longest pause before a candidate's second attempt; it doubles with
-// each further one.
+// firstBackoff is the maximum delay before a candidate's second election attempt. It doubles with each further attempt.
 const firstBackoff = 50 * time.Millisecond
 
-// backoff keeps candidates that stand again and again from standing together (KIP-595).
-// Raft spreads them over an election timeout as well.
+// backoff is a randomized delay that prevents repeated split votes (KIP-595). It adds to raft's own randomized election
+// timeout.
 type backoff struct {
-	attempts int // since there was a leader
-	ticks    int // to wait until raft's clock goes on
+	attempts int // elections started since a leader was last known
+	ticks    int // ticks left before raft's clock resumes
 }
 
-// noteCandidacyLocked looks for the beginning of a candidacy in what raft sends.
+// noteCandidacyLocked starts a backoff if raft's outgoing messages begin a new election.
 func (q *Quorum) noteCandidacyLocked(msgs []*raftpb.Message) {
 	if q.opts.ElectionBackoff <= 0 {
 		return
@@ -73,7 +72,7 @@ func (q *Quorum) noteCandidacyLocked(msgs []*raftpb.Message) {
 	}
 }
 
-// backsOffLocked is asked once a tick.
+// backsOffLocked consumes one tick of the backoff and reports whether raft's tick must be skipped.
 func (q *Quorum) backsOffLocked() bool {
 	if q.backoff.ticks == 0 || q.lead != 0 {
 		return false

@@ -13,14 +13,14 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// TestLinger: with this option, a leader collects what is written within that time.
+// TestLinger verifies that a leader batches the records appended within the linger time.
 func TestLinger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := aloneOptions(t, vfs.NewMem())
 		o.Linger = 25 * time.Millisecond
 		n := mustOpen(t, o)
 		epoch := n.role.wait()
-		time.Sleep(time.Second) // the election's own writes are over: they do not wait
+		time.Sleep(time.Second) // wait for the election's writes, which do not linger
 		synctest.Wait()
 		began := time.Now()
 		first, err := n.q.Append(epoch, records("a"))
@@ -39,25 +39,24 @@ func TestLinger(t *testing.T) {
 	})
 }
 
-// nobody is a Transport to controllers that do not exist. It counts how often this one starts
-// an election.
-type nobody struct{ candidacies atomic.Int64 }
+// blackHole is a Transport that drops all messages and counts the elections that the node starts.
+type blackHole struct{ candidacies atomic.Int64 }
 
-func (n *nobody) Send(msgs []*raftpb.Message) {
+func (n *blackHole) Send(msgs []*raftpb.Message) {
 	if msgs[0].GetType() == raftpb.MsgPreVote {
 		n.candidacies.Add(1)
 	}
 }
 
-func (n *nobody) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64, error) {
+func (n *blackHole) FetchSnapshot(uint64, SnapshotID, int64, int) ([]byte, int64, error) {
 	return nil, 0, errors.New("nobody is there")
 }
 
-// TestElectionBackoff: a candidate that gets no votes starts elections less and less often.
+// TestElectionBackoff verifies that a candidate that receives no votes starts elections at increasing intervals.
 func TestElectionBackoff(t *testing.T) {
 	stands := func(backoff time.Duration) (times int64) {
 		synctest.Test(t, func(t *testing.T) {
-			others := &nobody{}
+			others := &blackHole{}
 			o := aloneOptions(t, vfs.NewMem())
 			o.Voters, o.Transport, o.ElectionBackoff = testMembers(3), others, backoff
 			n := mustOpen(t, o)
@@ -73,8 +72,8 @@ func TestElectionBackoff(t *testing.T) {
 	}
 }
 
-// TestRetention: if two snapshots exceed the limit, the older one is deleted together with the
-// part of the log that only it needed. The next start works with what is left.
+// TestRetention verifies that the older snapshot and its part of the log are deleted when the retention limit is
+// exceeded, and that the node can restart afterwards.
 func TestRetention(t *testing.T) {
 	for name, c := range map[string]struct {
 		limit *Retention
@@ -119,7 +118,7 @@ func TestRetention(t *testing.T) {
 	}
 }
 
-// TestDeleteDelay: a segment that is no longer needed is kept for a while.
+// TestDeleteDelay verifies that an obsolete segment remains on disk for the configured delay.
 func TestDeleteDelay(t *testing.T) {
 	for _, delay := range []int64{0, 90_000} {
 		synctest.Test(t, func(t *testing.T) {
@@ -157,7 +156,7 @@ func TestDeleteDelay(t *testing.T) {
 	}
 }
 
-// TestSmallBatches: a proposal that is larger than the maximum batch size is rejected.
+// TestSmallBatches verifies that a proposal larger than the maximum batch size is rejected.
 func TestSmallBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := aloneOptions(t, vfs.NewMem())

@@ -10,11 +10,11 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// BenchmarkFirstCommit is the first start of a single voter in an empty directory: open, win
-// the election, commit a proposal. ms/lead is the time until it is the leader.
+// BenchmarkFirstCommit measures the first start of a single voter in an empty directory, up to its first commit. The
+// ms/lead metric is the time until it becomes the leader.
 func BenchmarkFirstCommit(b *testing.B) { benchmarkStart(b, false) }
 
-// BenchmarkNextStart is the same in a directory with an existing log.
+// BenchmarkNextStart is like BenchmarkFirstCommit, but starts with an existing log.
 func BenchmarkNextStart(b *testing.B) { benchmarkStart(b, true) }
 
 func benchmarkStart(b *testing.B, again bool) {
@@ -63,7 +63,7 @@ func fsyncTime(b *testing.B, dir string) time.Duration {
 	return time.Since(start)
 }
 
-// BenchmarkCommit commits one proposal after the other.
+// BenchmarkCommit measures sequential commits.
 func BenchmarkCommit(b *testing.B) {
 	o := aloneOptions(b, vfs.OS)
 	o.Dir = filepath.Join(b.TempDir(), "__cluster_metadata-0")
@@ -76,7 +76,7 @@ func BenchmarkCommit(b *testing.B) {
 	n.close()
 }
 
-// BenchmarkCommitInMemory is the same without a disk, which shows the cost of our own code.
+// BenchmarkCommitInMemory is like BenchmarkCommit, but uses an in-memory file system to isolate the CPU cost.
 func BenchmarkCommitInMemory(b *testing.B) {
 	n := mustOpen(b, aloneOptions(b, vfs.NewMem()))
 	epoch := n.role.wait()

@@ -8,12 +8,11 @@ import (
 	"github.com/brolga-io/brolga/internal/commitlog"
 )
 
-// scanBytes is how much of the log is read at once.
+// scanBytes is the size of one read when scanning the log.
 const scanBytes = 1 << 20
 
-// buildTable builds the table from a position to the end of the log, one entry per batch. It checks
-// all of them: the log itself has only checked what is above the recovery point, but raft may
-// ask for any entry.
+// buildTable builds the entry table from a position to the end of the log, with one entry per batch. It validates every
+// batch, because log recovery only validates those above the recovery point and raft may request any entry.
 func (l *loader) buildTable(from position) (*entryTable, error) {
 	t := newEntryTable(from)
 	for end := l.d.log.EndOffset(); t.end < end; {
@@ -31,7 +30,7 @@ func (l *loader) buildTable(from position) (*entryTable, error) {
 	return t, nil
 }
 
-// addBatches adds whole batches to the table, and remembers the newest configuration change.
+// addBatches adds complete batches to the table and records the latest configuration change.
 func (l *loader) addBatches(t *entryTable, raw []byte) error {
 	err := batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		lastTerm, _ := t.term(t.lastIndex())
@@ -40,7 +39,7 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 				ErrLostEntries, h.BaseOffset, h.PartitionLeaderEpoch, t.end, lastTerm)
 		}
 		if !batch.CheckCRC(b) {
-			return fmt.Errorf("%w: the batch at offset %d is damaged", ErrLostEntries, h.BaseOffset)
+			return fmt.Errorf("%w: the batch at offset %d is corrupt", ErrLostEntries, h.BaseOffset)
 		}
 		t.add(ref{base: h.BaseOffset, size: int32(len(b)), term: h.PartitionLeaderEpoch, crc: h.CRC}, h.NextOffset())
 		if !h.IsControl() {
@@ -58,8 +57,8 @@ func (l *loader) addBatches(t *entryTable, raw []byte) error {
 	return err
 }
 
-// readBatches returns whole batches from an offset on and below maxOffset: at least one, but
-// otherwise no more than maxBytes.
+// readBatches returns complete batches from offset up to maxOffset (exclusive). The result is limited to maxBytes, but
+// always contains at least one batch.
 func (d *disk) readBatches(offset int64, maxBytes int, maxOffset int64) ([]byte, error) {
 	s, err := d.log.Read(offset, maxBytes, maxOffset, true)
 	if err != nil {
@@ -67,7 +66,7 @@ func (d *disk) readBatches(offset int64, maxBytes int, maxOffset int64) ([]byte,
 	}
 	defer s.Release()
 	if s.Len() == 0 {
-		return nil, fmt.Errorf("%w: nothing at offset %d", commitlog.ErrOffsetOutOfRange, offset)
+		return nil, fmt.Errorf("%w: no batch at offset %d", commitlog.ErrOffsetOutOfRange, offset)
 	}
 	b := make([]byte, s.Len())
 	if _, err := s.ReadAt(b, 0); err != nil {

@@ -6,31 +6,29 @@ import (
 	"time"
 )
 
-// catchUpLogInterval is the interval of log lines about a long copy of the metadata.
+// catchUpLogInterval is the interval between progress messages during a long metadata fetch.
 const catchUpLogInterval = 5 * time.Second
 
-// catchUp reports the progress of a long copy of the metadata. Except for bytes, it belongs to
-// the goroutine that copies.
+// catchUp logs the progress of a long metadata fetch. All fields except bytes are owned by the fetching goroutine.
 type catchUp struct {
-	bytes atomic.Int64 // total fetched so far; safe for concurrent use
-	of    string       // what is being copied, "" for nothing
-	said  time.Time
+	bytes      atomic.Int64 // total fetched so far; safe for concurrent use
+	part       string       // "log" or "snapshot"; empty if no fetch is in progress
+	lastLogged time.Time
 }
 
-// note counts received bytes of a copy that ends at end.
+// note counts received bytes and periodically logs the current position, at, and the target position, end.
 func (c *catchUp) note(log *slog.Logger, of string, bytes int, at, end int64) {
 	c.bytes.Add(int64(bytes))
 	switch now := time.Now(); {
 	case at >= end:
-		c.of = ""
-	case c.of != of:
-		c.of, c.said = of, now
-	case now.Sub(c.said) >= catchUpLogInterval:
-		c.said = now
-		log.Info("Still fetching the metadata from the controllers", "part", of, "at", at, "end", end)
+		c.part = ""
+	case c.part != of:
+		c.part, c.lastLogged = of, now
+	case now.Sub(c.lastLogged) >= catchUpLogInterval:
+		c.lastLogged = now
+		log.Info("Still fetching metadata from the controllers", "part", of, "at", at, "end", end)
 	}
 }
 
-// FetchedBytes returns how much of the metadata this node has fetched from others so far. A
-// growing number shows that the copy makes progress.
+// FetchedBytes returns the total size of the metadata fetched from other nodes. Callers use it to detect progress.
 func (q *Quorum) FetchedBytes() int64 { return q.catchUp.bytes.Load() }

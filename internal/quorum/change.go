@@ -14,30 +14,29 @@ import (
 var (
 	// ErrChangePending means that the previous change of the controllers is not committed yet, or
 	// that another learner has not been promoted yet.
-	ErrChangePending = errors.New("another change of the controllers is under way")
-	// ErrNotCaughtUp means that a learner does not have the whole log yet.
+	ErrChangePending = errors.New("another voter change is in progress")
+	// ErrNotCaughtUp means that a learner has not replicated the whole log yet.
 	ErrNotCaughtUp = errors.New("the controller has not caught up with the log")
 	// ErrUnknownMember means that no member of the quorum has that raft id.
 	ErrUnknownMember = errors.New("no such controller in the quorum")
 	// ErrMemberExists means that the raft id is in the quorum already.
-	ErrMemberExists = errors.New("the controller is in the quorum already")
+	ErrMemberExists = errors.New("the controller is already a member of the quorum")
 	// ErrStatic means that voters cannot be added or removed because kraft.version is 0.
 	ErrStatic = errors.New("the quorum is static")
-	// ErrLastVoter means that a quorum cannot lose its only voter.
+	// ErrLastVoter is returned for an attempt to remove the only voter.
 	ErrLastVoter = errors.New("the only voter cannot be removed")
 )
 
-// confWait is a configuration change whose outcome is open.
+// confWait is a proposed configuration change whose outcome is not known yet.
 type confWait struct {
 	index uint64
 	term  uint64
 	done  func(err error)
 }
 
-// AddLearner adds a controller that receives the log but has no vote; only one at a time. done
-// is called once and must not block: with nil when the change is committed, with
-// shard.ErrUnknownOutcome if leadership was lost before that, or with the reason why nothing
-// changed.
+// AddLearner adds a controller that replicates the log but does not vote. Only one learner can be added at a time. done
+// is called once and must not block. It receives nil when the change is committed, shard.ErrUnknownOutcome if
+// leadership is lost before that, or another error if the change was rejected.
 func (q *Quorum) AddLearner(m Member, done func(err error)) {
 	m.Learner = true
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
@@ -54,7 +53,7 @@ func (q *Quorum) AddLearner(m Member, done func(err error)) {
 	})
 }
 
-// Promote gives a vote to a learner that has caught up. done is as for AddLearner.
+// Promote turns a learner that has caught up into a voter. See AddLearner for done.
 func (q *Quorum) Promote(raftID uint64, done func(err error)) {
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
 		old := q.members.find(raftID)
@@ -70,8 +69,8 @@ func (q *Quorum) Promote(raftID uint64, done func(err error)) {
 	})
 }
 
-// Remove removes a controller from the quorum. done is as for AddLearner. A leader that
-// removes itself steps down when the change is committed.
+// Remove removes a controller from the quorum. A leader that removes itself steps down when the change is committed.
+// See AddLearner for done.
 func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
 		if !q.modeLocked().Dynamic {
@@ -88,9 +87,9 @@ func (q *Quorum) Remove(raftID uint64, done func(err error)) {
 	})
 }
 
-// MakeDynamic records kraft.version 1 (KIP-853), together with the voters' current endpoints. Earlier releases cannot read
-// the log afterwards. It waits until the change is committed. The error is ErrNotCaughtUp if a member has never been in
-// contact or is rejoining, and otherwise as for AddLearner.
+// MakeDynamic records kraft.version 1 (KIP-853) with the voters' current endpoints and waits for the commit. Earlier
+// releases cannot read the log afterwards. It returns ErrNotCaughtUp if a member has never been in contact or is
+// rejoining; other errors are the same as for AddLearner.
 func (q *Quorum) MakeDynamic() error {
 	done := make(chan error, 1)
 	err := q.drive(func() error {
@@ -142,8 +141,7 @@ func (q *Quorum) change(done func(err error), plan func() (raftpb.ConfChangeType
 	}
 }
 
-// proposeConfLocked proposes one configuration change. The entry table must contain everything
-// that raft has.
+// proposeConfLocked proposes one configuration change. The entry table must be up to date with raft's log.
 func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms members, mode Mode, done func(err error)) error {
 	if q.confWait != nil {
 		return ErrChangePending
@@ -162,8 +160,8 @@ func (q *Quorum) proposeConfLocked(typ raftpb.ConfChangeType, raftID uint64, ms 
 	return nil
 }
 
-// decideConfLocked completes the pending change when an entry is applied at its index. Raft
-// replaces a refused change by an empty entry.
+// decideConfLocked completes the pending change when an entry is applied at its index. Raft replaces a rejected change
+// with an empty entry.
 func (q *Quorum) decideConfLocked(e *raftpb.Entry) {
 	w := q.confWait
 	switch {
@@ -190,7 +188,7 @@ func (q *Quorum) endConfLocked(err error) {
 func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 	change, err := parseConfChange(e.GetData())
 	if err != nil {
-		panic(fmt.Sprintf("BUG: entry %d was stored and cannot be applied: %v", e.GetIndex(), err))
+		panic(fmt.Sprintf("BUG: cannot apply stored entry %d: %v", e.GetIndex(), err))
 	}
 	before := q.members
 	q.setConfLocked(e.GetIndex(), change.members, change.mode)
@@ -200,15 +198,15 @@ func (q *Quorum) applyConfLocked(e *raftpb.Entry) {
 	if !q.ticking {
 		q.rearmLocked()
 	}
-	// The entry may only add the directories of the same controllers, see shareDirectoriesLocked.
+	// Do not log entries that only record directory IDs; see shareDirectoriesLocked.
 	if voters, learners := ms.nodes(false), ms.nodes(true); !slices.Equal(voters, before.nodes(false)) ||
 		!slices.Equal(learners, before.nodes(true)) {
-		q.log.Info("The quorum's controllers changed", "voters", voters, "learners", learners)
+		q.log.Info("Quorum membership changed", "voters", voters, "learners", learners)
 	}
 }
 
-// reconfigureRaftLocked changes raft's configuration from before to q.members. That is the single step of the entry, except
-// while a node replays a log whose initial voters it does not know.
+// reconfigureRaftLocked changes raft's configuration from before to q.members. The difference is normally just step,
+// but can be larger while a node replays a log whose initial voters it does not know.
 func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSingle) {
 	apply := func(typ raftpb.ConfChangeType, raftID uint64) {
 		q.rn.ApplyConfChange(&raftpb.ConfChangeV2{Changes: []*raftpb.ConfChangeSingle{{Type: typ.Enum(), NodeId: new(raftID)}}})
@@ -222,7 +220,7 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 		old := before.find(m.RaftID)
 		readmitted := step.GetType() == raftpb.ConfChangeAddLearnerNode && step.GetNodeId() == m.RaftID
 		if m.Learner && (old == nil || !old.Learner || readmitted) {
-			// The removal makes a leader forget what the member had acknowledged.
+			// Removing the member first resets the leader's record of its replication progress.
 			apply(raftpb.ConfChangeRemoveNode, m.RaftID)
 			apply(raftpb.ConfChangeAddLearnerNode, m.RaftID)
 		}
@@ -234,9 +232,9 @@ func (q *Quorum) reconfigureRaftLocked(before members, step *raftpb.ConfChangeSi
 	}
 }
 
-// shareDirectoriesLocked writes the directories of initial voters, which the leader has
-// learned from their messages, into the log. Followers never talk to each other, so otherwise
-// one of them could accept a wiped voter's new directory as its first.
+// shareDirectoriesLocked writes the directory IDs of the initial voters, which the leader learns from their messages,
+// to the log. Followers do not exchange raft messages, so without this record a follower could bind a wiped voter to
+// its new directory.
 func (q *Quorum) shareDirectoriesLocked() {
 	q.share = false
 	if q.activeLocked() == 0 || q.confWait != nil {
@@ -255,8 +253,8 @@ func (q *Quorum) shareDirectoriesLocked() {
 	}
 	mode := q.mode
 	if !q.recorded && !q.opts.Static && q.opts.Peers != nil {
-		// Observers learn the formatted voters only from the log. A quorum that has just begun cannot go back to an
-		// earlier release, so it records its mode too.
+		// Observers learn the initial voters only from the log. A newly created quorum cannot be rolled back to an
+		// earlier release, so its mode is recorded too.
 		first, _ := q.table.term(1)
 		met, mode.Dynamic = q.opts.RaftID, first == q.hard.Term
 	}
@@ -264,6 +262,6 @@ func (q *Quorum) shareDirectoriesLocked() {
 		return
 	}
 	if err := q.proposeConfLocked(raftpb.ConfChangeUpdateNode, met, ms, mode, nil); err != nil {
-		q.log.Debug("the controllers' directories are not written yet", "err", err)
+		q.log.Debug("Failed to record the controllers' directory IDs; retrying", "err", err)
 	}
 }

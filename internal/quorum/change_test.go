@@ -15,19 +15,19 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// fate starts a change of the voters and returns a channel for its result.
-func fate(start func(done func(err error))) error {
+// runChange starts a voter change and waits for its result.
+func runChange(start func(done func(err error))) error {
 	end := make(chan error, 1)
 	start(func(err error) { end <- err })
-	return told(end)
+	return awaitResult(end)
 }
 
-// told waits for the result of a change.
-func told(end chan error) error {
+// awaitResult waits for the result of a change.
+func awaitResult(end chan error) error {
 	select {
 	case err := <-end:
 		return err
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		return errors.New("nobody told how it ended")
 	}
 }
@@ -46,39 +46,39 @@ func (c *cluster) newcomer(nodeID byte) (*node, Member) {
 }
 
 func TestControllersJoinAndLeave(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		want := leader.fill(epoch, 0, 5)
 		c.converge()
 		n, m := c.newcomer(9)
 		leader.q.ObserverFetched(ObserverID{NodeID: m.NodeID, DirectoryID: m.DirectoryID}, 0)
 		leader.q.ObserverFetched(ObserverID{NodeID: 20}, 0)
-		if err := fate(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrUnknownMember) {
+		if err := runChange(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrUnknownMember) {
 			t.Errorf("promoted a stranger: %v", err)
 		}
-		if err := fate(func(done func(error)) { leader.q.AddLearner(m, done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.AddLearner(m, done) }); err != nil {
 			t.Fatal(err)
 		}
-		if err := fate(func(done func(error)) { leader.q.AddLearner(m, done) }); !errors.Is(err, ErrMemberExists) {
+		if err := runChange(func(done func(error)) { leader.q.AddLearner(m, done) }); !errors.Is(err, ErrMemberExists) {
 			t.Errorf("added twice: %v", err)
 		}
 		other := Member{RaftID: JoinedRaftID(testDir(10)), NodeID: 10, DirectoryID: testDir(10)}
-		if err := fate(func(done func(error)) { leader.q.AddLearner(other, done) }); !errors.Is(err, ErrChangePending) {
+		if err := runChange(func(done func(error)) { leader.q.AddLearner(other, done) }); !errors.Is(err, ErrChangePending) {
 			t.Errorf("a second learner: %v", err)
 		}
-		if err := fate(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrNotCaughtUp) {
+		if err := runChange(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); !errors.Is(err, ErrNotCaughtUp) {
 			t.Errorf("promoted at once: %v", err)
 		}
 		time.Sleep(time.Second)
 		expect(t, n.values(), want)
-		if err := fate(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.Promote(m.RaftID, done) }); err != nil {
 			t.Fatal(err)
 		}
 		if observers := leader.q.Status().Observers; len(observers) != 1 || observers[0].NodeID != 20 {
 			t.Errorf("the observers are %+v, want only node 20", observers)
 		}
 		removed := c.followers(leader)[0]
-		if err := fate(func(done func(error)) { leader.q.Remove(removed.id(), done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.Remove(removed.id(), done) }); err != nil {
 			t.Fatal(err)
 		}
 		want = append(want, leader.fill(epoch, 5, 5)...)
@@ -99,9 +99,9 @@ func TestControllersJoinAndLeave(t *testing.T) {
 
 // A leader that removes itself resigns when the removal is committed.
 func TestLeaderRemovesItself(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, _ := c.leader()
-		if err := fate(func(done func(error)) { leader.q.Remove(leader.id(), done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.Remove(leader.id(), done) }); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
@@ -144,8 +144,8 @@ func TestLeaderIsRemovedWhileItWrites(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
-		disk.hold(false) // the removal is written …
-		disk.hold(true)  // … but not what follows it
+		disk.hold(false) // the removal is written
+		disk.hold(true)  // later writes are blocked
 		time.Sleep(time.Second)
 		disk.hold(false)
 		time.Sleep(3 * time.Second)
@@ -161,26 +161,26 @@ func TestLeaderIsRemovedWhileItWrites(t *testing.T) {
 	})
 }
 
-func TestChangesThatAreRefused(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+func TestRejectedChanges(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
 		follower := c.followers(leader)[0]
-		if err := fate(func(done func(error)) { follower.q.Remove(leader.id(), done) }); !errors.Is(err, shard.ErrNotLeader) {
+		if err := runChange(func(done func(error)) { follower.q.Remove(leader.id(), done) }); !errors.Is(err, shard.ErrNotLeader) {
 			t.Errorf("at a follower: %v", err)
 		}
-		if err := fate(func(done func(error)) { leader.q.Remove(77, done) }); !errors.Is(err, ErrUnknownMember) {
+		if err := runChange(func(done func(error)) { leader.q.Remove(77, done) }); !errors.Is(err, ErrUnknownMember) {
 			t.Errorf("of a stranger: %v", err)
 		}
 		// If a leader is disconnected, the outcome of a change is unknown.
 		c.net.isolate(leader.id(), c.ids, true)
 		end := make(chan error, 1)
 		leader.q.Remove(follower.id(), func(err error) { end <- err })
-		if err := fate(func(done func(error)) { leader.q.Remove(follower.id(), done) }); !errors.Is(err, ErrChangePending) {
+		if err := runChange(func(done func(error)) { leader.q.Remove(follower.id(), done) }); !errors.Is(err, ErrChangePending) {
 			t.Errorf("while another is under way: %v", err)
 		}
-		if err := told(end); !errors.Is(err, shard.ErrUnknownOutcome) {
+		if err := awaitResult(end); !errors.Is(err, shard.ErrUnknownOutcome) {
 			t.Errorf("of a leader that was cut off: %v", err)
 		}
 		c.net.isolate(leader.id(), c.ids, false)
@@ -192,26 +192,26 @@ func TestChangesThatAreRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
 		n.role.wait()
-		if err := fate(func(done func(error)) { n.q.Remove(n.id(), done) }); !errors.Is(err, ErrLastVoter) {
+		if err := runChange(func(done func(error)) { n.q.Remove(n.id(), done) }); !errors.Is(err, ErrLastVoter) {
 			t.Errorf("of the last voter: %v", err)
 		}
 	})
 }
 
-// The set of voters survives restarts and snapshots, both on disk and when fetched.
+// The voter set survives restarts and is restored from both local and fetched snapshots.
 func TestConfigurationIsKept(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
 		gone := c.followers(leader)[0].id()
-		late := c.followers(leader)[1].id()
+		timeout := c.followers(leader)[1].id()
 		want := leader.fill(epoch, 0, 3)
 		c.converge()
-		if err := fate(func(done func(error)) { leader.q.Remove(gone, done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.Remove(gone, done) }); err != nil {
 			t.Fatal(err)
 		}
 		c.stop(gone)
-		c.ids = []uint64{leader.id(), late}
+		c.ids = []uint64{leader.id(), timeout}
 		c.converge()
 		check := func() {
 			t.Helper()
@@ -235,8 +235,7 @@ func TestConfigurationIsKept(t *testing.T) {
 	})
 }
 
-// All nodes learn from the log in which directory each voter is. For an operator nothing
-// changes.
+// Every node learns the voters' directory IDs from the log, without a membership change being logged.
 func TestDirectoriesAreShared(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
@@ -249,7 +248,7 @@ func TestDirectoriesAreShared(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		c.converge()
-		if synctest.Wait(); strings.Contains(out.String(), "controllers changed") {
+		if synctest.Wait(); strings.Contains(out.String(), "membership changed") {
 			t.Errorf("%s", &out)
 		}
 		for _, n := range c.nodes {
@@ -262,7 +261,7 @@ func TestDirectoriesAreShared(t *testing.T) {
 	})
 }
 
-// A single leader has no timer. A second voter starts the clock again.
+// A sole leader runs no timer. Adding a second voter restarts it.
 func TestLoneLeaderDoesNotTick(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := aloneOptions(t, vfs.NewMem())
@@ -281,7 +280,7 @@ func TestLoneLeaderDoesNotTick(t *testing.T) {
 			t.Error("ticks alone")
 		}
 		m := Member{RaftID: JoinedRaftID(testDir(2)), NodeID: 2, DirectoryID: testDir(2)}
-		if err := fate(func(done func(error)) { n.q.AddLearner(m, done) }); err != nil {
+		if err := runChange(func(done func(error)) { n.q.AddLearner(m, done) }); err != nil {
 			t.Fatal(err)
 		}
 		if !ticking() {
@@ -292,8 +291,8 @@ func TestLoneLeaderDoesNotTick(t *testing.T) {
 }
 
 // Raft converts a change that it rejects to an empty entry with the same index.
-func TestRefusedChangeBecomesAnEmptyEntry(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+func TestRejectedChangeBecomesAnEmptyEntry(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
@@ -306,22 +305,22 @@ func TestRefusedChangeBecomesAnEmptyEntry(t *testing.T) {
 				return err
 			}
 			leader.q.processReadyLocked()
-			leader.q.confWait = nil // as if nobody remembered that another change is in progress
+			leader.q.confWait = nil // bypass this package's own check for a pending change
 			return leader.q.proposeConfLocked(raftpb.ConfChangeRemoveNode, follower.id(), gone, Mode{}, done)
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := told(end); !errors.Is(err, ErrChangePending) {
+		if err := awaitResult(end); !errors.Is(err, ErrChangePending) {
 			t.Errorf("a refused change: %v", err)
 		}
 		leader.write(epoch, "b")
 	})
 }
 
-// TestFirstControllerComesBackToALargerQuorum: a node was the only voter and died before it
-// stored a higher commit index. It must not elect itself based on the old set of voters.
-func TestFirstControllerComesBackToALargerQuorum(t *testing.T) {
+// A former sole voter that crashed before persisting a higher commit index must not elect itself based on the old voter
+// set.
+func TestFormerSoleVoterRestartsInLargerQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		c := startCluster(t, 1, 7)
@@ -329,11 +328,11 @@ func TestFirstControllerComesBackToALargerQuorum(t *testing.T) {
 		want := first.fill(epoch, 0, 3)
 		for _, id := range []byte{8, 9} {
 			n, m := c.newcomer(id)
-			if err := fate(func(done func(error)) { first.q.AddLearner(m, done) }); err != nil {
+			if err := runChange(func(done func(error)) { first.q.AddLearner(m, done) }); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			if err := fate(func(done func(error)) { first.q.Promote(m.RaftID, done) }); err != nil {
+			if err := runChange(func(done func(error)) { first.q.Promote(m.RaftID, done) }); err != nil {
 				t.Fatal(err)
 			}
 			c.nodes[m.RaftID] = n
@@ -354,17 +353,17 @@ func TestFirstControllerComesBackToALargerQuorum(t *testing.T) {
 	})
 }
 
-// TestVoterMoves: all nodes know the addresses of the voters. Only the leader changes them,
-// and only for voters.
+// TestVoterMoves verifies that endpoint updates reach all nodes, and that only the leader accepts them and only for
+// voters.
 func TestVoterMoves(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
 		f := c.followers(leader)[0]
 		place := []Endpoint{{Name: "CONTROLLER", Host: "new", Port: 9}}
 		update := func(at *node, raftID uint64) error {
-			return fate(func(done func(error)) { at.q.Update(raftID, place, done) })
+			return runChange(func(done func(error)) { at.q.Update(raftID, place, done) })
 		}
 		if err := update(f, f.id()); !errors.Is(err, shard.ErrNotLeader) {
 			t.Errorf("at a follower: %v", err)

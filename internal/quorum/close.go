@@ -6,10 +6,9 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// Close ends this node's part in the quorum. A leader with followers first stops taking
-// decisions and hands leadership to the follower with the most complete log, which takes at
-// most an election timeout. Then the log is closed cleanly, so that the next start has nothing
-// to recover. Stop the transport soon after.
+// Close stops this node's participation in the quorum. A leader with followers first stops accepting appends and
+// transfers leadership to the most up-to-date follower, which takes at most one election timeout. The log is then
+// closed cleanly, so that the next start needs no recovery. The caller should close the transport afterwards.
 func (q *Quorum) Close() error {
 	q.mu.Lock()
 	if q.closing {
@@ -48,8 +47,8 @@ func (q *Quorum) Close() error {
 	return q.disk.close(clean)
 }
 
-// handOver makes the role resign and transfers leadership, if a follower can take it, and
-// waits until that is done.
+// handOver makes the role resign, transfers leadership if an active follower exists, and waits for the transfer to
+// finish or time out.
 func (q *Quorum) handOver() {
 	var handed chan struct{}
 	_ = q.drive(func() error {
@@ -66,16 +65,16 @@ func (q *Quorum) handOver() {
 	if handed == nil {
 		return
 	}
-	late := make(chan struct{})
-	timer := q.opts.Clock.AfterFunc(q.opts.electionTimeout(), func() { close(late) })
+	timeout := make(chan struct{})
+	timer := q.opts.Clock.AfterFunc(q.opts.electionTimeout(), func() { close(timeout) })
 	select {
 	case <-handed:
-	case <-late:
+	case <-timeout:
 	}
 	timer.Stop()
 }
 
-// successorLocked returns the voter with the most complete log, or 0.
+// successorLocked returns the raft ID of the most up-to-date active follower, or 0 if there is none.
 func (q *Quorum) successorLocked() uint64 {
 	if q.state != raft.StateLeader {
 		return 0

@@ -15,8 +15,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// trio runs a test with three controllers in a bubble. The election timeouts depend on a seed.
-func trio(t *testing.T, fn func(t *testing.T, c *cluster)) {
+// withThreeVoters runs a test with three controllers in a synctest bubble, using seeded election timeouts.
+func withThreeVoters(t *testing.T, fn func(t *testing.T, c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		fn(t, startCluster(t, 3, 7))
@@ -24,7 +24,7 @@ func trio(t *testing.T, fn func(t *testing.T, c *cluster)) {
 }
 
 func TestThreeVotersElectAndCommit(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a", "b")
 		leader.write(epoch, "c")
@@ -41,7 +41,7 @@ func TestThreeVotersElectAndCommit(t *testing.T) {
 }
 
 func TestStatusOfThree(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		end := leader.write(epoch, "a")
 		c.converge()
@@ -75,7 +75,7 @@ func TestStatusOfThree(t *testing.T) {
 }
 
 func TestLeaderDies(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		var want []string
 		for round := range 6 {
 			leader, epoch := c.leader()
@@ -100,9 +100,9 @@ func TestLeaderDies(t *testing.T) {
 	})
 }
 
-// When the leader is stopped cleanly, there is no election timeout.
+// A clean shutdown transfers leadership without waiting for an election timeout.
 func TestLeaderHandsOver(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		for range 4 {
 			leader, epoch := c.leader()
 			leader.write(epoch, "v")
@@ -120,10 +120,9 @@ func TestLeaderHandsOver(t *testing.T) {
 	})
 }
 
-// A disconnected leader stops making decisions, does not acknowledge anything, and loses the
-// records that only it has.
+// A partitioned leader stops accepting appends, acknowledges nothing, and loses its unreplicated records.
 func TestPartitionedLeaderLosesItsTail(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		old, epoch := c.leader()
 		old.write(epoch, "kept")
 		c.converge()
@@ -153,10 +152,10 @@ func TestPartitionedLeaderLosesItsTail(t *testing.T) {
 	})
 }
 
-// The next leader commits what the old leader's followers have. The old leader has lost its
-// leadership without knowing it, and reports this commit.
+// The new leader commits entries that the old leader had replicated. The old leader must learn of the commit and report
+// it, although it is no longer the leader.
 func TestOldLeaderLearnsOfItsCommit(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		old, epoch := c.leader()
 		c.converge()
 		// The followers receive the entries, but their responses are lost.
@@ -183,9 +182,9 @@ func TestOldLeaderLearnsOfItsCommit(t *testing.T) {
 	})
 }
 
-// The votes of a follower count after a restart with only its disk.
+// A follower that restarts from its disk counts toward the majority again.
 func TestFollowersRestart(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		var want []string
 		for round := range 6 {
 			leader, epoch := c.leader()
@@ -203,9 +202,9 @@ func TestFollowersRestart(t *testing.T) {
 	})
 }
 
-// All controllers are killed at once, and all acknowledged records survive.
-func TestEveryoneDies(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+// All acknowledged records survive when all controllers are killed simultaneously.
+func TestAllVotersCrash(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		for i := range 20 {
 			leader.write(epoch, strconv.Itoa(i))
@@ -224,15 +223,15 @@ func TestEveryoneDies(t *testing.T) {
 	})
 }
 
-// A read is confirmed by a majority. An isolated leader cannot answer reads, although it does
-// not know yet that there is a new leader.
+// A read requires confirmation by a majority, so an isolated leader cannot serve reads even before it learns of the new
+// leader.
 func TestConfirm(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		confirm := func(epoch int32) chan error {
-			fate := make(chan error, 1)
-			leader.q.Confirm(epoch, func(err error) { fate <- err })
-			return fate
+			runChange := make(chan error, 1)
+			leader.q.Confirm(epoch, func(err error) { runChange <- err })
+			return runChange
 		}
 		if err := <-confirm(epoch); err != nil {
 			t.Fatal(err)
@@ -241,23 +240,22 @@ func TestConfirm(t *testing.T) {
 			t.Errorf("an old epoch was confirmed: %v", err)
 		}
 		c.net.isolate(leader.id(), c.ids, true)
-		fate := confirm(epoch)
+		runChange := confirm(epoch)
 		time.Sleep(100 * time.Millisecond)
 		select {
-		case err := <-fate:
+		case err := <-runChange:
 			t.Fatalf("confirmed without a majority: %v", err)
 		default:
 		}
-		if err := <-fate; !errors.Is(err, shard.ErrNotLeader) {
+		if err := <-runChange; !errors.Is(err, shard.ErrNotLeader) {
 			t.Errorf("after the leadership: %v", err)
 		}
 	})
 }
 
-// A wiped voter must not vote again with its old identity. Otherwise the majority that elected
-// a leader could forget it.
-func TestWipedVoterIsNotHeard(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+// A wiped voter must not vote with its old identity, because it could vote twice in the same term.
+func TestWipedVoterIsIgnored(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
@@ -276,7 +274,7 @@ func TestWipedVoterIsNotHeard(t *testing.T) {
 			To: new(leader.id()), Term: new(uint64(epoch)), Index: new(uint64(2))}); !errors.Is(err, ErrWrongDirectory) {
 			t.Errorf("the wiped voter was heard: %v", err)
 		}
-		// Without the wiped voter two are left, and a single one is no majority.
+		// Of the two voters that were not wiped, one alone is not a majority.
 		c.crash(leader.id(), vfs.CrashOptions{})
 		time.Sleep(10 * time.Second)
 		for _, n := range c.nodes {
@@ -290,7 +288,7 @@ func TestWipedVoterIsNotHeard(t *testing.T) {
 // The commit index in the hard state may be ahead of the log or behind it, because it is only
 // a hint.
 func TestHardStateCommitIsClamped(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
@@ -311,8 +309,8 @@ func TestHardStateCommitIsClamped(t *testing.T) {
 	})
 }
 
-func TestNonsenseMessagesAreRefused(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+func TestInvalidMessagesAreRejected(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.converge()
@@ -357,7 +355,7 @@ func TestNonsenseMessagesAreRefused(t *testing.T) {
 		if err := victim.q.Step(wire.ZeroUUID, base(raftpb.MsgHeartbeat)); err == nil {
 			t.Error("accepted without a directory")
 		}
-		// Acknowledgements of entries that were never sent must not reach raft's core.
+		// Acknowledgements of entries that were never sent must not reach raft.
 		ack := &raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(victim.id()), To: new(leader.id()),
 			Term: new(uint64(epoch)), Index: new(uint64(1000))}
 		if err := leader.q.Step(victim.opts.DirectoryID, ack); err == nil {

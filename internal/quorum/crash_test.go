@@ -51,8 +51,7 @@ func (f *fuse) isBlown() bool {
 	return f.blown
 }
 
-// crashKinds are the possible states after a power failure, after a killed process, and in
-// between.
+// crashKinds returns crash options that simulate a power failure, a killed process, and cases in between.
 func crashKinds(seed uint64) map[string]vfs.CrashOptions {
 	r := rand.New(rand.NewPCG(seed, 2))
 	return map[string]vfs.CrashOptions{
@@ -70,14 +69,14 @@ func crashKinds(seed uint64) map[string]vfs.CrashOptions {
 	}
 }
 
-// life holds what a single voter has promised.
+// life tracks the records that a single voter has acknowledged across restarts.
 type life struct {
 	epoch int32 // the latest epoch in which it was the leader
 	acked []string
 }
 
-// live opens the voter, checks its earlier promises, and makes new ones until it is done or
-// its disk fails.
+// live opens the voter, checks the previously acknowledged records, and writes new ones until it is done or its disk
+// fails.
 func (l *life) live(t *testing.T, o Options, n int) {
 	node, err := openNode(t, o)
 	if err != nil {
@@ -147,7 +146,7 @@ func (l *life) check(t *testing.T, node *node) bool {
 
 // A single voter is killed at each of its file operations. Whatever survives, it starts again,
 // has every acknowledged record, and never leads in the same epoch twice.
-func TestAloneIsKilledAtEveryOperation(t *testing.T) {
+func TestSoleVoterIsKilledAtEveryOperation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
 	}
@@ -191,8 +190,8 @@ func killAloneAt(t *testing.T, at int, torn bool) bool {
 	return false
 }
 
-// A follower is killed at each operation while it replaces its last entries by those of a new
-// leader, or by that leader's snapshot. Then it comes back.
+// A follower must recover after being killed at any file operation while it replaces its conflicting entries with a new
+// leader's entries or snapshot.
 func TestFollowerIsKilledAtEveryOperation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -265,8 +264,8 @@ func killFollowerAt(t *testing.T, at int, kind string, snapshots int) bool {
 	return false
 }
 
-// Synced bytes that have changed are not treated as an incomplete write.
-func TestDamagedLogIsRefused(t *testing.T) {
+// Corruption of synced data must not be treated as a torn write.
+func TestCorruptLogIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))

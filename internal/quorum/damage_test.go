@@ -11,9 +11,8 @@ import (
 
 const firstLogName = metadataDir + "/00000000000000000000.log"
 
-// TestDamagedEntriesAreRefused: a flipped bit anywhere in the synced log is detected when the
-// node starts, not only when raft reads the entry.
-func TestDamagedEntriesAreRefused(t *testing.T) {
+// A flipped bit anywhere in the synced log must be detected at startup, not only when raft reads the entry.
+func TestCorruptEntriesAreRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))

@@ -11,9 +11,9 @@ import (
 // discarding is the RestartOffset in the hard state while the whole log is being deleted.
 const discarding = math.MaxInt64
 
-// Discard deletes the metadata log of a closed controller that was removed from the quorum.
-// The hard state stays: if the controller is added again from the same directory, raft sees
-// the same member, which must not vote twice in a term. See MemberSince.
+// Discard deletes the metadata log of a closed controller that was removed from the quorum. The hard state is
+// preserved: if the controller is added again with the same directory, raft treats it as the same member, which must
+// not vote twice in a term. See MemberSince.
 func (q *Quorum) Discard() error {
 	q.mu.Lock()
 	applied := q.applied
@@ -21,9 +21,8 @@ func (q *Quorum) Discard() error {
 	return discard(q.opts.FS, q.opts.Dir, applied)
 }
 
-// MemberSince reports whether this observer is a member of the quorum, and was one at an offset of
-// its log. The offset matters because a removed controller reads in the log that it was a
-// member once.
+// MemberSince reports whether this observer is a member of the quorum both now and at endOffset. The offset is needed
+// because a removed controller also replays the entries of its former membership.
 func (q *Quorum) MemberSince(endOffset int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -35,7 +34,7 @@ func (q *Quorum) MemberSince(endOffset int64) bool {
 		q.confAtLocked(p.index).members.find(q.opts.RaftID) != nil
 }
 
-// discard deletes a closed log. Its node knew that everything up to an index is committed.
+// discard deletes a closed log. applied is the highest index known to be committed.
 func discard(fsys vfs.FS, dir string, applied uint64) error {
 	h, found, err := loadHardState(fsys, dir)
 	if err != nil {
@@ -45,8 +44,8 @@ func discard(fsys vfs.FS, dir string, applied uint64) error {
 		return fsys.RemoveAll(dir)
 	}
 	h.Commit, h.SyncedOffset, h.RestartOffset = max(h.Commit, applied), 0, discarding
-	h.Bindings = nil // they may be gone when this controller is added again
-	// A controller that is added again has first caught up as an observer.
+	h.Bindings = nil // the bound directories may have been replaced by the time this controller is added again
+	// A controller catches up as an observer before it is added again, so it does not need to rejoin.
 	h.Lost, h.Replicated = false, 0
 	if err := h.save(fsys, dir); err != nil {
 		return err
@@ -64,8 +63,8 @@ func FinishDiscard(fsys vfs.FS, dir string) error {
 	return h.finishDiscard(fsys, dir)
 }
 
-// finishDiscard deletes everything except the hard state. It deletes that too if it belongs to
-// an initial voter: a controller that is added again gets a JoinedRaftID.
+// finishDiscard deletes all files except the hard state. The hard state of an initial voter is deleted too, because the
+// controller gets a new JoinedRaftID if it is added again.
 func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 	entries, err := fsys.ReadDir(dir)
 	if err != nil {
@@ -89,8 +88,8 @@ func (h *hardState) finishDiscard(fsys vfs.FS, dir string) error {
 	return h.save(fsys, dir)
 }
 
-// reach advances to a term in which this node has not voted.
-func (h *hardState) reach(term uint64) {
+// advanceTerm raises the term and clears the vote. It does nothing if term is not higher than the current term.
+func (h *hardState) advanceTerm(term uint64) {
 	if term > h.Term {
 		h.Term, h.Vote = term, 0
 	}

@@ -21,7 +21,7 @@ func joined(t *testing.T, fs vfs.FS, net *network) Options {
 	return o
 }
 
-// ballot is a controller that is asked for its vote.
+// ballot is a controller to which the test sends vote requests.
 type ballot struct {
 	t   *testing.T
 	net *network
@@ -52,9 +52,9 @@ func (b ballot) vote(candidate, term uint64) bool {
 	return yes.Load()
 }
 
-// TestPromisesOutliveTheLog: if a removed controller, whose log was deleted, is added again,
-// raft considers it the same member. It must not vote twice in a term.
-func TestPromisesOutliveTheLog(t *testing.T) {
+// A removed controller that is added again is the same member to raft, so it must not vote twice in a term although its
+// log was deleted.
+func TestVoteSurvivesDiscard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := ballot{t: t, net: newNetwork(1), fs: vfs.NewMem()}
 		one, two := InitialRaftID(1), InitialRaftID(2)
@@ -73,8 +73,7 @@ func TestPromisesOutliveTheLog(t *testing.T) {
 	})
 }
 
-// TestDiscardIsKilledAtEveryOperation: whatever a crash leaves, the log is gone at the next
-// start, and the vote is still there.
+// After a crash at any point of Discard, the next start must find the log deleted and the vote preserved.
 func TestDiscardIsKilledAtEveryOperation(t *testing.T) {
 	operations := 0
 	for at := 1; ; at++ {
@@ -131,11 +130,10 @@ func isDiscarding(t *testing.T, fsys vfs.FS) bool {
 	return h.RestartOffset == discarding
 }
 
-// TestNothingIsLeftOfAnInitialVoter: it comes back with another identity, which has never
-// voted.
-func TestNothingIsLeftOfAnInitialVoter(t *testing.T) {
+// An initial voter's hard state is deleted too, because it gets a new raft ID if it is added again.
+func TestDiscardDeletesInitialVoterState(t *testing.T) {
 	fs := vfs.NewMem()
-	writeFive(t, fs, misfits["other epoch"], 0)
+	writeFive(t, fs, mismatchedSnapshots["other epoch"], 0)
 	if err := discard(fs, metadataDir, 0); err != nil {
 		t.Fatal(err)
 	}
@@ -178,10 +176,10 @@ func (s *slowSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	return f, err
 }
 
-// TestPastMembershipDoesNotCount: a controller that was added and removed finds its former
-// addition in the new copy of the log. Only another addition makes it a member.
+// A controller that was added and then removed replays its old addition from the log. Only a new addition may make it a
+// member.
 func TestPastMembershipDoesNotCount(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		n, m := c.newcomer(9)
 		mustChange(t, func(done func(error)) { leader.q.AddLearner(m, done) })
@@ -220,11 +218,10 @@ func TestPastMembershipDoesNotCount(t *testing.T) {
 // memberSince checks the whole log of the node.
 func (n *node) memberSince() bool { return n.q.MemberSince(n.q.HighWatermark()) }
 
-// TestTakenInByTheImage: the observer's log is complete, but its images are published one by
-// one. The first image in which it is a member can be written as a snapshot, with which it can
-// start as a member.
-func TestTakenInByTheImage(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+// An observer publishes its metadata images one at a time, even if its log is complete. It must be able to snapshot the
+// first image in which it is a member, and restart from that snapshot as a member.
+func TestObserverBecomesMemberAtImageOffset(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 3)
 		n, m := c.newcomer(9)
@@ -261,7 +258,7 @@ func TestTakenInByTheImage(t *testing.T) {
 
 func mustChange(t *testing.T, start func(done func(err error))) {
 	t.Helper()
-	if err := fate(start); err != nil {
+	if err := runChange(start); err != nil {
 		t.Fatal(err)
 	}
 }

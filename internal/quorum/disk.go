@@ -9,30 +9,29 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// disk writes the metadata log and the hard state. After openDisk only the append loop changes
-// them.
+// disk writes the metadata log and the hard state. After openDisk returns, only the append loop modifies them.
 type disk struct {
-	fs    vfs.FS // watch
+	fs    vfs.FS // the same object as watch
 	watch *vfs.Watch
 	dir   string
-	// unsynced are the directories above dir that a crash may still forget. Nothing is written before the
-	// hard state.
+	// unsynced lists the newly created parent directories of dir that are not synced yet. They are synced with the hard
+	// state, which is always the first file written.
 	unsynced []string
 	log      *commitlog.Log
-	saved    hardState // what the file contains
-	hard     hardState // what it will contain after the next sync
-	// commit is raft's commit index. It is written to the hard state only when the entries up to
-	// it are on disk, because until then other entries may be there.
+	saved    hardState // current content of the file
+	hard     hardState // content to write at the next sync
+	// commit is raft's commit index. It is copied to the hard state only after the entries up to it are synced, because
+	// until then the disk may hold conflicting entries at those indexes.
 	commit uint64
 	dirty  bool // the log has been written since the last sync
-	// conf is set if a change of the controllers was written since the last sync.
+	// conf is set if a configuration change was written since the last sync.
 	conf bool
 	// mirrored is the size of an observer's log at its last sync.
 	mirrored int64
 	buf      []byte
 }
 
-// execute does one task, except for the sync.
+// execute performs one task without syncing the log.
 func (d *disk) execute(w appendWork) error {
 	switch {
 	case w.update != nil:
@@ -57,12 +56,12 @@ func (d *disk) execute(w appendWork) error {
 	return d.append(m.GetEntries(), w.base)
 }
 
-// append writes entries at base, after truncating a tail that they replace.
+// append writes entries at offset base, after truncating any conflicting suffix.
 func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 	if len(entries) == 0 {
 		return nil
 	}
-	// The term of an entry on disk must never be forgotten, so it is saved first.
+	// The term must be durable before any entry of that term, so save it first.
 	if d.hard.differs(&d.saved) {
 		if err := d.saveHard(); err != nil {
 			return err
@@ -96,11 +95,11 @@ func (d *disk) append(entries []*raftpb.Entry, base int64) error {
 	return nil
 }
 
-// maxKeptBuffer is the largest buffer that is kept between appends.
+// maxKeptBuffer is the capacity of the largest buffer that is reused between appends.
 const maxKeptBuffer = 256 << 10
 
-// truncate truncates a tail that another leader never had. Before that, the hard state must stop
-// claiming that it is on disk.
+// truncate removes a suffix that conflicts with the leader's log. It first lowers SyncedOffset, so that a crash does
+// not make the truncation look like data loss.
 func (d *disk) truncate(offset int64) error {
 	if offset < d.saved.SyncedOffset {
 		if err := d.saveHardAt(offset); err != nil {
@@ -124,27 +123,26 @@ func (d *disk) sync() error {
 		d.dirty = false
 	}
 	d.hard.Commit = d.commit
-	if !d.conf && d.log.RecoveryPoint()-d.saved.SyncedOffset < unclaimedRecords {
+	if !d.conf && d.log.RecoveryPoint()-d.saved.SyncedOffset < maxSyncedOffsetLag {
 		return nil
 	}
-	// Whoever stores a change must know, after any crash, that the previous one is committed.
-	// Otherwise it could hold an election with a configuration two steps back, whose majority need
-	// not overlap with the newest one.
+	// A node that stores a configuration change must know, even after a crash, that the previous change is committed.
+	// Otherwise it could start an election with a configuration that is two changes old, whose majority need not
+	// overlap with that of the latest one.
 	d.conf = false
 	return d.saveHard()
 }
 
-// unclaimedRecords is how many synced records the hard state may lag behind. After a crash,
-// damage in those cannot be told from a torn write.
-const unclaimedRecords = 1000
+// maxSyncedOffsetLag is the number of records by which SyncedOffset may trail the synced log. After a crash, corruption
+// in those records is indistinguishable from a torn write.
+const maxSyncedOffsetLag = 1000
 
 // saveHard writes the hard state, with the offset up to which the log is synced.
 func (d *disk) saveHard() error {
 	return d.saveHardAt(min(d.log.RecoveryPoint(), d.log.EndOffset()))
 }
 
-// saveHardAt writes the hard state, which claims that everything below the offset
-// is on disk.
+// saveHardAt writes the hard state with the given SyncedOffset.
 func (d *disk) saveHardAt(syncedOffset int64) error {
 	d.hard.SyncedOffset = syncedOffset
 	if err := d.hard.save(d.fs, d.dir); err != nil {
@@ -159,16 +157,15 @@ func (d *disk) saveHardAt(syncedOffset int64) error {
 	return nil
 }
 
-// differs reports whether something has changed that must not be forgotten.
+// differs reports whether any field that must be durable differs from saved.
 func (h *hardState) differs(saved *hardState) bool {
 	return h.Term != saved.Term || h.Vote != saved.Vote || h.Lost != saved.Lost || h.Replicated != saved.Replicated ||
 		!maps.Equal(h.Bindings, saved.Bindings)
 }
 
-// restart makes the log start at the end of a verified snapshot, which is in its .part file.
-// The hard state is written first and stops claiming that the log has anything: segments are
-// deleted one by one, and the next start must not mistake the rest after a crash for lost
-// data.
+// restart resets the log to start at the end of a verified snapshot, which is still in its .part file. It first writes
+// the hard state with a SyncedOffset of 0: segments are deleted one at a time, and a crash in between must not look
+// like data loss at the next start.
 func (d *disk) restart(id SnapshotID) error {
 	d.hard.RestartOffset = id.EndOffset
 	if err := d.saveHardAt(0); err != nil {
@@ -180,7 +177,7 @@ func (d *disk) restart(id SnapshotID) error {
 	return d.beginAt(id.EndOffset)
 }
 
-// beginAt empties the log, makes it start at that offset, and ends the restart.
+// beginAt truncates the log fully, makes it start at offset, and marks the restart as complete.
 func (d *disk) beginAt(offset int64) error {
 	if err := d.log.TruncateFullyAndStartAt(offset); err != nil {
 		return err
@@ -192,7 +189,7 @@ func (d *disk) beginAt(offset int64) error {
 	return d.saveHard()
 }
 
-// close records what was synced and closes the log.
+// close closes the log. If clean is set, it first syncs the log and saves the hard state.
 func (d *disk) close(clean bool) error {
 	var err error
 	if clean {

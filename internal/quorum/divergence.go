@@ -11,21 +11,21 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Raft assumes that an index and a term identify an entry. That fails if a majority loses its disks, or is restored from
-// an old copy, and elects a leader again: there are then two histories, and raft would splice them without noticing. The
-// checks in this file detect that, so that a node stops instead.
+// Raft assumes that an index and a term identify an entry. This no longer holds if a majority loses its disks, or is
+// restored from a backup, and elects a new leader. There are then two histories, which raft would silently merge. The
+// checks in this file detect this and stop the node instead.
 
 var (
 	// ErrDiverged means that this node's log and another one belong to different histories.
 	ErrDiverged = errors.New("the metadata logs have diverged")
-	// ErrOtherCluster is ErrDiverged for different cluster ids.
-	ErrOtherCluster = fmt.Errorf("%w, because the cluster ids differ", ErrDiverged)
+	// ErrOtherCluster wraps ErrDiverged and means that the cluster IDs differ.
+	ErrOtherCluster = fmt.Errorf("%w, because the cluster IDs differ", ErrDiverged)
 	// ErrSuperseded means that the quorum has been recovered without this node.
 	ErrSuperseded = errors.New("the quorum has been recovered without this controller")
 )
 
-// termGap separates histories. A log that begins while voters are missing, and a recovered log, skip a random multiple
-// of it, so their terms differ from those that the missing voters may have used.
+// termGap separates the terms of different histories. A log that is created while voters are missing, or by a recovery,
+// skips a random multiple of termGap, so that its terms differ from any that the missing voters may have used.
 const termGap = 100_000
 
 // skipTerms returns a term that is between 1 and n gaps after term.
@@ -34,7 +34,7 @@ func skipTerms(term, n uint64) uint64 { return term + (1+rand.Uint64N(n))*termGa
 // farApart reports whether two terms belong to different histories.
 func farApart(a, b uint64) bool { return max(a, b)-min(a, b) >= termGap/2 }
 
-// compareLocked returns ErrSuperseded or ErrDiverged if another controller's log is of another history than this one.
+// compareLocked returns ErrSuperseded or ErrDiverged if another controller's log belongs to a different history.
 func (q *Quorum) compareLocked(peer *PeerState) error {
 	diverged := func(format string, args ...any) error {
 		return fmt.Errorf("%w: controller %d %s", ErrDiverged, peer.NodeID, fmt.Sprintf(format, args...))
@@ -44,7 +44,7 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	case !peer.Detailed || peer.LastIndex == 0 || peer.Rejoining:
 		return nil
 	case peer.ClusterID != q.opts.ClusterID:
-		return fmt.Errorf("%w: controller %d belongs to cluster %s, and this node to cluster %s",
+		return fmt.Errorf("%w: controller %d belongs to cluster %s, but this node belongs to cluster %s",
 			ErrOtherCluster, peer.NodeID, peer.ClusterID, q.opts.ClusterID)
 	case last.index == 0:
 		return nil
@@ -53,9 +53,9 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 	case peer.Mode.Recoveries < q.mode.Recoveries:
 		return diverged("has the log from before the recovery")
 	case farApart(peer.Term, max(q.hard.Term, uint64(q.leaderEpoch))):
-		return diverged("is in epoch %d, and this node in epoch %d", peer.Term, q.hard.Term)
+		return diverged("is in epoch %d, but this node is in epoch %d", peer.Term, q.hard.Term)
 	case !shareDirectory(q.knownMembersLocked(), peer.Members):
-		return diverged("has a log that was begun on other disks")
+		return diverged("has a log that was created on different disks")
 	}
 	committed := q.committedLocked()
 	for i, theirs := range peer.Fingerprints {
@@ -63,10 +63,11 @@ func (q *Quorum) compareLocked(peer *PeerState) error {
 		if index < q.table.firstIndex() || index > last.index {
 			continue
 		}
-		// Different terms are normal unless the entry is committed here and the other log is a leader's, or newer.
+		// Different terms are expected unless the entry is committed locally and the peer is a current leader or has a
+		// higher term.
 		mine := q.table.fingerprint(index)
 		if mine != theirs && (mine>>32 == theirs>>32 || index <= committed && (theirs>>32 > mine>>32 || q.isCurrent(peer, index))) {
-			return diverged("has other records at offset %d", q.table.endOffset(index-1))
+			return diverged("has different records at offset %d", q.table.endOffset(index-1))
 		}
 	}
 	if peer.LastIndex < committed && q.isCurrent(peer, committed) {
@@ -87,7 +88,8 @@ func (q *Quorum) isCurrent(peer *PeerState, index uint64) bool {
 	return peer.Active && (peer.Term >= term || members(peer.Members).voters() == 1)
 }
 
-// shareDirectory reports whether two member lists have a metadata directory in common, or one of them names none.
+// shareDirectory reports whether two member lists have a directory ID in common. It also returns true if either list
+// has no directory IDs.
 func shareDirectory(a, b members) bool {
 	known := func(ms members) (dirs []wire.UUID) {
 		for _, m := range ms {
@@ -101,24 +103,25 @@ func shareDirectory(a, b members) bool {
 	return len(mine) == 0 || len(theirs) == 0 || slices.ContainsFunc(mine, func(dir wire.UUID) bool { return slices.Contains(theirs, dir) })
 }
 
-// checkHistoryLocked rejects a message of another history. It stops this controller if a leader is about to replace its
-// committed entries, or if it leads a quorum of its own beside the real one.
+// checkHistoryLocked rejects a message from a different history. It stops this controller if a leader is about to
+// overwrite its committed entries, or if it has formed a single-node quorum separate from the real one.
 func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 	if q.table.lastIndex() == 0 || q.opts.Peers == nil {
 		return nil
 	}
 	sender := q.members.name(m.GetFrom())
 	if farApart(m.GetTerm(), q.hard.Term) {
-		return fmt.Errorf("%w: controller %s is in epoch %d, and controller %d in epoch %d",
+		return fmt.Errorf("%w: controller %s is in epoch %d, but controller %d is in epoch %d",
 			ErrDiverged, sender, m.GetTerm(), q.opts.NodeID, q.hard.Term)
 	}
 	// A response may come from a follower that has not applied this controller's readmission yet.
 	if !from.To.IsZero() && from.To != q.opts.DirectoryID && !raft.IsResponseMsg(m.GetType()) {
 		if q.aloneLocked() && m.GetType() == raftpb.MsgHeartbeat {
-			q.failLocked(fmt.Errorf("%w: this node is a quorum of its own, but controller %s leads a quorum of the same cluster in which "+
-				"node %d has the metadata directory %v", ErrDiverged, sender, q.opts.NodeID, from.To))
+			q.failLocked(fmt.Errorf("%w: this node is a single-node quorum, but controller %s leads a quorum of the same cluster in which "+
+				"node %d has directory ID %v", ErrDiverged, sender, q.opts.NodeID, from.To))
 		}
-		return fmt.Errorf("%w: the message is for %v, and controller %d has %v", ErrWrongDirectory, from.To, q.opts.NodeID, q.opts.DirectoryID)
+		return fmt.Errorf("%w: the message is for directory %v, but controller %d has directory "+
+			"%v", ErrWrongDirectory, from.To, q.opts.NodeID, q.opts.DirectoryID)
 	}
 	if m.GetType() != raftpb.MsgApp || m.GetTerm() < q.hard.Term {
 		return nil
@@ -129,7 +132,7 @@ func (q *Quorum) checkHistoryLocked(from origin, m *raftpb.Message) error {
 	}
 	if conflicts(m.GetIndex(), m.GetLogTerm()) ||
 		slices.ContainsFunc(m.GetEntries(), func(e *raftpb.Entry) bool { return conflicts(e.GetIndex(), e.GetTerm()) }) {
-		q.failLocked(fmt.Errorf("%w: controller %s leads the quorum but lacks records that are committed here", ErrDiverged, sender))
+		q.failLocked(fmt.Errorf("%w: controller %s leads the quorum but lacks records that are committed on this node", ErrDiverged, sender))
 		return q.failed
 	}
 	return nil

@@ -1,26 +1,31 @@
-// Package quorum runs etcd's raft among the controllers and keeps its log as a Kafka log,
-// __cluster_metadata-0, with one record batch for each raft entry. It provides a shard.Log for
-// the active controller, a feed of committed records for the node, and snapshots. An observer,
-// which is a node without a vote, keeps a copy of the committed log that it fetches from the
-// controllers. Records are opaque bytes here.
+// Package quorum replicates the cluster metadata log among the controllers, using etcd's raft library.
 //
-// Invariants. Every voter stores an entry as the same bytes: base offset = log end, leader
-// epoch = the entry's term. No entry counts as stored, and no other voter gets a response,
-// before the entry, the term and the vote are on disk. A conflicting tail is truncated at an
-// entry's boundary and never below what is committed. A disk that has lost a term, a vote or
-// an acknowledged entry does not vote until it has caught up again, and logs of different
-// histories are never merged. A leader whose disk does not respond gives up its
-// term, and nobody stands for election with such a disk. Snapshots are verified before they
-// get their name, and the log is deleted only below the older of two.
+// The raft log is stored as a Kafka log, __cluster_metadata-0, with one record batch per raft entry. The package
+// provides a shard.Log for the active controller, a stream of committed records for the rest of the node, and
+// snapshots. An observer is a node without a vote; it fetches a copy of the committed log from the controllers.
 //
-// Concurrency. One mutex guards raft's core and the description of the log in memory. Whoever
-// calls raft locks it and collects what raft wants done. Messages, callbacks and file I/O
-// follow after the mutex is unlocked; the exception are reads of old entries, which raft's
-// core does itself, with a short time limit. One goroutine writes and syncs the log, one per
-// observer reads it, one surveys the other controllers, and one fetches a snapshot when that is needed. A leader without
-// followers has no ticking timer.
+// Records are opaque bytes at this layer. The package makes no metadata decisions, and it takes a snapshot only when
+// the node supplies the records of its metadata image.
 //
-// It does not know what a topic is, opens no connections (Transport does), decides nothing
-// about metadata, and takes no snapshots on its own: the node passes in the records of its
-// image.
+// # Invariants
+//
+//   - Every voter stores an entry as identical bytes: the base offset is the log end offset, and the leader epoch is
+//     the entry's term.
+//   - An entry is acknowledged only after the entry, the term and the vote are durable.
+//   - A conflicting suffix is truncated at an entry boundary, and committed entries are never truncated.
+//   - A controller that has lost a term, a vote or an acknowledged entry does not vote until it has caught up.
+//   - Logs with different histories are never merged.
+//   - A leader with a stalled disk steps down, and a node with a stalled disk does not start an election.
+//   - A snapshot is verified before it gets its final name, and the log is deleted only below the oldest retained
+//     snapshot.
+//
+// # Concurrency
+//
+// One mutex guards the raft state machine and the in-memory description of the log. Every call into raft holds the
+// mutex and collects the resulting work. Messages, callbacks and file I/O run after the mutex is released. The only
+// exception is raft's own reads of uncached entries, which have a short timeout unless they are needed for replay at
+// startup.
+//
+// One goroutine writes and syncs the log, one per Observer reads it, one surveys the other controllers, and one fetches
+// a snapshot when needed. A leader without followers runs no timer.
 package quorum

@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// drive is the only way to call raft's core. It runs fn under the mutex, collects what raft
-// wants done, and does the rest without the mutex.
+// drive is the only entry point into the raft state machine. It runs fn and processes raft's output under the mutex,
+// then runs the resulting side effects after releasing it.
 func (q *Quorum) drive(fn func() error) error {
 	q.mu.Lock()
 	err := q.driveLocked(fn)
@@ -23,8 +23,8 @@ func (q *Quorum) drive(fn func() error) error {
 	return err
 }
 
-// driveLocked recovers panics of raft and of this package: a broken invariant ends this node's
-// part in the quorum, and the process continues without it.
+// driveLocked recovers from panics in raft and in this package. A violated invariant stops the quorum on this node
+// without crashing the process.
 func (q *Quorum) driveLocked(fn func() error) (err error) {
 	if q.failed != nil {
 		return q.failed
@@ -34,7 +34,7 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	}
 	defer func() {
 		if r := recover(); r != nil {
-			q.log.Error("the quorum gave up on a bug", "err", r, "stack", string(debug.Stack()))
+			q.log.Error("Quorum stopped: internal error", "err", r, "stack", string(debug.Stack()))
 			q.failLocked(fmt.Errorf("BUG: the metadata quorum: %v", r))
 			err = q.failed
 		}
@@ -48,19 +48,19 @@ func (q *Quorum) driveLocked(fn func() error) (err error) {
 	return err
 }
 
-// processReadyLocked processes everything that raft wants done.
+// processReadyLocked processes all of raft's pending Ready batches.
 func (q *Quorum) processReadyLocked() {
 	for q.failed == nil && q.rn != nil && q.rn.HasReady() {
 		q.readyLocked(q.rn.Ready())
 	}
 }
 
-// readyLocked processes one Ready of raft.
+// readyLocked processes one raft.Ready.
 func (q *Quorum) readyLocked(rd raft.Ready) {
 	if !raft.IsEmptyHardState(rd.HardState) {
 		q.hard.Term, q.hard.Vote, q.hard.Commit = rd.GetTerm(), rd.GetVote(), rd.GetCommit()
 		if q.hard.Term > maxTerm {
-			panic("BUG: raft's terms are used up")
+			panic("BUG: raft term overflow")
 		}
 	}
 	if rd.SoftState != nil {
@@ -92,8 +92,8 @@ func (q *Quorum) readyLocked(rd raft.Ready) {
 	}
 }
 
-// appendLocked adds new entries to the table, after truncating a tail that they replace, and
-// returns the base offset of the first one.
+// appendLocked adds new entries to the table, after truncating any conflicting suffix, and returns the base offset of
+// the first one.
 func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 	if len(entries) == 0 {
 		return q.table.end
@@ -101,12 +101,12 @@ func (q *Quorum) appendLocked(entries []*raftpb.Entry) int64 {
 	first := entries[0].GetIndex()
 	if first <= q.table.lastIndex() {
 		if first <= q.applied {
-			panic(fmt.Sprintf("BUG: entry %d would replace an applied one, applied %d", first, q.applied))
+			panic(fmt.Sprintf("BUG: entry %d would overwrite an applied entry (applied index %d)", first, q.applied))
 		}
 		q.table.truncate(first)
 	}
 	if first != q.table.lastIndex()+1 {
-		panic(fmt.Sprintf("BUG: entry %d after entry %d", first, q.table.lastIndex()))
+		panic(fmt.Sprintf("BUG: entry %d does not follow entry %d", first, q.table.lastIndex()))
 	}
 	base := q.table.end
 	for _, e := range entries {
@@ -126,7 +126,8 @@ func (q *Quorum) queueLocked(w appendWork) {
 	}
 }
 
-// leadershipLocked notes when a leadership begins, and cleans up after one that has ended.
+// leadershipLocked records the start of a new leader epoch on this node, and fails pending operations if the node is
+// not the leader.
 func (q *Quorum) leadershipLocked() {
 	epoch := int32(q.hard.Term)
 	if q.state == raft.StateLeader && (len(q.led) == 0 || q.led[len(q.led)-1].epoch != epoch) {
@@ -143,14 +144,14 @@ func (q *Quorum) leadershipLocked() {
 	}
 }
 
-// noteActiveLocked makes sure that the role learns of a change.
+// noteActiveLocked schedules a notification of the role if the active epoch has changed.
 func (q *Quorum) noteActiveLocked() {
 	if active := q.activeLocked(); active != q.active {
 		q.active, q.effects.role = active, true
 	}
 }
 
-// handedLocked tells Close that leadership has left this node.
+// handedLocked signals to Close that the leadership transfer has finished.
 func (q *Quorum) handedLocked() {
 	if q.handed != nil {
 		close(q.handed)
@@ -158,9 +159,8 @@ func (q *Quorum) handedLocked() {
 	}
 }
 
-// activeLocked returns the epoch in which this node is the active controller, or 0. It is
-// active once an entry of its own term has been applied, because only then is everything older
-// known to be committed.
+// activeLocked returns the epoch in which this node is the active controller, or 0. A leader becomes active once an
+// entry of its own term is applied, because only then are all earlier entries known to be committed.
 func (q *Quorum) activeLocked() int32 {
 	if q.state != raft.StateLeader || q.closing || q.stopped || q.failed != nil || q.gaveUpLocked() {
 		return 0
@@ -171,7 +171,7 @@ func (q *Quorum) activeLocked() int32 {
 	return int32(q.hard.Term)
 }
 
-// runEffects does what must not be done under the mutex.
+// runEffects runs the side effects that must not run under the mutex.
 func (q *Quorum) runEffects(fx effects, listeners []func()) {
 	if len(fx.send) > 0 && q.opts.Transport != nil {
 		q.opts.Transport.Send(fx.send)
@@ -192,8 +192,8 @@ func (q *Quorum) runEffects(fx effects, listeners []func()) {
 	}
 }
 
-// notifyRole informs the role of changes. Several goroutines may call it at once; each passes on
-// what is true when its turn comes.
+// notifyRole notifies the role of a leadership change. Concurrent calls are serialized, and each reports the state that
+// is current when it runs.
 func (q *Quorum) notifyRole() {
 	q.roleMu.Lock()
 	defer q.roleMu.Unlock()
@@ -201,17 +201,17 @@ func (q *Quorum) notifyRole() {
 	active := q.activeLocked()
 	q.mu.Unlock()
 	switch {
-	case active == q.toldEpoch:
+	case active == q.notifiedEpoch:
 		return
 	case active == 0:
 		q.opts.Role.Resign()
 	default:
 		q.opts.Role.Lead(active)
 	}
-	q.toldEpoch = active
+	q.notifiedEpoch = active
 }
 
-// fail ends this node's part in the quorum.
+// fail stops the quorum on this node with err.
 func (q *Quorum) fail(err error) {
 	_ = q.drive(func() error {
 		q.failLocked(err)

@@ -28,17 +28,16 @@ const (
 
 var errEntry = errors.New("invalid raft entry")
 
-// noOpBatch stores an entry without data: the first entry of a new leader, and what raft makes
-// of a refused configuration change.
+// noOpBatch returns the batch that stores an empty entry. Raft creates one as the first entry of a new leader, and in
+// place of a rejected configuration change.
 var noOpBatch = sync.OnceValue(func() []byte {
 	b := batch.NewBuilder(batch.NoProducer())
 	b.Append(batch.NoTimestamp, nil, wire.AppendMetadataRecord(nil, &wire.NoOpRecord{}, 0))
 	return b.Build(nil)
 })
 
-// entryBatch returns the batch that stores the entry. Offset and epoch are not set yet, and
-// the bytes must not be changed. It depends only on the entry, so that every voter stores the
-// same bytes.
+// entryBatch returns the batch that stores the entry, with the offset and epoch unset. The caller must not modify it.
+// The result depends only on the entry, so that every voter stores the same bytes.
 func entryBatch(e *raftpb.Entry) ([]byte, error) {
 	switch {
 	case e.GetType() == raftpb.EntryConfChangeV2:
@@ -51,7 +50,7 @@ func entryBatch(e *raftpb.Entry) ([]byte, error) {
 	return e.GetData(), nil
 }
 
-// checkEntry refuses an entry that cannot be stored, before raft sees it.
+// checkEntry rejects an entry that cannot be stored, before it reaches raft.
 func checkEntry(e *raftpb.Entry) error {
 	if t := e.GetTerm(); t == 0 || t > maxTerm {
 		return fmt.Errorf("%w: term %d", errEntry, t)
@@ -65,13 +64,13 @@ func checkEntry(e *raftpb.Entry) error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errEntry, err)
 	case h.Size() != len(b) || len(b) > maxEntryBytes:
-		return fmt.Errorf("%w: a batch of %d bytes in %d bytes", errEntry, h.Size(), len(b))
+		return fmt.Errorf("%w: batch size is %d bytes, entry size is %d bytes", errEntry, h.Size(), len(b))
 	case h.Count < 1 || h.LastOffsetDelta != h.Count-1:
-		return fmt.Errorf("%w: %d records up to offset delta %d", errEntry, h.Count, h.LastOffsetDelta)
+		return fmt.Errorf("%w: %d records with last offset delta %d", errEntry, h.Count, h.LastOffsetDelta)
 	case h.IsControl() != (e.GetType() == raftpb.EntryConfChangeV2):
-		return fmt.Errorf("%w: control batch as %v", errEntry, e.GetType())
+		return fmt.Errorf("%w: control flag does not match entry type %v", errEntry, e.GetType())
 	case !batch.CheckCRC(b):
-		return fmt.Errorf("%w: checksum", errEntry)
+		return fmt.Errorf("%w: checksum mismatch", errEntry)
 	}
 	return nil
 }
@@ -89,7 +88,7 @@ func appendStored(dst []byte, e *raftpb.Entry, base int64) ([]byte, error) {
 	return dst, nil
 }
 
-// storedEntry is the reverse of appendStored. The entry shares raw's memory.
+// storedEntry is the inverse of appendStored. The entry shares raw's memory.
 func storedEntry(index uint64, h batch.Header, raw []byte) (*raftpb.Entry, error) {
 	e := &raftpb.Entry{
 		Index: new(index),
@@ -108,8 +107,8 @@ func storedEntry(index uint64, h batch.Header, raw []byte) (*raftpb.Entry, error
 	return e, nil
 }
 
-// confChangeBatch stores a configuration change as Kafka's voters record, with the change
-// itself in a tag.
+// confChangeBatch encodes a configuration change as Kafka's VotersRecord, with raft's encoding of the change in a
+// tagged field.
 func confChangeBatch(data []byte) ([]byte, error) {
 	change, err := parseConfChange(data)
 	if err != nil {
@@ -119,7 +118,7 @@ func confChangeBatch(data []byte) ([]byte, error) {
 	return batch.BuildControl(batch.ControlKRaftVoters, appendTag(value, data), batch.NoTimestamp), nil
 }
 
-// confChangeData is the reverse of confChangeBatch.
+// confChangeData is the inverse of confChangeBatch.
 func confChangeData(raw []byte) ([]byte, error) {
 	key, value, err := soleRecord(raw)
 	if err != nil {
@@ -128,7 +127,7 @@ func confChangeData(raw []byte) ([]byte, error) {
 	if t, err := batch.ParseControlKey(key); err != nil {
 		return nil, err
 	} else if t != batch.ControlKRaftVoters {
-		return nil, fmt.Errorf("%w: control record of type %d", errEntry, t)
+		return nil, fmt.Errorf("%w: unexpected control record type %d", errEntry, t)
 	}
 	var rec wire.VotersRecord
 	r := wire.NewReader(value)
@@ -140,10 +139,10 @@ func confChangeData(raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A change with another encoding would not be byte-identical on every voter.
+	// Require the canonical encoding; any other would not be byte-identical on every voter.
 	b, err := confChangeBatch(data)
 	if err == nil && !bytes.Equal(b[batch.HeaderSize:], raw[batch.HeaderSize:]) {
-		err = fmt.Errorf("%w: a voters record that does not belong to its change", errEntry)
+		err = fmt.Errorf("%w: the voters record does not match its configuration change", errEntry)
 	}
 	return data, err
 }
@@ -161,7 +160,7 @@ func parseConfChange(data []byte) (confChange, error) {
 		return confChange{}, fmt.Errorf("%w: %w", errEntry, err)
 	}
 	if _, joint := cc.EnterJoint(); joint || len(cc.GetChanges()) != 1 || cc.GetChanges()[0].GetNodeId() == 0 {
-		return confChange{}, fmt.Errorf("%w: a change of %d controllers at once", errEntry, len(cc.GetChanges()))
+		return confChange{}, fmt.Errorf("%w: unsupported configuration change of %d controllers", errEntry, len(cc.GetChanges()))
 	}
 	ms, mode, err := decodeConfig(cc.GetContext())
 	if err != nil {
@@ -170,7 +169,7 @@ func parseConfChange(data []byte) (confChange, error) {
 	return confChange{cc.GetChanges()[0], ms, mode}, nil
 }
 
-// soleRecord returns key and value of a batch's only record.
+// soleRecord returns the key and value of a batch's only record.
 func soleRecord(raw []byte) (key, value []byte, err error) {
 	r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 	if err != nil {
@@ -184,7 +183,7 @@ func soleRecord(raw []byte) (key, value []byte, err error) {
 		return nil, nil, r.Err()
 	}
 	if n != 1 {
-		return nil, nil, fmt.Errorf("%w: %d records", errEntry, n)
+		return nil, nil, fmt.Errorf("%w: expected 1 record, got %d", errEntry, n)
 	}
 	return key, value, nil
 }
@@ -216,10 +215,10 @@ func findTag(record []byte, at int) ([]byte, error) {
 		}
 		r = wire.NewReader(rest[size:])
 	}
-	return nil, fmt.Errorf("%w: raft's tag is missing", errEntry)
+	return nil, fmt.Errorf("%w: the raft tagged field is missing", errEntry)
 }
 
-// mustHeader returns the header of an entry's batch. The entry has been checked before.
+// mustHeader returns the header of an entry's batch. The entry must have passed checkEntry.
 func mustHeader(e *raftpb.Entry) batch.Header {
 	b, err := entryBatch(e)
 	if err != nil {

@@ -56,7 +56,7 @@ func TestEntriesAreStoredAndReadBack(t *testing.T) {
 }
 
 // Kafka's tools can read what we store: a metadata record and a voters record.
-func TestStoredEntriesAreKafkas(t *testing.T) {
+func TestStoredEntriesUseKafkaFormat(t *testing.T) {
 	_, value, err := soleRecord(noOpBatch())
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestStoredEntriesAreKafkas(t *testing.T) {
 	}
 }
 
-func TestBadEntriesAreRefused(t *testing.T) {
+func TestInvalidEntriesAreRejected(t *testing.T) {
 	flipped := dataBatch("a")
 	flipped[len(flipped)-1] ^= 1
 	two := append(dataBatch("a"), dataBatch("b")...)
@@ -102,8 +102,9 @@ func TestBadEntriesAreRefused(t *testing.T) {
 	}
 }
 
-// The next voter would store a voters record of another change differently.
-func TestForeignVotersRecordIsRefused(t *testing.T) {
+// A voters record that does not match its configuration change must be rejected, because another voter would store
+// different bytes for it.
+func TestMismatchedVotersRecordIsRejected(t *testing.T) {
 	change := encodeChange(t, raftpb.ConfChangeAddNode, 4, testMembers(3))
 	value := testMembers(2).votersRecord().Append(nil, 0)
 	raw := batch.BuildControl(batch.ControlKRaftVoters, appendTag(value, change), batch.NoTimestamp)

@@ -13,12 +13,12 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// The tests in this file are named after failures, in Kafka or elsewhere, that led to a rule.
+// The tests in this file are named after the bugs, in Kafka and other systems, that they guard against.
 
-// TestKAFKA12460NothingCommittedIsCut: in Kafka, a follower could truncate committed entries.
-// Here they stay, whatever a newer leader sends.
-func TestKAFKA12460NothingCommittedIsCut(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+// In KAFKA-12460, a follower could truncate committed entries. They must be preserved regardless of what a newer leader
+// sends.
+func TestKAFKA12460CommittedEntriesAreNotTruncated(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		want := leader.fill(epoch, 0, 5)
 		c.converge()
@@ -58,16 +58,15 @@ func TestKAFKA12460NothingCommittedIsCut(t *testing.T) {
 	})
 }
 
-// TestRaft477RemovedVoterHasNoVote: a voter that does not know about its removal does not
-// count for the majority of the others, and does not disturb them.
+// A voter that is unaware of its removal must neither count toward a majority nor disrupt the remaining voters.
 func TestRaft477RemovedVoterHasNoVote(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		want := leader.fill(epoch, 0, 2)
 		c.converge()
 		removed := c.followers(leader)[0]
 		c.net.isolate(removed.id(), c.ids, true)
-		if err := fate(func(done func(error)) { leader.q.Remove(removed.id(), done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.Remove(removed.id(), done) }); err != nil {
 			t.Fatal(err)
 		}
 		want = append(want, leader.fill(epoch, 2, 1)...)
@@ -92,14 +91,13 @@ func TestRaft477RemovedVoterHasNoVote(t *testing.T) {
 	})
 }
 
-// TestRaft308LearnerIsNoMajority: a learner counts neither for a leader's lease nor for
-// commits.
+// A learner must count neither toward the leader's lease nor toward commits.
 func TestRaft308LearnerIsNoMajority(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		n, m := c.newcomer(9)
-		if err := fate(func(done func(error)) { leader.q.AddLearner(m, done) }); err != nil {
+		if err := runChange(func(done func(error)) { leader.q.AddLearner(m, done) }); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)
@@ -120,8 +118,8 @@ func TestRaft308LearnerIsNoMajority(t *testing.T) {
 	})
 }
 
-// TestNATS7545ChangesUnderFaults: NATS lost acknowledged and synced records when members were
-// replaced while others were disconnected and killed.
+// NATS lost acknowledged and synced records when members were replaced while others were partitioned or killed. This
+// test repeats that scenario.
 func TestNATS7545ChangesUnderFaults(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -140,7 +138,7 @@ func TestNATS7545ChangesUnderFaults(t *testing.T) {
 	}
 }
 
-// exchange replaces controllers by new ones during faults.
+// exchange replaces controllers while faults are injected.
 type exchange struct {
 	*cluster
 	rand    *rand.Rand
@@ -172,7 +170,7 @@ func (x *exchange) round(nodeID byte) {
 	x.changed++
 	leader, _ = x.leader()
 	gone := x.ids[0]
-	if x.nodes[gone] != nil && fate(func(done func(error)) { leader.q.Remove(gone, done) }) == nil {
+	if x.nodes[gone] != nil && runChange(func(done func(error)) { leader.q.Remove(gone, done) }) == nil {
 		x.changed++
 		time.Sleep(time.Second) // a leader that has removed itself resigns
 		x.stop(gone)
@@ -180,7 +178,7 @@ func (x *exchange) round(nodeID byte) {
 	}
 }
 
-// votes reports whether the leader knows a voter with this raft id.
+// votes reports whether the leader's configuration has a voter with this raft ID.
 func (x *exchange) votes(raftID uint64) bool {
 	leader, _ := x.leader()
 	m := members(leader.q.Members()).find(raftID)
@@ -206,8 +204,8 @@ func (x *exchange) fault() {
 	pause()
 }
 
-// write appends through every node that believes it is the leader. What is committed soon
-// counts as acknowledged.
+// write appends through every node that considers itself the leader. Records that commit within a short wait count as
+// acknowledged.
 func (x *exchange) write() {
 	for _, id := range slices.Clone(x.ids) {
 		n := x.nodes[id]

@@ -10,12 +10,12 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// snapshotFetch is a snapshot that the leader wants this node to start from.
+// snapshotFetch tracks the download of a snapshot that the leader has instructed this node to install.
 type snapshotFetch struct {
 	id     SnapshotID
 	msg    *raftpb.Message // raft's message, to be processed when the file is complete
 	header *snapshotHeader // set when the file is complete and verified
-	done   bool            // nobody works on it any more
+	done   bool            // the download has succeeded or failed
 }
 
 // fetched returns the header of the snapshot that was fetched for raft's s.
@@ -27,8 +27,8 @@ func (q *Quorum) fetched(s *raftpb.Snapshot) *snapshotHeader {
 	return q.fetching.header
 }
 
-// snapshotReadyLocked reports whether the snapshot in raft's message is on disk. If not, it
-// starts to fetch it, unless another fetch is running.
+// snapshotReadyLocked reports whether the snapshot named in raft's message is on disk. If not, it starts fetching it,
+// unless another fetch is in progress.
 func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 	id, err := snapshotIDOf(m.GetSnapshot())
 	if err != nil || q.opts.Transport == nil {
@@ -37,7 +37,7 @@ func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 	f := q.fetching
 	switch {
 	case m.GetSnapshot().GetMetadata().GetIndex() <= q.applied:
-		return true // raft only replies that it is already further
+		return true // raft ignores an outdated snapshot and responds with its commit index
 	case f != nil && f.id == id && f.header != nil:
 		return true
 	case f != nil && !f.done:
@@ -53,13 +53,13 @@ func (q *Quorum) snapshotReadyLocked(m *raftpb.Message) bool {
 	return false
 }
 
-// runFetch copies a snapshot from the leader, verifies it and lets raft continue. The file
-// gets its final name when raft has decided to start from it.
+// runFetch downloads a snapshot from the leader, verifies it, and passes the pending message to raft. The file is
+// renamed to its final name once raft decides to restore it.
 func (q *Quorum) runFetch(f *snapshotFetch, from uint64) {
 	defer q.running.Done()
 	header, err := q.fetchSnapshot(f, from)
 	if err != nil {
-		q.log.Warn("cannot fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
+		q.log.Warn("Failed to fetch a metadata snapshot", "snapshot", f.id.String(), "from", q.Name(from), "err", err)
 	}
 	_ = q.drive(func() error {
 		f.done = true
@@ -88,15 +88,15 @@ func (q *Quorum) fetchSnapshot(f *snapshotFetch, from uint64) (*snapshotHeader, 
 	return &header, err
 }
 
-// checkFetched compares the file with raft's message.
+// checkFetched verifies that the snapshot header matches the metadata in raft's message.
 func checkFetched(h *snapshotHeader, ms members, md *raftpb.SnapshotMetadata) error {
 	want := sortedConf(ms.confState())
 	got := sortedConf(proto.Clone(raftpb.EnsureConfState(md.GetConfState())).(*raftpb.ConfState))
 	switch {
 	case md.GetIndex() != h.Index:
-		return fmt.Errorf("the snapshot says index %d, raft says %d", h.Index, md.GetIndex())
+		return fmt.Errorf("snapshot index %d does not match index %d in the raft message", h.Index, md.GetIndex())
 	case !proto.Equal(got, want):
-		return fmt.Errorf("the snapshot names the controllers %v, raft names %v", want, got)
+		return fmt.Errorf("snapshot membership %v does not match membership %v in the raft message", want, got)
 	}
 	return nil
 }
@@ -118,11 +118,11 @@ func (q *Quorum) copySnapshot(id SnapshotID, fetch fetchPart) error {
 	return err
 }
 
-// fetchPart reads a part of a snapshot from a position on, and returns the file's size.
+// fetchPart reads a chunk of a snapshot, starting at position, and returns it with the total file size.
 type fetchPart func(position int64) (part []byte, size int64, err error)
 
-// snapshotTries is how often the same part is requested, so that a broken connection does not
-// cost the parts that have arrived.
+// snapshotTries is the number of attempts per chunk. Retrying avoids restarting the download after a connection
+// failure.
 const snapshotTries = 3
 
 func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
@@ -145,7 +145,7 @@ func (q *Quorum) copyParts(f vfs.File, fetch fetchPart) error {
 		case pos == size:
 			return nil
 		case len(part) == 0 || pos > size:
-			return fmt.Errorf("%w: ends at %d of %d bytes", errSnapshot, pos, size)
+			return fmt.Errorf("%w: transfer ended at %d of %d bytes", errSnapshot, pos, size)
 		case q.isStopped():
 			return ErrClosed
 		}

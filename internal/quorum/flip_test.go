@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// flipWorld is the directory of a single voter with all types of files: segments, two
-// snapshots, the hard state, and the log's auxiliary files.
-func flipWorld(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []string) {
+// flipFixture creates a single voter's directory with every type of file: segments, two snapshots, the hard state, and
+// the log's auxiliary files.
+func flipFixture(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []string) {
 	mem := vfs.NewMem()
 	o = aloneOptions(t, mem)
 	smallSegments(&o)
@@ -41,8 +41,8 @@ func flipWorld(t *testing.T, clean bool) (base *vfs.Mem, o Options, want []strin
 // keepAll keeps all writes, as after the death of a process.
 func keepAll() vfs.CrashOptions { return crashKinds(0)["everything survives"] }
 
-// recoverFrom opens a directory, waits until the node is the leader, and returns its content.
-// The error is a refusal, at start or soon after.
+// recoverFrom opens a directory, waits until the node is the leader, and returns its records. It returns an error if
+// the node fails at or shortly after startup.
 func recoverFrom(t *testing.T, o Options, mem *vfs.Mem) (epoch int32, values []string, err error) {
 	o.FS = mem
 	n, err := openNode(t, o)
@@ -78,11 +78,10 @@ func filesOf(t *testing.T, mem *vfs.Mem) map[string][]byte {
 	return all
 }
 
-// TestFlippedBytes flips one bit in each byte of each file in the metadata directory, one at a
-// time, after a clean stop and after a kill. The node must return everything it had
-// acknowledged, in a new epoch, or refuse to start with an error, but never return anything
-// else. After a kill, the hard state does not know that the last entries were synced. There a
-// flipped bit looks like an incomplete write, and the log is truncated.
+// TestFlippedBytes flips one bit in each byte of each file in the metadata directory, after both a clean stop and a
+// kill. The node must either return all acknowledged records in a new epoch or fail to start. The exception is the last
+// entries after a kill: the hard state does not record that they were synced, so a flipped bit looks like a torn write
+// and they are truncated.
 func TestFlippedBytes(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -95,7 +94,7 @@ func TestFlippedBytes(t *testing.T) {
 }
 
 func flipEach(t *testing.T, clean bool) {
-	base, o, want := flipWorld(t, clean)
+	base, o, want := flipFixture(t, clean)
 	led, values, err := recoverFrom(t, o, base.CrashClone(keepAll()))
 	if err != nil || !slices.Equal(values, want) {
 		t.Fatalf("without a flip: %v, %d values of %d", err, len(values), len(want))
@@ -138,18 +137,18 @@ func flipEach(t *testing.T, clean bool) {
 	}
 }
 
-// TestSyncedRecordsAreClaimed: the hard state records regularly what has been synced, even in
-// a term that never ends, so that damage to it is not taken for an incomplete write.
-func TestSyncedRecordsAreClaimed(t *testing.T) {
+// The hard state must record the synced offset periodically, even if the term never changes, so that corruption is not
+// mistaken for a torn write.
+func TestSyncedOffsetIsPersisted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, mem))
-		epoch, many := n.role.wait(), make([]string, unclaimedRecords/4)
+		epoch, many := n.role.wait(), make([]string, maxSyncedOffsetLag/4)
 		for range 6 {
 			n.write(epoch, many...)
 		}
 		h, _, err := loadHardState(mem, metadataDir)
-		if end := n.q.disk.log.EndOffset(); err != nil || end-h.SyncedOffset > unclaimedRecords {
+		if end := n.q.disk.log.EndOffset(); err != nil || end-h.SyncedOffset > maxSyncedOffsetLag {
 			t.Errorf("the log ends at %d, %d is claimed: %v", end, h.SyncedOffset, err)
 		}
 		n.close()

@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// hardStateName is the file with what a voter must never forget. It replaces Kafka's
-// quorum-state, with its own format: docs/format/quorum.md.
+// hardStateName is the name of the file that holds a voter's durable state. It replaces Kafka's quorum-state file; see
+// docs/format/quorum.md for the format.
 const hardStateName = "raft-state"
 
 const (
@@ -24,47 +24,45 @@ const (
 	hardStateOverhead = len(hardStateMagic) + 2 + 4 + 4 // magic, version, length, checksum
 	maxHardStateBytes = 1 << 20
 	maxBindings       = 10_000
-	// replicatedKey is the raft id under which Replicated is stored among the bindings. No member has it, and earlier
-	// releases keep the pair without using it.
+	// replicatedKey is the pseudo raft ID under which Replicated is stored among the bindings. No member has this ID,
+	// and earlier releases preserve the entry without using it.
 	replicatedKey = 0
 )
 
 // ErrDamagedState means that the file with the term and the vote cannot be decoded.
-var ErrDamagedState = errors.New("damaged raft-state file")
+var ErrDamagedState = errors.New("corrupt raft-state file")
 
 // ErrNewerFormat means that a newer release wrote the files. They are left unchanged.
-var ErrNewerFormat = errors.New("a newer release has written this")
+var ErrNewerFormat = errors.New("data was written by a newer release")
 
 func newerFormat(what string, version, known int) error {
-	return fmt.Errorf("%w: %s has format %d, and this release knows %d; start the newer release again", ErrNewerFormat, what, version, known)
+	return fmt.Errorf("%w: %s has format version %d, but this release supports version %d; start the newer release "+
+		"again", ErrNewerFormat, what, version, known)
 }
 
-// hardState is the content of the file.
+// hardState is the content of the raft-state file.
 type hardState struct {
 	// RaftID and DirectoryID identify the voter.
 	RaftID      uint64
 	DirectoryID wire.UUID
 	Term, Vote  uint64
-	// Commit is a hint: the file is not written for it alone.
+	// Commit is only a hint: a change to it alone does not cause a write.
 	Commit uint64
 	// SyncedOffset is an offset up to which the log is known to be on disk. Anything missing below
 	// it is lost data, not a torn write.
 	SyncedOffset int64
-	// RestartOffset is not 0 while the log is being emptied to start at the snapshot that ends
-	// there.
+	// RestartOffset is non-zero while the log is being reset to start at the snapshot that ends at this offset.
 	RestartOffset int64
 	// Lost is set when this disk may lack entries or votes that the controller once had. The controller does not vote
 	// until the leader has readmitted it; see rejoin.go.
 	Lost bool
 	// Replicated is an index up to which every member is known to have stored the log.
 	Replicated uint64
-	// Bindings are the directories from which the other members' identities were first seen, by
-	// raft id.
+	// Bindings maps the raft ID of each other member to the directory ID in its first message.
 	Bindings map[uint64]wire.UUID
 }
 
-// encode returns the file's content: magic, version, length, body, and the CRC-32C of all
-// that.
+// encode returns the file content: magic, version, length, body, and a CRC-32C of the preceding bytes.
 func (h *hardState) encode() []byte {
 	body := binary.BigEndian.AppendUint64(nil, h.RaftID)
 	body = append(body, h.DirectoryID[:]...)
@@ -98,16 +96,16 @@ func decodeHardState(b []byte) (hardState, error) {
 	var h hardState
 	head := len(hardStateMagic) + 2 + 4
 	if len(b) < hardStateOverhead || string(b[:len(hardStateMagic)]) != hardStateMagic {
-		return h, fmt.Errorf("%w: no such format", ErrDamagedState)
+		return h, fmt.Errorf("%w: unrecognized format", ErrDamagedState)
 	}
 	if crc32.Checksum(b[:len(b)-4], castagnoli()) != binary.BigEndian.Uint32(b[len(b)-4:]) {
-		return h, fmt.Errorf("%w: checksum", ErrDamagedState)
+		return h, fmt.Errorf("%w: checksum mismatch", ErrDamagedState)
 	}
 	if v := binary.BigEndian.Uint16(b[len(hardStateMagic):]); v != hardStateVersion {
 		return h, newerFormat("raft-state", int(v), hardStateVersion)
 	}
 	if n := binary.BigEndian.Uint32(b[head-4:]); int64(n) != int64(len(b)-hardStateOverhead) {
-		return h, fmt.Errorf("%w: length", ErrDamagedState)
+		return h, fmt.Errorf("%w: invalid length", ErrDamagedState)
 	}
 	return decodeHardStateBody(b[head : len(b)-4])
 }
@@ -119,10 +117,10 @@ func decodeHardStateBody(body []byte) (hardState, error) {
 	h.SyncedOffset, h.RestartOffset, h.Lost = r.Int64(), r.Int64(), r.Bool()
 	n := r.Uint32()
 	if r.Err() != nil || n > maxBindings+1 || int(n)*24 != r.Remaining() {
-		return hardState{}, fmt.Errorf("%w: body", ErrDamagedState)
+		return hardState{}, fmt.Errorf("%w: invalid body", ErrDamagedState)
 	}
 	if h.Term > maxTerm || h.SyncedOffset < 0 || h.RestartOffset < 0 {
-		return hardState{}, fmt.Errorf("%w: term %d, offsets %d, %d", ErrDamagedState, h.Term, h.SyncedOffset, h.RestartOffset)
+		return hardState{}, fmt.Errorf("%w: invalid term %d or offsets %d, %d", ErrDamagedState, h.Term, h.SyncedOffset, h.RestartOffset)
 	}
 	h.Bindings = make(map[uint64]wire.UUID, n)
 	for range n {
@@ -134,8 +132,8 @@ func decodeHardStateBody(body []byte) (hardState, error) {
 	return h, nil
 }
 
-// loadHardState reads the file; found is false if there is none. A damaged file is an error,
-// because votes must not be forgotten.
+// loadHardState reads the raft-state file; found is false if it does not exist. A corrupt file is an error, because a
+// voter must not lose its vote.
 func loadHardState(fsys vfs.FS, dir string) (h hardState, found bool, err error) {
 	path := filepath.Join(dir, hardStateName)
 	b, err := vfs.ReadFile(fsys, path, maxHardStateBytes)
@@ -152,7 +150,7 @@ func loadHardState(fsys vfs.FS, dir string) (h hardState, found bool, err error)
 	return h, true, nil
 }
 
-// save replaces the file; it is on disk when save returns nil.
+// save atomically and durably replaces the raft-state file.
 func (h *hardState) save(fsys vfs.FS, dir string) error {
 	return vfs.WriteFileAtomic(fsys, filepath.Join(dir, hardStateName), h.encode())
 }

@@ -43,8 +43,8 @@ func TestHardStateRoundTrip(t *testing.T) {
 	}
 }
 
-// A file with any modification is rejected. It never counts as "no votes yet".
-func TestDamagedHardStateIsRefused(t *testing.T) {
+// A modified file must be rejected, never treated as an empty state.
+func TestCorruptHardStateIsRejected(t *testing.T) {
 	want := testHardState()
 	good := want.encode()
 	for i := range good {

@@ -6,25 +6,24 @@ import (
 )
 
 const (
-	// leaderlessAfter is how long an election may take before it is logged, and leaderlessAgain
-	// the interval of further log lines.
+	// leaderlessAfter is how long an election may take before a warning is logged, and leaderlessAgain is the interval
+	// between repeated warnings.
 	leaderlessAfter = 10 * time.Second
 	leaderlessAgain = time.Minute
 )
 
-// logLeaderlessLocked is called at every tick of a voter. During a long election it logs
-// which controllers are missing, because nothing else tells an operator why no topic can be
-// created.
+// logLeaderlessLocked is called on every tick of a voter. During a long election it logs the unreachable controllers,
+// so that an operator can see why metadata changes fail.
 func (q *Quorum) logLeaderlessLocked() {
 	m := &q.measure
 	if q.lead != 0 || m.electionBegan.IsZero() {
 		return
 	}
 	now := q.opts.Clock.Now()
-	if now.Sub(m.electionBegan) < leaderlessAfter || now.Sub(m.leaderlessTold) < leaderlessAgain {
+	if now.Sub(m.electionBegan) < leaderlessAfter || now.Sub(m.leaderlessLogged) < leaderlessAgain {
 		return
 	}
-	m.leaderlessTold = now
+	m.leaderlessLogged = now
 	missing := []int32{}
 	for _, v := range q.members {
 		if at, lost := m.unreachable[v.RaftID]; lost && now.Sub(at) < leaderlessAfter {
@@ -32,7 +31,7 @@ func (q *Quorum) logLeaderlessLocked() {
 		}
 	}
 	slices.Sort(missing)
-	q.log.Warn("The metadata quorum has no leader, so no topic is created and no partition gets a leader: "+
-		"start a majority of its controllers. If their disks are lost, see brolga quorum recover --help",
-		"controllers", q.members.nodes(false), "notReached", missing, "for", now.Sub(m.electionBegan).Round(time.Second).String())
+	q.log.Warn("The metadata quorum has no leader, so topics cannot be created and partition leaders cannot be elected. Start a "+
+		"majority of the controllers. If their disks are lost, see brolga quorum recover --help",
+		"controllers", q.members.nodes(false), "unreachable", missing, "duration", now.Sub(m.electionBegan).Round(time.Second).String())
 }

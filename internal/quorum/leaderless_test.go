@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestLogTellsWhoIsMissing(t *testing.T) {
+func TestNoLeaderWarningListsUnreachableVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		c := newCluster(t, 3, 7)
@@ -17,7 +17,7 @@ func TestLogTellsWhoIsMissing(t *testing.T) {
 		c.start(c.ids[0])
 		time.Sleep(27 * time.Second)
 		synctest.Wait()
-		if got := out.String(); strings.Count(got, "has no leader") != 1 || !strings.Contains(got, `controllers="[1 2 3]" notReached="[2 3]"`) {
+		if got := out.String(); strings.Count(got, "has no leader") != 1 || !strings.Contains(got, `controllers="[1 2 3]" unreachable="[2 3]"`) {
 			t.Errorf("%s", got)
 		}
 	})

@@ -19,7 +19,7 @@ import (
 
 // The number of uncommitted records is limited. Further requests fail immediately.
 func TestUncommittedRecordsAreBounded(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.write(epoch, "a")
 		c.net.isolate(leader.id(), c.ids, true)
@@ -89,9 +89,8 @@ var hangs = map[string][]vfs.Op{
 	"all":   {vfs.OpOpen, vfs.OpRead, vfs.OpWrite, vfs.OpSync, vfs.OpRename, vfs.OpSyncDir, vfs.OpStat, vfs.OpSize},
 }
 
-// A follower with a hanging disk delays nobody. A leader with such a disk resigns within five
-// seconds. The others acknowledge what it was writing, and it continues as a follower when its
-// disk works again.
+// A follower with a hung disk does not delay commits. A leader with a hung disk resigns within five seconds; the others
+// commit its pending write, and it continues as a follower once its disk recovers.
 func TestStalledDisk(t *testing.T) {
 	for name, ops := range hangs {
 		t.Run(name, func(t *testing.T) {
@@ -195,7 +194,7 @@ func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 		stalls[hung.id()].hold(true)
 		c.net.isolate(leader.id(), c.ids, true)
 		for _, n := range c.followers(leader) {
-			_ = n.q.drive(n.q.rn.ForgetLeader) // so that they vote
+			_ = n.q.drive(n.q.rn.ForgetLeader) // allow them to grant votes
 		}
 		if err := hung.q.drive(hung.q.rn.Campaign); err != nil {
 			t.Fatal(err)
@@ -215,8 +214,8 @@ func TestNoLeaderWithoutItsOwnVote(t *testing.T) {
 	})
 }
 
-// Entries that are not cached are read while holding the mutex. If such a read hangs, the node
-// must still notice, and its followers must still get new entries.
+// Uncached entries are read with the mutex held. If such a read hangs, the node must still detect the stall, and its
+// followers must still receive new entries.
 func TestStalledRead(t *testing.T) {
 	c, stalls := stallable(t, 3, vfs.OpRead)
 	defer func() {
@@ -227,15 +226,15 @@ func TestStalledRead(t *testing.T) {
 	leader, epoch := c.leader()
 	leader.write(epoch, "a")
 	c.converge()
-	late := c.followers(leader)[0].id()
-	c.stop(late)
+	timeout := c.followers(leader)[0].id()
+	c.stop(timeout)
 	big := strings.Repeat("x", cacheBytes/2)
 	for range 5 {
 		leader.write(epoch, big)
 	}
 	stalls[leader.id()].hold(true)
 	began := time.Now()
-	c.start(late) // requests entries that are not cached
+	c.start(timeout) // requests entries that are not cached
 	for still := epoch; still == epoch; still, _ = leader.role.leads() {
 		if time.Since(began) > 20*time.Second {
 			t.Fatal("still leads, and nobody can read what it has")

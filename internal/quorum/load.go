@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// loaded is what was found on disk.
+// loaded is the state recovered from disk.
 type loaded struct {
 	table     *entryTable
 	hard      hardState
@@ -25,19 +25,19 @@ type loader struct {
 	o     *Options
 	d     *disk
 	found bool             // a hard state exists
-	snaps []snapshotHeader // usable ones, oldest first, at most keptSnapshots
+	snaps []snapshotHeader // usable snapshots, oldest first, at most keptSnapshots
 	// recorded is the newest configuration change in the log.
 	recorded confChange
 }
 
-// openDisk opens the metadata directory and repairs what a crash may leave behind. It refuses
-// anything else, because then something may be lost that this node has promised to keep.
+// openDisk opens the metadata directory and repairs the inconsistencies that a crash can cause. Any other inconsistency
+// is an error, because acknowledged entries or votes may have been lost.
 func openDisk(o *Options) (*disk, *loaded, error) {
 	d, st, err := tryDisk(o)
 	if !o.Disposable || !errors.Is(err, ErrLostEntries) {
 		return d, st, err
 	}
-	o.Logger.Warn("this copy of the metadata log cannot be used and is fetched anew", "err", err)
+	o.Logger.Warn("The local copy of the metadata log is unusable; fetching it again", "err", err)
 	if err := discard(o.FS, o.Dir, 0); err != nil {
 		return nil, nil, err
 	}
@@ -84,16 +84,16 @@ func (l *loader) loadHard() error {
 	switch {
 	case err != nil:
 		return err
-	case !found && l.ofApacheKafka():
+	case !found && l.isApacheKafkaDir():
 		return fmt.Errorf("%s: %w", l.o.Dir, ErrApacheKafka)
 	case !found:
 		h.RaftID, h.DirectoryID = l.o.RaftID, l.o.DirectoryID
-	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has promised nothing
+	case h.Lost && l.o.Source == nil && l.o.Peers == nil: // an observer has not voted or acknowledged entries
 		return ErrLostEntries
 	case h.RaftID != l.o.RaftID || h.DirectoryID != l.o.DirectoryID:
 		return fmt.Errorf(
-			"%w: %s belongs to controller %s with the metadata directory %v, and this node is controller %d with the metadata directory %v: "+
-				"the metadata directory was copied or its meta.properties changed",
+			"%w: %s belongs to controller %s with directory ID %v, but this node is controller %d with directory ID %v: the metadata "+
+				"directory was copied or its meta.properties changed",
 			ErrOtherOwner, filepath.Join(l.o.Dir, hardStateName), nameOf(h.RaftID), h.DirectoryID, l.o.NodeID, l.o.DirectoryID)
 	}
 	l.found = found
@@ -101,21 +101,21 @@ func (l *loader) loadHard() error {
 	return nil
 }
 
-// ErrOtherOwner means that the metadata log was written by another node, or under another directory id.
-var ErrOtherOwner = errors.New("the metadata log is not this node's")
+// ErrOtherOwner means that the metadata log was written by another node or with a different directory ID.
+var ErrOtherOwner = errors.New("the metadata log belongs to another node")
 
-// ErrApacheKafka means that a node of Apache Kafka wrote the metadata directory.
-var ErrApacheKafka = errors.New("this is the data of an Apache Kafka node, which cannot be taken over: " +
-	"start with empty log.dirs, and copy the topics with MirrorMaker")
+// ErrApacheKafka means that the metadata directory was written by Apache Kafka.
+var ErrApacheKafka = errors.New("the directory contains the data of an Apache Kafka node, which cannot be reused: start with empty " +
+	"log.dirs and copy the topics with MirrorMaker")
 
-// ofApacheKafka reports whether Kafka's own file with the vote exists.
-func (l *loader) ofApacheKafka() bool {
+// isApacheKafkaDir reports whether the directory contains Kafka's quorum-state file.
+func (l *loader) isApacheKafkaDir() bool {
 	_, err := l.o.FS.Stat(filepath.Join(l.o.Dir, "quorum-state"))
 	return err == nil
 }
 
-// loadSnapshots finds the newest snapshots. The newest one is verified completely. If it is
-// damaged, the previous one is used, from which the log still continues.
+// loadSnapshots finds the latest snapshots and fully verifies the newest. If that one is corrupt, it falls back to the
+// previous snapshot, for which the log is still retained.
 func (l *loader) loadSnapshots() error {
 	ids, err := listSnapshots(l.o.FS, l.o.Dir)
 	if err != nil {
@@ -131,7 +131,7 @@ func (l *loader) loadSnapshots() error {
 		h, err := l.checkSnapshot(ids[i], len(l.snaps) == 0)
 		switch {
 		case errors.Is(err, errSnapshot):
-			l.o.Logger.Error("a metadata snapshot is damaged and is left out", "err", err)
+			l.o.Logger.Error("Skipping a corrupt metadata snapshot", "err", err)
 		case err != nil:
 			return err
 		default:
@@ -153,8 +153,8 @@ func (l *loader) checkSnapshot(id SnapshotID, whole bool) (snapshotHeader, error
 	return r.header()
 }
 
-// openLog opens the log and syncs it: what a dead process left unsynced counts as
-// stored from now on.
+// openLog opens the log and syncs it, because entries that a crashed process left unsynced are treated as durable from
+// now on.
 func (l *loader) openLog() error {
 	start := commitlog.Unknown
 	if len(l.snaps) == keptSnapshots {
@@ -178,17 +178,17 @@ func (l *loader) openLog() error {
 	}
 	l.d.log = log
 	if !l.found && (log.EndOffset() > 0 || len(l.snaps) > 0) {
-		return fmt.Errorf("%s is missing beside a metadata log that ends at offset %d: this node's votes are forgotten; %w",
+		return fmt.Errorf("%s is missing although the metadata log ends at offset %d, so this node's votes are lost; %w",
 			filepath.Join(l.o.Dir, hardStateName), log.EndOffset(), ErrLostEntries)
 	}
 	return log.Sync()
 }
 
-// maxOpenFiles is enough for one log; snapshots are only opened briefly.
+// maxOpenFiles is the size of the file descriptor cache for the metadata log. Snapshots are only opened briefly.
 const maxOpenFiles = 16
 
-// loadTable rebuilds the table of entries from the batches since the oldest position that the
-// log reaches.
+// loadTable rebuilds the entry table, starting at the oldest snapshot position (or offset 0) that the log still
+// contains.
 func (l *loader) loadTable() (*entryTable, error) {
 	if t, err := l.finishRestart(); t != nil || err != nil {
 		return t, err
@@ -204,24 +204,24 @@ func (l *loader) loadTable() (*entryTable, error) {
 		}
 		return t, l.compare(t)
 	}
-	return nil, fmt.Errorf("%w: the log holds the offsets %d to %d, which no snapshot connects with the beginning",
+	return nil, fmt.Errorf("%w: the log contains offsets %d to %d, but no snapshot covers the earlier offsets",
 		ErrLostEntries, log.StartOffset(), log.EndOffset())
 }
 
-// finishRestart completes a restart of the log at a snapshot that a crash interrupted. If the
-// snapshot has no final name yet, nothing else was changed.
+// finishRestart completes a snapshot installation that a crash interrupted. If the snapshot has not been renamed yet,
+// the log is unchanged and the installation is abandoned.
 func (l *loader) finishRestart() (*entryTable, error) {
 	offset, n := l.d.hard.RestartOffset, len(l.snaps)
 	switch {
 	case offset == 0:
 		return nil, nil
 	case n == 0 || l.snaps[n-1].ID.EndOffset != offset:
-		// Cleared at once: a later snapshot at the same offset is another matter.
+		// Clear the marker now, so that it cannot match a later snapshot at the same offset.
 		l.d.hard.RestartOffset = 0
 		return nil, l.d.saveHard()
 	}
 	l.snaps = l.snaps[n-1:]
-	l.o.Logger.Info("the metadata log begins again at a fetched snapshot", "snapshot", l.snaps[0].ID.String())
+	l.o.Logger.Info("Restarting the metadata log from a fetched snapshot", "snapshot", l.snaps[0].ID.String())
 	return newEntryTable(l.snaps[0].position()), l.d.beginAt(offset)
 }
 
@@ -245,22 +245,22 @@ func (l *loader) compare(t *entryTable) error {
 			continue
 		}
 		if p, ok := t.find(want.endOffset); !ok || p != want {
-			return fmt.Errorf("%w: snapshot %v stands for entry %d, and the log has entry %d of epoch %d there",
+			return fmt.Errorf("%w: snapshot %v ends at entry %d, but the log has entry %d of epoch %d at that offset",
 				ErrLostEntries, l.snaps[i].ID, want.index, p.index, p.term)
 		}
 	}
 	return nil
 }
 
-// result checks what was found against the hard state.
+// result validates the log against the hard state and returns the loaded state.
 func (l *loader) result(t *entryTable) (*loaded, error) {
 	h := l.d.saved
 	last := t.at(t.lastIndex())
 	if last.term > h.Term {
-		return nil, fmt.Errorf("%w: the log is in epoch %d, %s in epoch %d", ErrLostEntries, last.term, hardStateName, h.Term)
+		return nil, fmt.Errorf("%w: the log is in epoch %d, but %s is in epoch %d", ErrLostEntries, last.term, hardStateName, h.Term)
 	}
 	if end := l.d.log.EndOffset(); end < h.SyncedOffset {
-		return nil, fmt.Errorf("%w: the log ends at offset %d and was on disk up to %d", ErrLostEntries, end, h.SyncedOffset)
+		return nil, fmt.Errorf("%w: the log ends at offset %d, but was synced up to offset %d", ErrLostEntries, end, h.SyncedOffset)
 	}
 	st := &loaded{table: t, snapshots: l.snaps}
 	if n := len(l.snaps); n > 0 {
@@ -271,7 +271,7 @@ func (l *loader) result(t *entryTable) (*loaded, error) {
 		st.recorded = l.recorded
 	}
 	h.Commit = max(h.Commit, st.applied)
-	if l.o.Source == nil { // an observer continues from it: see MemberSince
+	if l.o.Source == nil { // an observer keeps the higher index; see MemberSince
 		h.Commit = min(h.Commit, t.lastIndex())
 	}
 	st.hard = h

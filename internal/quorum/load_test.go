@@ -38,7 +38,7 @@ func (r *recorder) inject(op vfs.Op, name string) error {
 	return nil
 }
 
-// appendMessage returns the message with which raft's core asks to store entries.
+// appendMessage returns a MsgStorageAppend for the given entries.
 func appendMessage(term uint64, entries ...*raftpb.Entry) *raftpb.Message {
 	return &raftpb.Message{Type: raftpb.MsgStorageAppend.Enum(), Term: new(term), Vote: new(uint64(0)),
 		Commit: new(uint64(0)), Entries: entries}
@@ -77,7 +77,7 @@ func TestTermIsWrittenBeforeItsEntries(t *testing.T) {
 	}
 }
 
-// A new commit index alone is no reason to write the hard state.
+// A change of the commit index alone must not cause a hard state write.
 func TestCommitIsNotWrittenAlone(t *testing.T) {
 	var r recorder
 	d := openTestDisk(t, vfs.NewErrorFS(vfs.NewMem(), r.inject))
@@ -122,8 +122,7 @@ func TestEntriesAreBounded(t *testing.T) {
 	}
 }
 
-// What a dead process has not synced counts as stored after the next start, so it must be
-// synced first.
+// Entries that a crashed process left unsynced count as stored after a restart, so they must be synced on open.
 func TestUnsyncedTailIsSyncedAtOpen(t *testing.T) {
 	fs := vfs.NewMem()
 	d := openTestDisk(t, fs)
@@ -141,8 +140,8 @@ func TestUnsyncedTailIsSyncedAtOpen(t *testing.T) {
 	}
 }
 
-// misfits are snapshots that do not match the log of writeFive.
-var misfits = map[string]snapshotHeader{
+// mismatchedSnapshots are snapshots that do not match the log created by writeFive.
+var mismatchedSnapshots = map[string]snapshotHeader{
 	"other epoch":          {ID: SnapshotID{EndOffset: 4, Epoch: 2}, Index: 4},
 	"other index":          {ID: SnapshotID{EndOffset: 4, Epoch: 1}, Index: 3},
 	"not at a boundary":    {ID: SnapshotID{EndOffset: 5, Epoch: 1}, Index: 4},
@@ -180,9 +179,9 @@ func openCore(t *testing.T, fs vfs.FS) (*Quorum, error) {
 	return q, err
 }
 
-// A restart from a snapshot that was decided is completed, whatever the log contains.
+// An interrupted snapshot installation must be completed regardless of the log's content.
 func TestInterruptedRestartIsFinished(t *testing.T) {
-	for name, header := range misfits {
+	for name, header := range mismatchedSnapshots {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
 			writeFive(t, fs, header, header.ID.EndOffset)
@@ -202,8 +201,8 @@ func TestInterruptedRestartIsFinished(t *testing.T) {
 
 // If a snapshot and the log contradict each other, neither is deleted, because one of them has
 // the acknowledged records.
-func TestContradictionIsRefused(t *testing.T) {
-	for name, header := range misfits {
+func TestSnapshotLogMismatchIsRejected(t *testing.T) {
+	for name, header := range mismatchedSnapshots {
 		t.Run(name, func(t *testing.T) {
 			fs := vfs.NewMem()
 			writeFive(t, fs, header, 0)
@@ -215,7 +214,7 @@ func TestContradictionIsRefused(t *testing.T) {
 }
 
 // Users who migrate from Kafka may try to use its data directory.
-func TestDirectoryOfApacheKafkaIsRefused(t *testing.T) {
+func TestApacheKafkaDirectoryIsRejected(t *testing.T) {
 	fs := vfs.NewMem()
 	err := errors.Join(fs.MkdirAll(metadataDir, 0o755), vfs.WriteFile(fs, filepath.Join(metadataDir, "quorum-state"), []byte("{}")))
 	if err != nil {
@@ -226,7 +225,7 @@ func TestDirectoryOfApacheKafkaIsRefused(t *testing.T) {
 	}
 }
 
-// A restart whose snapshot never got its final name has changed nothing.
+// An installation that was interrupted before the snapshot was renamed leaves the log unchanged.
 func TestRestartThatNeverBegan(t *testing.T) {
 	fs := vfs.NewMem()
 	writeFive(t, fs, snapshotHeader{ID: SnapshotID{EndOffset: 4, Epoch: 1}, Index: 4}, 60)
@@ -289,8 +288,8 @@ func TestFetchedSnapshotIsCompared(t *testing.T) {
 	}
 }
 
-// An elected node does not lead before an entry of its own is committed. Until then it may not
-// know everything that its predecessors had committed.
+// An elected node must not become active before an entry of its own term is committed. Until then it may not know which
+// earlier entries are committed.
 func TestLeadsOnlyWhenTheOldLogIsCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()

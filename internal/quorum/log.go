@@ -39,9 +39,8 @@ func (q *Quorum) Append(epoch int32, recs []shard.Record) (endOffset int64, err 
 	return q.proposedEndLocked(epoch, before+1)
 }
 
-// proposedEndLocked returns the end offset of the entry that was just proposed. If leadership
-// is already lost and the entry replaced, nobody who waits for this offset is told that it was
-// committed.
+// proposedEndLocked returns the end offset of the entry that was just proposed. It returns shard.ErrNotLeader if
+// another leader has already overwritten the entry.
 func (q *Quorum) proposedEndLocked(epoch int32, index uint64) (int64, error) {
 	if term, ok := q.table.term(index); !ok || term != uint64(epoch) {
 		return 0, shard.ErrNotLeader
@@ -49,11 +48,10 @@ func (q *Quorum) proposedEndLocked(epoch int32, index uint64) (int64, error) {
 	return q.table.endOffset(index), nil
 }
 
-// buildBatch builds the entry's data: one batch, in which every voter fills in offset and
-// epoch itself.
+// buildBatch builds the entry's data: a single batch whose offset and epoch each voter sets when it stores the entry.
 func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
 	if len(recs) == 0 {
-		panic("BUG: an append without records")
+		panic("BUG: append without records")
 	}
 	b := batch.NewBuilder(batch.NoProducer())
 	nowMs := shard.WallMs(q.opts.Clock)
@@ -62,7 +60,7 @@ func (q *Quorum) buildBatch(recs []shard.Record) ([]byte, error) {
 	}
 	data := b.Build(nil)
 	if len(data) > q.opts.MaxBatchBytes {
-		return nil, fmt.Errorf("%w: %d bytes, at most %d", shard.ErrTooLarge, len(data), q.opts.MaxBatchBytes)
+		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", shard.ErrTooLarge, len(data), q.opts.MaxBatchBytes)
 	}
 	return data, nil
 }
@@ -77,7 +75,7 @@ func (q *Quorum) proposeLocked(epoch int32, data []byte) error {
 	return q.rn.Propose(data)
 }
 
-// appendError translates the error of a proposal for the shard.
+// appendError maps a proposal error to the corresponding shard error.
 func appendError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrProposalDropped):
@@ -104,21 +102,19 @@ func (q *Quorum) Committed(epoch int32) int64 {
 func (q *Quorum) OnCommit(fn func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	// A new slice: the old one may be in use without the mutex.
+	// Copy the slice, because runEffects may be iterating over it without the mutex.
 	q.listeners = append(q.listeners[:len(q.listeners):len(q.listeners)], fn)
 }
 
-// HighWatermark returns the exclusive offset up to which the log is committed and readable
-// here.
+// HighWatermark returns the exclusive offset up to which the log is committed and readable on this node.
 func (q *Quorum) HighWatermark() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.high
 }
 
-// Read implements shard.Log: it returns the newest snapshot, if that ends after from, and then
-// the committed log. When an active controller is told to lead, everything it has is
-// committed.
+// Read implements shard.Log. It replays the latest snapshot, if one is needed, and then the committed log. By the time
+// Role.Lead is called, the whole local log is committed.
 func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (next int64, err error) {
 	q.mu.Lock()
 	q.pins++
@@ -148,8 +144,8 @@ func (q *Quorum) Read(from int64, fn func(offset int64, r shard.Record) error) (
 	return end, nil
 }
 
-// snapshotForLocked returns the snapshot with which a reader has to start who has nothing, or
-// whose offset is no longer in the log; nil if the log has everything that is needed.
+// snapshotForLocked returns the snapshot that a reader must load first because from is 0 or is below the start of the
+// log. It returns nil if no snapshot is needed or none exists.
 func (q *Quorum) snapshotForLocked(from int64) *snapshotHeader {
 	n := len(q.snapshots)
 	if n == 0 || from > 0 && from >= q.table.anchor.endOffset {
@@ -181,8 +177,8 @@ func eachRecord(raw []byte, from int64, fn func(offset int64, r shard.Record) er
 	return from, err
 }
 
-// Confirm implements shard.Confirmer with raft's ReadIndex: a majority confirms that it knows
-// no newer leader. The only voter needs no confirmation.
+// Confirm implements shard.Confirmer using raft's ReadIndex, in which a majority confirms that this node is still the
+// leader. A sole voter needs no confirmation.
 func (q *Quorum) Confirm(epoch int32, done func(err error)) {
 	err := q.drive(func() error {
 		if q.activeLocked() != epoch {
@@ -198,7 +194,7 @@ func (q *Quorum) Confirm(epoch int32, done func(err error)) {
 	}
 }
 
-// confirmedLocked ends one confirmation.
+// confirmedLocked completes the confirmation identified by ctx.
 func (q *Quorum) confirmedLocked(ctx []byte) {
 	if len(ctx) != 8 {
 		return
@@ -213,7 +209,7 @@ func (q *Quorum) endReadLocked(seq uint64, err error) {
 	}
 }
 
-// dropReadsLocked ends all confirmations: this node no longer leads.
+// dropReadsLocked fails all pending confirmations with shard.ErrNotLeader.
 func (q *Quorum) dropReadsLocked() {
 	for seq := range q.reads {
 		q.endReadLocked(seq, shard.ErrNotLeader)

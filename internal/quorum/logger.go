@@ -6,9 +6,8 @@ import (
 	"log/slog"
 )
 
-// raftLogger passes on raft's log. Elections are logged as INFO, the rest as DEBUG. When raft
-// panics, an invariant is broken: the panic is raised here and recovered in drive, so that it
-// ends only this node's part in the quorum.
+// raftLogger adapts raft's logging to slog and demotes raft's INFO messages to DEBUG. Its Fatal and Panic methods
+// panic; drive recovers, so that a violated raft invariant stops only the quorum on this node.
 type raftLogger struct{ q *Quorum }
 
 func (l raftLogger) Debug(v ...any)                   { l.q.log.Debug(fmt.Sprint(v...)) }

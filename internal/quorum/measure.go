@@ -15,14 +15,14 @@ type proposal struct {
 	began time.Time
 }
 
-// measure is the state behind the metrics.
+// measure holds the state needed to compute the quorum metrics.
 type measure struct {
 	proposals     []proposal // oldest first
 	electionBegan time.Time  // zero unless an election is running
 	counted       int32      // the newest epoch whose leader was counted
 
-	leaderlessTold time.Time            // last log line about a missing leader
-	unreachable    map[uint64]time.Time // when a controller was last unreachable, by raft id
+	leaderlessLogged time.Time            // time of the last warning about a missing leader
+	unreachable      map[uint64]time.Time // when a controller was last unreachable, by raft id
 }
 
 func (q *Quorum) noteProposalLocked(index uint64) {
@@ -31,7 +31,7 @@ func (q *Quorum) noteProposalLocked(index uint64) {
 	}
 }
 
-// noteCommitLocked measures the newly committed entries.
+// noteCommitLocked records the commit latency of newly committed proposals.
 func (q *Quorum) noteCommitLocked() {
 	done := 0
 	var now time.Time
@@ -48,8 +48,8 @@ func (q *Quorum) noteCommitLocked() {
 	q.measure.proposals = append(q.measure.proposals[:0], q.measure.proposals[done:]...)
 }
 
-// noteStateLocked follows elections. One begins when the leader is lost or this node stands
-// for election, and ends when there is a leader.
+// noteStateLocked measures election latency, from the loss of the leader or the start of a candidacy until a leader is
+// known.
 func (q *Quorum) noteStateLocked() {
 	if q.state != raft.StateLeader {
 		q.measure.proposals = q.measure.proposals[:0]
@@ -68,10 +68,10 @@ func (q *Quorum) noteStateLocked() {
 	}
 }
 
-// countLeaderLocked counts the leader of an epoch once.
+// countLeaderLocked logs and counts a new leader, once per epoch.
 func (q *Quorum) countLeaderLocked(controller string, epoch int32) {
 	if epoch > q.measure.counted {
-		q.log.Info("The metadata quorum has a leader", "controller", controller, "epoch", epoch)
+		q.log.Info("Metadata quorum leader elected", "controller", controller, "epoch", epoch)
 		q.measure.counted = epoch
 		q.opts.Metrics.NewLeaders.Inc()
 	}

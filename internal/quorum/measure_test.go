@@ -11,7 +11,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// scraped returns the quorum's metrics of a controller, by the ends of their names.
+// scraped returns a controller's quorum metrics, keyed by name suffix.
 func scraped(t *testing.T, r *metrics.Registry) map[string]float64 {
 	t.Helper()
 	r.Quorum.Counts.Set(func() metrics.QuorumCounts { return metrics.QuorumCounts{} })
@@ -28,9 +28,9 @@ func scraped(t *testing.T, r *metrics.Registry) map[string]float64 {
 	return all
 }
 
-// TestMeasures: the metrics of three controllers that elect a leader, commit, lose the leader
-// and elect another one.
-func TestMeasures(t *testing.T) {
+// TestMetrics checks the metrics of three controllers that elect a leader, commit, lose the leader and elect another
+// one.
+func TestMetrics(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cryptotest.SetGlobalRandom(t, 7)
 		c, of := newCluster(t, 3, 7), map[int32]*metrics.Registry{}
@@ -43,7 +43,7 @@ func TestMeasures(t *testing.T) {
 		}
 		leader, epoch := c.leader()
 		c.net.mu.Lock()
-		c.net.delay = 20 * time.Millisecond // 2 to 22 in each direction
+		c.net.delay = 20 * time.Millisecond // 2 to 22 ms in each direction
 		c.net.mu.Unlock()
 		want := scraped(t, of[leader.opts.NodeID])["append_records_rate"]
 		for range 10 {

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxMembers limits what is decoded; a quorum has 1 to 9 controllers.
+	// maxMembers bounds the size of a decoded member list. Real quorums have 1 to 9 controllers.
 	maxMembers = 1000
 	// memberVersion is the version of the encoding of a member list, and configVersion that of a list with a Mode. Earlier
 	// releases reject configVersion, so it is only written after an explicit command or in a new dynamic quorum.
@@ -34,21 +34,21 @@ func (e Endpoint) Address() string { return net.JoinHostPort(e.Host, strconv.Ito
 
 // Member is a controller of the quorum.
 type Member struct {
-	// RaftID is the id in raft's messages, never 0. See InitialRaftID and JoinedRaftID.
+	// RaftID identifies the member in raft messages and is never 0. See InitialRaftID and JoinedRaftID.
 	RaftID uint64
 	NodeID int32
-	// DirectoryID is the metadata directory that the raft id belongs to; zero for an initial voter
-	// until it is known.
+	// DirectoryID is the metadata directory that the raft ID is bound to. For an initial voter it is zero until first
+	// contact.
 	DirectoryID wire.UUID
 	// Learner is set for a controller that receives the log but has no vote.
 	Learner   bool
 	Endpoints []Endpoint
 }
 
-// Vacant reports whether m is the place of a voter that was lost in a recovery and has not returned yet.
+// Vacant reports whether m is a placeholder for a voter that was lost in a recovery and has not rejoined yet.
 func (m Member) Vacant() bool { return m.Learner && m.DirectoryID.IsZero() }
 
-// Mode records the explicit commands that have been applied to a quorum. Both fields only ever grow.
+// Mode records the administrative commands that have been applied to a quorum. Both fields are monotonic.
 type Mode struct {
 	// Dynamic means kraft.version 1: voters are added and removed by requests (KIP-853).
 	Dynamic bool
@@ -163,14 +163,14 @@ func (ms members) without(raftID uint64) members {
 	return out
 }
 
-// check refuses a configuration that raft could not start from.
+// check rejects a configuration that raft cannot use.
 func (ms members) check() error {
 	for i, m := range ms {
 		switch {
 		case m.RaftID == 0 || m.RaftID >= 1<<63:
-			return fmt.Errorf("invalid raft id %d of controller %d", m.RaftID, m.NodeID)
+			return fmt.Errorf("invalid raft ID %d for controller %d", m.RaftID, m.NodeID)
 		case i > 0 && ms[i-1].RaftID >= m.RaftID:
-			return fmt.Errorf("controllers are not ordered by raft id at %d", m.RaftID)
+			return fmt.Errorf("controllers are not sorted by raft ID at %d", m.RaftID)
 		}
 	}
 	if ms.voters() == 0 {
@@ -196,7 +196,7 @@ func (ms members) votersRecord() *wire.VotersRecord {
 	return rec
 }
 
-// append appends our own encoding, which has learners and raft ids too.
+// append appends brolga's own encoding of the members, which, unlike VotersRecord, includes learners and raft IDs.
 func (ms members) append(dst []byte) []byte {
 	dst = append(dst, memberVersion)
 	dst = wire.AppendUVarint(dst, uint32(len(ms)))
@@ -223,12 +223,12 @@ func appendConfig(dst []byte, ms members, mode Mode) []byte {
 	return ms.append(dst)
 }
 
-// decodeConfig is the reverse of appendConfig.
+// decodeConfig is the inverse of appendConfig.
 func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 	if len(b) > 0 && b[0] == configVersion {
 		r := wire.NewReader(b[1:])
 		if mode = (Mode{Dynamic: r.Bool(), Recoveries: r.Uint32()}); r.Err() != nil {
-			return nil, mode, fmt.Errorf("mode of the quorum: %w", r.Err())
+			return nil, mode, fmt.Errorf("failed to decode the quorum mode: %w", r.Err())
 		}
 		b = r.Rest()
 	}
@@ -236,15 +236,15 @@ func decodeConfig(b []byte) (ms members, mode Mode, err error) {
 	return ms, mode, err
 }
 
-// decodeMembers is the reverse of append.
+// decodeMembers is the inverse of members.append.
 func decodeMembers(b []byte) (members, error) {
 	r := wire.NewReader(b)
 	if v := r.Int8(); r.Err() == nil && v != memberVersion {
-		return nil, newerFormat("a list of controllers", int(v), configVersion)
+		return nil, newerFormat("the controller list", int(v), configVersion)
 	}
 	n := r.UVarint()
 	if r.Err() == nil && (n > maxMembers || int(n) > r.Remaining()/30) {
-		return nil, fmt.Errorf("%d controllers in %d bytes", n, r.Remaining())
+		return nil, fmt.Errorf("invalid controller list: %d controllers in %d bytes", n, r.Remaining())
 	}
 	var ms members
 	for range n {
@@ -254,10 +254,10 @@ func decodeMembers(b []byte) (members, error) {
 		ms = append(ms, decodeMember(r))
 	}
 	if err := r.Err(); err != nil {
-		return nil, fmt.Errorf("list of controllers: %w", err)
+		return nil, fmt.Errorf("failed to decode the controller list: %w", err)
 	}
 	if r.Remaining() != 0 {
-		return nil, fmt.Errorf("%d bytes after the list of controllers", r.Remaining())
+		return nil, fmt.Errorf("%d trailing bytes after the controller list", r.Remaining())
 	}
 	return ms, ms.check()
 }

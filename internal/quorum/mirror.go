@@ -8,22 +8,21 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// An observer is a Quorum without raft's core: it keeps a copy of the committed log
-// that it fetches from the controllers (KIP-595). Everything in its log is
-// committed, so nothing of it is ever cut off.
+// An observer is a Quorum without a raft state machine. It fetches a copy of the committed log from the controllers
+// (KIP-595). Its log contains only committed entries, so it never has a conflicting suffix to truncate.
 
 const (
 	minMirrorPause = 20 * time.Millisecond
 	maxMirrorPause = 500 * time.Millisecond
-	// mirrorSyncBytes is how much an observer writes between two syncs: what it
-	// loses it fetches again.
+	// mirrorSyncBytes is the number of bytes that an observer writes between syncs. Unsynced data lost in a crash is
+	// fetched again.
 	mirrorSyncBytes = 1 << 20
 )
 
 // isObserver reports whether this node is an observer.
 func (q *Quorum) isObserver() bool { return q.opts.Source != nil }
 
-// adoptMirrored makes everything in an observer's log visible.
+// adoptMirrored applies all batches in an observer's log at startup.
 func (q *Quorum) adoptMirrored() error {
 	for at, end := q.table.endOffset(q.applied), q.table.end; at < end; {
 		raw, err := q.disk.readBatches(at, scanBytes, end)
@@ -41,7 +40,7 @@ func (q *Quorum) adoptMirrored() error {
 	return nil
 }
 
-// applyMirroredLocked makes the next batch of the table visible.
+// applyMirroredLocked applies the next batch in the table, which makes it visible to readers.
 func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 	index := q.applied + 1
 	e, err := storedEntry(index, h, raw)
@@ -56,7 +55,7 @@ func (q *Quorum) applyMirroredLocked(h batch.Header, raw []byte) error {
 		q.setConfLocked(index, change.members, change.mode)
 	}
 	q.applied, q.high = index, h.NextOffset()
-	q.unsnapped += int64(len(raw))
+	q.bytesSinceSnapshot += int64(len(raw))
 	return nil
 }
 
@@ -73,7 +72,7 @@ func (q *Quorum) runMirror() {
 		if q.mirrorFailed(err) {
 			return
 		}
-		q.log.Debug("cannot fetch the metadata log", "err", err)
+		q.log.Debug("Failed to fetch the metadata log", "err", err)
 		t := time.NewTimer(pause)
 		select {
 		case <-t.C:
@@ -85,7 +84,7 @@ func (q *Quorum) runMirror() {
 	}
 }
 
-// mirrorFailed reports whether the observer has to stop, and logs the reason.
+// mirrorFailed reports whether err is fatal to the observer and, if so, stops the quorum with it.
 func (q *Quorum) mirrorFailed(err error) bool {
 	var fatal mirrorError
 	if !errors.As(err, &fatal) {
@@ -137,8 +136,8 @@ func (q *Quorum) mirrorOnce() error {
 	return nil
 }
 
-// verifySource compares this observer's log with that of the controller that the source is about to fetch from. The
-// observer follows a quorum that has been recovered, and deletes its own copy for that.
+// verifySource compares this observer's log with that of the controller it is about to fetch from. If the quorum has
+// been recovered, the observer deletes its copy of the old log.
 func (q *Quorum) verifySource() error {
 	q.mu.Lock()
 	query := q.queryLocked()
@@ -150,10 +149,10 @@ func (q *Quorum) verifySource() error {
 			return err
 		}
 		if peer.Detailed && peer.LastIndex < max(q.table.lastIndex(), 1) {
-			return errBehind // nothing shows yet that its log will continue this one
+			return errBehind // its log is too short to verify that it continues this one
 		}
 		if q.hard.Term > 0 {
-			return nil // it has been part of the cluster, so an outdated list of voters does not matter
+			return nil // this node has already been part of the cluster, so an outdated voter list is harmless
 		}
 		return q.compareVotersLocked(&peer)
 	})
@@ -209,7 +208,7 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.hard.reach(uint64(refs[len(refs)-1].term))
+	q.hard.advanceTerm(uint64(refs[len(refs)-1].term))
 	q.noteRecordsLocked(end - refs[0].base)
 	for i, r := range refs {
 		next := end
@@ -227,7 +226,7 @@ func (q *Quorum) mirrorBatches(raw []byte) error {
 			err = q.applyMirroredLocked(h, b)
 		}
 		if err != nil {
-			return mirrorError{err} // it has been checked
+			return mirrorError{err} // unreachable: checkMirrored has validated the batch
 		}
 	}
 	q.wakeObserversLocked()
@@ -254,7 +253,7 @@ func (q *Quorum) checkMirrored(raw []byte) (refs []ref, end int64, err error) {
 		return nil
 	})
 	if err == nil && len(refs) == 0 {
-		err = fmt.Errorf("%w: no whole batch", errEntry)
+		err = fmt.Errorf("%w: no complete batch", errEntry)
 	}
 	return refs, end, err
 }
@@ -271,14 +270,14 @@ func (q *Quorum) mirrorSnapshot(id SnapshotID) error {
 	if err != nil {
 		return err
 	}
-	// The table first, so that concurrent readers see that the log starts over.
+	// Reset the table first, so that concurrent readers see that the log is being restarted.
 	q.mu.Lock()
-	q.hard.reach(uint64(id.Epoch))
+	q.hard.advanceTerm(uint64(id.Epoch))
 	q.table = newEntryTable(header.position())
 	q.history = nil
 	q.setConfLocked(header.Index, header.Members, header.Mode)
 	q.mu.Unlock()
-	q.disk.hard.reach(uint64(id.Epoch))
+	q.disk.hard.advanceTerm(uint64(id.Epoch))
 	if err := q.disk.restart(id); err != nil {
 		return mirrorError{err}
 	}
@@ -294,10 +293,10 @@ func (q *Quorum) wipe() error {
 	return errors.Join(q.disk.log.Close(false), discard(q.opts.FS, q.opts.Dir, 0))
 }
 
-// mirror writes whole batches to an observer's log. epoch is the last one.
+// mirror writes complete batches to an observer's log. epoch is the epoch of the last batch.
 func (d *disk) mirror(raw []byte, epoch int32) error {
 	if d.hard.Term < uint64(epoch) {
-		d.hard.reach(uint64(epoch))
+		d.hard.advanceTerm(uint64(epoch))
 		if err := d.saveHard(); err != nil {
 			return err
 		}

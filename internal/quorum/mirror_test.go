@@ -41,7 +41,7 @@ func (s *linkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes int) 
 	return s.from.q.ReadSnapshot(id, position, min(maxBytes, 1000))
 }
 
-// Verify checks the leader, and treats its verdict as that of all controllers.
+// Verify checks only the leader and applies the result to all controllers.
 func (s *linkSource) Verify(query Query, check func(PeerState) error) error {
 	s.c.net.mu.Lock()
 	nodes := slices.Collect(maps.Values(s.c.net.nodes))
@@ -67,10 +67,10 @@ func (c *cluster) observer(fs vfs.FS) *node {
 		Source: &linkSource{c: c, closed: make(chan struct{})}, Disposable: true, Logger: quiet(c.t)})
 }
 
-// awaitMirror waits until an observer has everything that a controller has.
+// awaitMirror waits until an observer has caught up with a controller.
 func (c *cluster) awaitMirror(ob, of *node) {
 	c.t.Helper()
-	ob.q.AwaitCommitted(of.q.HighWatermark()-1, patience, nil)
+	ob.q.AwaitCommitted(of.q.HighWatermark()-1, testTimeout, nil)
 	if got, want := ob.q.HighWatermark(), of.q.HighWatermark(); got != want {
 		c.t.Fatalf("the observer has %d of %d, failed: %v", got, want, ob.failure())
 	}
@@ -83,7 +83,7 @@ func (c *cluster) awaitMirror(ob, of *node) {
 }
 
 func TestObserverFollows(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
 		ob := c.observer(vfs.NewMem())
@@ -110,7 +110,7 @@ func (f *failedFeed) Failed(err error) { f.err <- err }
 
 // A broker that starts after a recovery is still replaying its old copy when that is deleted. It has to restart, not exit.
 func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
 		ob := c.observer(vfs.NewMem())
@@ -126,16 +126,16 @@ func TestFeedOfADeletedCopyRequestsARestart(t *testing.T) {
 			if !errors.Is(err, ErrCopyDeleted) {
 				t.Errorf("the feed ended with %v", err)
 			}
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Error("the feed has not ended")
 		}
 		ob.q.fail(ErrCopyDeleted)
 	})
 }
 
-// TestObserverRestarts with its existing copy, after a clean stop and after a crash.
+// TestObserverRestarts verifies that an observer reuses its copy of the log after a clean stop and after a crash.
 func TestObserverRestarts(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		leader.fill(epoch, 0, 20)
 		disk := vfs.NewMem()
@@ -155,7 +155,7 @@ func TestObserverRestarts(t *testing.T) {
 }
 
 func TestObserverBeginsWithASnapshot(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		for i := range 3 {
 			leader.fill(epoch, i*50, 50)
@@ -173,9 +173,9 @@ func TestObserverBeginsWithASnapshot(t *testing.T) {
 	})
 }
 
-// TestObserverTakesSnapshots of its own, like every node.
+// TestObserverTakesSnapshots verifies that an observer writes its own snapshots, like any other node.
 func TestObserverTakesSnapshots(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		leader, epoch := c.leader()
 		disk := vfs.NewMem()
 		ob := c.observer(disk)
@@ -193,7 +193,7 @@ func TestObserverTakesSnapshots(t *testing.T) {
 func TestObserverOfAnotherLogStops(t *testing.T) {
 	for name, entries := range map[string]int{"shorter": 0, "longer": 60} {
 		t.Run(name, func(t *testing.T) {
-			trio(t, func(t *testing.T, c *cluster) {
+			withThreeVoters(t, func(t *testing.T, c *cluster) {
 				leader, epoch := c.leader()
 				leader.fill(epoch, 0, 40)
 				disk := vfs.NewMem()
@@ -238,7 +238,7 @@ func (s *badSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	return f, err
 }
 
-func TestObserverRefusesNonsense(t *testing.T) {
+func TestObserverRejectsInvalidBatches(t *testing.T) {
 	for name, spoil := range map[string]func(f *Fetched){
 		"half a batch": func(f *Fetched) { f.Batches = f.Batches[:len(f.Batches)/3] },
 		"flipped bit":  func(f *Fetched) { f.Batches[len(f.Batches)-1] ^= 1 },
@@ -247,7 +247,7 @@ func TestObserverRefusesNonsense(t *testing.T) {
 		"no batch":     func(f *Fetched) { f.Batches = make([]byte, 100) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			trio(t, func(t *testing.T, c *cluster) {
+			withThreeVoters(t, func(t *testing.T, c *cluster) {
 				leader, epoch := c.leader()
 				leader.write(epoch, "a")
 				dir := testDir(20)
@@ -262,7 +262,7 @@ func TestObserverRefusesNonsense(t *testing.T) {
 	}
 }
 
-// TestLostVoterIsNotWiped: only an observer deletes its copy, and only if it was told to.
+// Only an observer may delete its copy of the log, and only if Options.Disposable is set.
 func TestLostVoterIsNotWiped(t *testing.T) {
 	disk := vfs.NewMem()
 	n := mustOpen(t, aloneOptions(t, disk))

@@ -8,10 +8,11 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// People know controllers by their node ids; a raft id means nothing to them and looks
-// like another controller's node id. What a log line or an error says goes through here.
+// Operators identify controllers by node ID, and a raft ID is easily mistaken for another controller's node ID. Log
+// messages and errors therefore convert raft IDs with the functions in this file.
 
-// nameOf returns a controller's name if only its raft id is known.
+// nameOf returns the node ID for a raft ID without consulting the membership: "none" for 0, and "unknown" if it cannot
+// be derived.
 func nameOf(raftID uint64) string {
 	switch {
 	case raftID == 0:
@@ -49,8 +50,8 @@ func (q *Quorum) Name(raftID uint64) string {
 	return q.members.name(raftID)
 }
 
-// renamed replaces the raft ids in one of raft's messages by node ids. Raft prints its ids,
-// and nothing else, with %x.
+// renamed formats one of raft's log messages with node IDs in place of raft IDs. It relies on raft using the %x verb
+// only for IDs.
 func (ms members) renamed(format string, args []any) string {
 	args = slices.Clone(args)
 	verb := 0

@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-func TestControllersGoByTheirNodeIDs(t *testing.T) {
+func TestMessagesUseNodeIDs(t *testing.T) {
 	dir := wire.UUID{7}
 	ms := members{{RaftID: InitialRaftID(1), NodeID: 1}, {RaftID: JoinedRaftID(dir), NodeID: 9, DirectoryID: dir, Learner: true}}
 	for _, c := range []struct {

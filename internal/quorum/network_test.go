@@ -43,7 +43,7 @@ type link struct {
 	net  *network
 	self uint64
 	dir  wire.UUID
-	dead atomic.Bool // after a crash, nothing is sent any more
+	dead atomic.Bool // set after a crash; suppresses all messages
 }
 
 // Send implements Transport.

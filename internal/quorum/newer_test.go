@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestNewerFormatIsLeftAlone: files written by a later release are rejected with the reason.
-// This includes observers, which may otherwise delete damaged files.
+// Files written by a later release must be rejected with an explanatory error and left unchanged, even by observers,
+// which may delete corrupt files.
 func TestNewerFormatIsLeftAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()

@@ -16,7 +16,7 @@ import (
 // testRole records its calls.
 type testRole struct {
 	mu      sync.Mutex
-	epoch   int32 // 0: does not lead
+	epoch   int32 // 0 if not the leader
 	told    []string
 	changed chan struct{}
 }
@@ -42,12 +42,12 @@ func (r *testRole) leads() (int32, chan struct{}) {
 	return r.epoch, r.changed
 }
 
-// patience is the timeout for everything a test waits for. In a bubble it takes no time.
-const patience = time.Minute
+// testTimeout bounds every wait in the tests. In a synctest bubble it takes no real time.
+const testTimeout = time.Minute
 
 // wait waits until the role leads and returns the epoch.
 func (r *testRole) wait() int32 {
-	late := time.After(patience)
+	timeout := time.After(testTimeout)
 	for {
 		epoch, changed := r.leads()
 		if epoch != 0 {
@@ -55,13 +55,13 @@ func (r *testRole) wait() int32 {
 		}
 		select {
 		case <-changed:
-		case <-late:
+		case <-timeout:
 			panic("nobody leads")
 		}
 	}
 }
 
-// node is a controller of a test.
+// node is a controller under test.
 type node struct {
 	t      testing.TB
 	q      *Quorum
@@ -159,7 +159,7 @@ func (n *node) write(epoch int32, values ...string) (end int64) {
 // await waits until the leader of an epoch knows that everything below end is committed.
 func (n *node) await(epoch int32, end int64) {
 	n.t.Helper()
-	late := time.After(patience)
+	timeout := time.After(testTimeout)
 	for {
 		more := n.committed()
 		if n.q.Committed(epoch) >= end {
@@ -170,7 +170,7 @@ func (n *node) await(epoch int32, end int64) {
 		}
 		select {
 		case <-more:
-		case <-late:
+		case <-timeout:
 			n.t.Fatalf("offset %d is not committed in epoch %d", end, epoch)
 		}
 	}

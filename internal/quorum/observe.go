@@ -17,13 +17,13 @@ type Batch struct {
 	Records [][]byte
 }
 
-// Observer follows the committed log. The calls come from one goroutine, in log order; an
-// error ends the feed.
+// Observer consumes the committed log. Its methods are called from one goroutine, in log order. Returning an error ends
+// the feed.
 type Observer interface {
-	// Snapshot replaces everything so far by the state of a snapshot. read calls each with the
-	// value of every record, which is valid during the call only. Call read exactly once.
+	// Snapshot replaces the observer's state with that of a snapshot. The implementation must call read exactly once.
+	// read calls each with the value of every record, which is only valid during that call.
 	Snapshot(id SnapshotID, read func(each func(value []byte) error) error) error
-	// Batch is the next batch. It begins where the last one, or the snapshot, ended.
+	// Batch delivers the next batch, which starts at the end offset of the previous batch or snapshot.
 	Batch(b Batch) error
 	// Failed is called when the feed has ended with an error.
 	Failed(err error)
@@ -38,10 +38,9 @@ type observation struct {
 	done     chan struct{}
 }
 
-// Observe feeds an observer from an offset on; 0 is for one that has nothing. If the log does
-// not reach back that far, or for offset 0, it starts with the newest snapshot. The same
-// happens later if this node has to start over from a snapshot. Commits wake the feed. It ends
-// with Close, or with stop, which waits for a running call.
+// Observe feeds the committed log to o, starting at offset from. If from is 0 or below the start of the log, the feed
+// begins with the latest snapshot. A snapshot is also delivered if this node later installs one from the leader. The
+// feed ends when the quorum is closed or stop is called; stop waits for any call in progress.
 func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
 	ob := &observation{observer: o, next: from, wake: make(chan struct{}, 1),
 		stop: make(chan struct{}), done: make(chan struct{})}
@@ -60,7 +59,7 @@ func (q *Quorum) Observe(from int64, o Observer) (stop func()) {
 	}
 }
 
-// endObservation makes the feed's goroutine end; it may be called twice.
+// endObservation stops the feed's goroutine. It is idempotent.
 func (q *Quorum) endObservation(ob *observation) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -73,7 +72,7 @@ func (q *Quorum) endObservation(ob *observation) {
 	}
 }
 
-// wakeObserversLocked tells the observers that there is news.
+// wakeObserversLocked notifies observers and waiting fetches of new commits.
 func (q *Quorum) wakeObserversLocked() {
 	if q.commits != nil {
 		close(q.commits)
@@ -116,8 +115,8 @@ func (q *Quorum) runObserver(ob *observation) {
 	}
 }
 
-// feed passes the next part of the log to the observer, or a snapshot if it needs one. fed is
-// false if there is nothing yet.
+// feed delivers the next batches to the observer, or a snapshot if it needs one. fed is false if there is nothing to
+// deliver.
 func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	q.mu.Lock()
 	end := q.high
@@ -125,8 +124,7 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	if snapshot != nil && snapshot.ID.EndOffset <= ob.next {
 		snapshot = nil
 	}
-	// Between the decision to start over from a snapshot and its end on disk, the
-	// log has nothing for this observer.
+	// While a snapshot is being installed, the table is ahead of the disk and there is nothing to deliver.
 	wait := snapshot == nil && (ob.next >= end || ob.next < q.table.anchor.endOffset)
 	q.pins++
 	q.mu.Unlock()
@@ -147,15 +145,14 @@ func (q *Quorum) feed(ob *observation) (fed bool, err error) {
 	return true, ob.feedBatches(raw)
 }
 
-// startedOver reports whether the log no longer has that offset because this node starts over
-// from a later snapshot.
+// startedOver reports whether offset is no longer in the log because this node is installing a later snapshot.
 func (q *Quorum) startedOver(offset int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return offset < q.table.anchor.endOffset
 }
 
-// unpin allows the log to be deleted again.
+// unpin releases a reader's pin, which prevented deletion of old log segments.
 func (q *Quorum) unpin() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -174,7 +171,7 @@ func (q *Quorum) feedSnapshot(ob *observation, snapshot *snapshotHeader) error {
 func (ob *observation) feedBatches(raw []byte) error {
 	return batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		if h.BaseOffset != ob.next {
-			return fmt.Errorf("the batch at offset %d does not begin at %d", h.BaseOffset, ob.next)
+			return fmt.Errorf("batch starts at offset %d, expected %d", h.BaseOffset, ob.next)
 		}
 		out := Batch{BaseOffset: h.BaseOffset, EndOffset: h.NextOffset(), Epoch: h.PartitionLeaderEpoch,
 			TimestampMs: h.MaxTimestamp, SizeInBytes: len(b)}

@@ -19,7 +19,7 @@ type watcher struct {
 	snapshots []SnapshotID
 	batches   int
 	failed    error
-	problem   error // of the feed's form
+	problem   error // a violation of the Observer contract
 	refuse    func(b Batch) error
 }
 
@@ -86,14 +86,14 @@ func TestObserverFollowsTheLog(t *testing.T) {
 		want := n.fill(epoch, 0, 5)
 		synctest.Wait()
 		early.check(t, want)
-		late := &watcher{}
-		n.q.Observe(0, late)
+		timeout := &watcher{}
+		n.q.Observe(0, timeout)
 		middle := &watcher{next: 3}
 		n.q.Observe(3, middle)
 		want = append(want, n.fill(epoch, 5, 5)...)
 		synctest.Wait()
 		early.check(t, want)
-		late.check(t, want)
+		timeout.check(t, want)
 		middle.check(t, want[2:]) // offset 0 is the no-op
 		stop()
 		stop()
@@ -124,7 +124,7 @@ func TestObserverBeginsWithTheSnapshot(t *testing.T) {
 	})
 }
 
-func TestObserverThatFailsIsToldAndLeft(t *testing.T) {
+func TestFailedObserverIsNotifiedAndRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
 		broken := errors.New("cannot apply")
@@ -146,20 +146,20 @@ func TestObserverThatFailsIsToldAndLeft(t *testing.T) {
 
 // If a voter restarts from a snapshot, so does an observer on it.
 func TestObserverOfALaggingVoter(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
-		late := c.followers(leader)[0]
+		timeout := c.followers(leader)[0]
 		w := &watcher{}
-		late.q.Observe(0, w)
+		timeout.q.Observe(0, w)
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
-		c.net.isolate(late.id(), c.ids, true)
+		c.net.isolate(timeout.id(), c.ids, true)
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 15)...)
 			leader.snapshot()
 		}
-		c.net.isolate(late.id(), c.ids, false)
+		c.net.isolate(timeout.id(), c.ids, false)
 		want = append(want, leader.fill(epoch, len(want), 3)...)
 		c.converge()
 		synctest.Wait()

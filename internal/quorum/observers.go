@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/raft/v3"
 )
 
-// maxObservers limits the observers that a leader remembers.
+// maxObservers limits the number of observers that a leader tracks.
 const maxObservers = 1000
 
 // observerTimeout is how long an observer is listed after its last fetch, as in Kafka.
@@ -20,15 +20,15 @@ type ObserverID struct {
 	DirectoryID [16]byte
 }
 
-// remoteObserver is what the leader knows about an observer.
+// remoteObserver is an observer's fetch progress, as tracked by the leader.
 type remoteObserver struct {
 	offset     int64
 	fetchedMs  int64
 	caughtUpMs int64 // -1 if never
 }
 
-// ObserverFetched records that an observer has everything below an offset. Only the leader
-// remembers it, for DescribeQuorum.
+// ObserverFetched records that an observer has fetched the log up to offset. Only the leader tracks this, for
+// DescribeQuorum.
 func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 	if id.NodeID < 0 {
 		return
@@ -56,7 +56,7 @@ func (q *Quorum) ObserverFetched(id ObserverID, offset int64) {
 	q.remoteObservers[id] = o
 }
 
-// observersLocked lists the observers that fetched recently and have not become members since, by node id.
+// observersLocked returns the observers that have fetched recently and are not members, sorted by node ID.
 func (q *Quorum) observersLocked() []ReplicaStatus {
 	if q.state != raft.StateLeader {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Defaults of the raft clock.
+// Default timing parameters for raft.
 const (
 	DefaultTickMs         = 50
 	DefaultHeartbeatTicks = 2
@@ -25,27 +25,27 @@ const (
 // Role is notified of this node's leadership. Neither method may block or call back into the
 // quorum; *shard.Shard is a Role.
 type Role interface {
-	// Lead is called when this node has become the active controller in that epoch. Everything
-	// older is committed and readable.
+	// Lead is called when this node becomes the active controller in epoch. All entries of earlier epochs are committed
+	// and readable.
 	Lead(epoch int32)
-	// Resign is called when it no longer is.
+	// Resign is called when this node stops being the active controller.
 	Resign()
 }
 
 // Transport carries raft's messages to the other controllers.
 type Transport interface {
-	// Send sends messages, each to its To. It must not block or change them. Messages may be lost,
-	// repeated and reordered.
+	// Send sends each message to the member in its To field. It must not block or modify the messages. Messages may be
+	// lost, duplicated or reordered.
 	Send(msgs []*raftpb.Message)
-	// FetchSnapshot reads a part of a member's snapshot from a position in the file, and returns
-	// the file's size. It may block until the transport is closed.
+	// FetchSnapshot reads a chunk of a member's snapshot, starting at position, and returns it with the total file
+	// size. It may block until the transport is closed.
 	FetchSnapshot(from uint64, id SnapshotID, position int64, maxBytes int) (part []byte, size int64, err error)
 }
 
 // Options configures a Quorum. FS, Dir, NodeID, DirectoryID and Role are required.
 type Options struct {
 	FS  vfs.FS
-	Dir string // of the metadata log, …/__cluster_metadata-0; created if missing
+	Dir string // metadata log directory (__cluster_metadata-0); created if missing
 
 	NodeID      int32
 	DirectoryID wire.UUID
@@ -65,8 +65,8 @@ type Options struct {
 	// not take part in a first election.
 	Rejoin bool
 
-	// Source makes this node an observer: it takes no part in the quorum and fetches
-	// the committed log from there. Voters may be empty then, Role and Transport nil.
+	// Source, if set, makes this node an observer that fetches the committed log from Source instead of running raft.
+	// Voters may then be empty, and Role and Transport may be nil.
 	Source Source
 	// Disposable allows an observer to delete a copy of the log that it cannot use. Never set it
 	// on a node whose log may have counted for a majority.
@@ -78,37 +78,37 @@ type Options struct {
 	// rejoin after it has lost entries.
 	Peers Peers
 	Role  Role
-	// Failed, if not nil, is called once if this node gives up its part in the quorum: after a
-	// failed write, a lost disk or a bug. It must not block.
+	// Failed, if not nil, is called once if the quorum stops on this node because of a failed write, a lost disk or an
+	// internal error. It must not block.
 	Failed func(err error)
 
 	// Metrics may be nil.
 	Metrics *metrics.Quorum
 
-	Clock  shard.Clock // nil: the real one
+	Clock  shard.Clock // nil means the system clock
 	Logger *slog.Logger
-	// Log holds the settings of the metadata log; nil: defaults. Its retention settings are
-	// ignored: snapshots decide what is deleted.
+	// Log configures the metadata log; nil means the defaults. Its retention settings are ignored, because snapshots
+	// determine what is deleted.
 	Log *commitlog.Config
 
-	// MaxMessageBytes bounds the entries of one message, MaxSnapshotPart what one request
-	// asks for of a snapshot, and MaxBatchBytes the records of one decision; 0: default.
+	// MaxMessageBytes limits the total size of the entries in one raft message, MaxSnapshotPart the size of one
+	// snapshot chunk, and MaxBatchBytes the size of one appended batch. Zero means the default.
 	MaxMessageBytes, MaxSnapshotPart, MaxBatchBytes int
 
-	// Linger is how long a leader waits for more records before it writes to its disk. 0
-	// waits for nothing: what comes while the disk is busy goes together anyway.
+	// Linger is how long a leader waits for more records before writing to disk. With 0, records that arrive during a
+	// write are still batched into the next one.
 	Linger time.Duration
-	// ElectionBackoff is the longest pause that a candidate makes, beyond raft's own, before
-	// it stands again.
+	// ElectionBackoff is the maximum delay, in addition to raft's election timeout, before a candidate starts another
+	// election.
 	ElectionBackoff time.Duration
-	// RetryBackoff is how long an observer waits at first before it asks again; 0: default.
+	// RetryBackoff is the initial delay before an observer retries a failed fetch. Zero means the default.
 	RetryBackoff time.Duration
-	// Retention is what may stay of the past, see there; nil: two snapshots, always.
+	// Retention limits how long the previous snapshot is retained. If nil, two snapshots are always retained.
 	Retention *Retention
-	// DeleteDelayMs is how long a segment that is not needed stays on the disk, at the least.
+	// DeleteDelayMs is the minimum time for which a deleted segment remains on disk.
 	DeleteDelayMs int64
 
-	TickMs         int64 // 0: default
+	TickMs         int64 // 0 means the default
 	HeartbeatTicks int
 	ElectionTicks  int
 }
@@ -158,28 +158,30 @@ func (o Options) withDefaults() (Options, error) {
 
 func (o *Options) check() error {
 	if err := members(o.Voters).check(); err != nil && o.Source == nil {
-		return fmt.Errorf("the initial voters: %w", err)
+		return fmt.Errorf("invalid initial voters: %w", err)
 	}
 	switch {
 	case o.NodeID < 0 || o.RaftID >= 1<<63:
-		return fmt.Errorf("node id %d, raft id %d", o.NodeID, o.RaftID)
+		return fmt.Errorf("invalid node ID %d or raft ID %d", o.NodeID, o.RaftID)
 	case o.DirectoryID.IsZero():
-		return errors.New("the metadata directory has no id")
+		return errors.New("the metadata directory has no ID")
 	case o.ElectionTicks <= o.HeartbeatTicks || o.TickMs <= 0:
-		return fmt.Errorf("an election timeout of %d ticks with a heartbeat every %d ticks of %d ms",
+		return fmt.Errorf("invalid timing: election timeout of %d ticks, heartbeat interval of %d ticks, tick of %d ms",
 			o.ElectionTicks, o.HeartbeatTicks, o.TickMs)
 	case o.Source == nil && o.Transport == nil && (len(o.Voters) > 1 || o.Voters[0].RaftID != o.RaftID):
-		return errors.New("a quorum of several controllers needs a transport")
+		return errors.New("a quorum with multiple controllers requires a transport")
 	}
 	return nil
 }
 
-// effective returns the members of the quorum at a position at which the log records ms and mode.
+// effective returns the membership to use when the log records ms and mode. In a static quorum, the configured voters
+// override the recorded endpoints.
 func (o *Options) effective(ms members, mode Mode) members {
 	if !o.Static || o.Source != nil || mode.Dynamic || ms.hasJoined() {
 		return ms
 	}
-	// Earlier releases let the configuration change the voters, so an old part of the log may name other nodes.
+	// Earlier releases allowed the voters to be changed in the configuration, so old log entries may list different
+	// nodes.
 	obsolete := !mode.Explicit() && !slices.Equal(NodeIDs(ms), NodeIDs(o.Voters))
 	if obsolete {
 		return o.Voters
@@ -204,7 +206,7 @@ func (o *Options) logConfig() *commitlog.Config {
 	return &c
 }
 
-// electionTimeout returns the shortest time after which a follower stands for election.
+// electionTimeout returns the minimum time after which a follower starts an election.
 func (o *Options) electionTimeout() time.Duration {
 	return time.Duration(o.TickMs) * time.Millisecond * time.Duration(o.ElectionTicks)
 }

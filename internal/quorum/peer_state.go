@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The types in this file travel in tagged fields of RaftMessages (docs/format/quorum.md). A later release may append to
-// each encoding, so the decoders ignore trailing bytes.
+// The types in this file are sent in tagged fields of RaftMessages (docs/format/quorum.md). Later releases may append
+// fields to each encoding, so the decoders ignore trailing bytes.
 
 // Envelope accompanies raft messages. Earlier releases send the zero value.
 type Envelope struct {
@@ -35,7 +35,7 @@ func decodeEnvelope(b []byte) (Envelope, error) {
 	return e, nil
 }
 
-// Envelope returns what the transport sends along with the messages to a member.
+// Envelope returns the Envelope to send with messages to the given member.
 func (q *Quorum) Envelope(raftID uint64) Envelope {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -46,7 +46,7 @@ func (q *Quorum) Envelope(raftID uint64) Envelope {
 	return e
 }
 
-// Action is what a rejoining controller asks the leader to do.
+// Action is a membership change that a rejoining controller requests from the leader.
 type Action int8
 
 // The actions of a Query.
@@ -58,11 +58,11 @@ const (
 	ActionPromote
 )
 
-// Query asks a controller for its PeerState.
+// Query is a request for a controller's PeerState.
 type Query struct {
-	// ClusterID is the sender's. An Action is ignored unless it is the receiver's too.
+	// ClusterID is the sender's cluster ID. The receiver ignores Action unless it matches its own.
 	ClusterID string
-	// From is the first index of which the response should carry a fingerprint; 0 for none.
+	// From is the first index for which the response should include a fingerprint, or 0 for no fingerprints.
 	From   uint64
 	Action Action
 }
@@ -89,28 +89,30 @@ const maxFingerprints = 64
 // PeerState is a controller's description of its metadata log.
 type PeerState struct {
 	LeaderID  int32 // node id of the leader that it follows, -1 for none
-	LastEpoch int32 // of its last entry
+	LastEpoch int32 // epoch of its last entry
 	LastIndex uint64
 
 	// Detailed is false for earlier releases, which report none of the remaining fields.
 	Detailed  bool
-	ClusterID string // "" from a controller that has not been formatted yet
+	ClusterID string // empty if the controller has not been formatted yet
 	NodeID    int32
 	Term      uint64
-	// Active means that it is the active controller, so it has applied every committed entry.
+	// Active reports whether the controller is the active controller, and has therefore applied every committed entry.
 	Active bool
-	// Rejoining means that it does not vote because its disk may have lost entries or votes.
+	// Rejoining reports whether the controller is barred from voting because its disk may have lost entries or votes.
 	Rejoining bool
-	// InUse means that it currently gets raft messages, as leader or from its leader, under the node id of the query's sender.
+	// InUse reports whether the controller is currently exchanging raft messages, as leader or follower, with a process
+	// that has the querying node's ID.
 	InUse bool
-	// Members has the directory of every member that the controller has been in contact with.
+	// Members includes the directory ID of every member that the controller has been in contact with.
 	Members []Member
 	Mode    Mode
 	// Replicated is an index up to which every member has stored the log.
 	Replicated uint64
-	// Admitted is the response to ActionReadmit: an index that includes the readmission, or 0 if it has to be repeated.
+	// Admitted is the result of ActionReadmit: an index at or after the readmission entry, or 0 if the request must be
+	// retried.
 	Admitted uint64
-	// Fingerprints has term<<32 | CRC of up to maxFingerprints entries from the index First on.
+	// Fingerprints holds term<<32 | CRC for up to maxFingerprints entries, starting at index First.
 	First        uint64
 	Fingerprints []uint64
 }
@@ -125,7 +127,7 @@ func (s *PeerState) Unseen(nodeID int32) bool {
 	return m != nil && !m.Learner && m.DirectoryID.IsZero()
 }
 
-// Wire returns the state as a RaftMessages response carries it.
+// Wire encodes the state for a RaftMessages response.
 func (s *PeerState) Wire() *wire.RaftState {
 	b := wire.AppendInt32(wire.AppendCompactString(nil, s.ClusterID), s.NodeID)
 	for _, v := range []uint64{s.Term, s.Replicated, s.Admitted, s.First} {
@@ -141,7 +143,7 @@ func (s *PeerState) Wire() *wire.RaftState {
 	return &wire.RaftState{LeaderId: s.LeaderID, LastEpoch: s.LastEpoch, LastIndex: int64(s.LastIndex), Detail: b}
 }
 
-// decodePeerState is the reverse of Wire. w is nil from releases that report nothing.
+// decodePeerState is the inverse of Wire. w is nil if the peer runs a release that does not report its state.
 func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
 	if w == nil {
 		return PeerState{LeaderID: -1}, nil
@@ -166,7 +168,7 @@ func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
 		s.Members, s.Mode, err = decodeConfig([]byte(config))
 	}
 	if err != nil {
-		return PeerState{}, fmt.Errorf("%w: state of a controller: %w", errMessage, err)
+		return PeerState{}, fmt.Errorf("%w: failed to decode the controller state: %w", errMessage, err)
 	}
 	return s, nil
 }
@@ -174,13 +176,14 @@ func decodePeerState(w *wire.RaftState) (s PeerState, err error) {
 // QueryPeer sends a query to the controller at the other end of conn. It is an error if that node is not a member of a
 // quorum and not about to form one.
 func QueryPeer(conn *peer.Conn, nodeID int32, directoryID wire.UUID, query Query) (PeerState, error) {
-	// The request has no cluster id, because the response has to say which cluster the controller belongs to.
+	// The request carries no cluster ID, so that a controller of another cluster responds with its own ID instead of an
+	// error.
 	req := &wire.RaftMessagesRequest{NodeId: nodeID, DirectoryId: directoryID, Context: query.encode()}
 	var resp wire.RaftMessagesResponse
 	err := conn.RoundTrip(req, 0, &resp)
 	switch {
 	case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
-		return decodePeerState(nil) // a release that has no queries
+		return decodePeerState(nil) // the peer runs a release without queries
 	case err != nil:
 		return PeerState{}, err
 	case resp.ErrorCode != wire.None:
@@ -199,8 +202,8 @@ func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftState, er
 	admitted := false
 	if query.Action != ActionNone && query.ClusterID == q.opts.ClusterID {
 		done := make(chan error, 1)
-		q.act(query.Action, req.NodeId, req.DirectoryId, func(err error) { done <- err })
-		admitted = <-done == nil // the sender repeats its request until it succeeds
+		q.handleAction(query.Action, req.NodeId, req.DirectoryId, func(err error) { done <- err })
+		admitted = <-done == nil // on failure, the sender retries
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -214,8 +217,8 @@ func (q *Quorum) HandleQuery(req *wire.RaftMessagesRequest) (*wire.RaftState, er
 	return s.Wire(), nil
 }
 
-// stateLocked returns this controller's state for the node asker.
-func (q *Quorum) stateLocked(asker int32, from uint64) PeerState {
+// stateLocked returns this controller's state as reported to the node with ID requester.
+func (q *Quorum) stateLocked(requester int32, from uint64) PeerState {
 	last := q.table.at(q.table.lastIndex())
 	s := PeerState{
 		LeaderID: -1, LastEpoch: int32(last.term), LastIndex: last.index,
@@ -226,7 +229,7 @@ func (q *Quorum) stateLocked(asker int32, from uint64) PeerState {
 	if m := q.members.find(q.leaderLocked()); m != nil {
 		s.LeaderID = m.NodeID
 	}
-	if m := q.members.ofNode(asker); m != nil {
+	if m := q.members.ofNode(requester); m != nil {
 		s.InUse = q.inUseLocked(m.RaftID)
 	}
 	if from > 0 && from <= last.index {
@@ -238,7 +241,7 @@ func (q *Quorum) stateLocked(asker int32, from uint64) PeerState {
 	return s
 }
 
-// knownMembersLocked returns the members with all directories that this node knows.
+// knownMembersLocked returns the members, with every directory ID that this node knows filled in.
 func (q *Quorum) knownMembersLocked() members {
 	ms := slices.Clone(q.members)
 	for i := range ms {

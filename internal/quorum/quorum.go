@@ -16,11 +16,11 @@ import (
 var (
 	// ErrClosed means that the quorum was closed.
 	ErrClosed = errors.New("the quorum is closed")
-	// ErrLostEntries means that entries, votes or terms that this disk had are gone.
+	// ErrLostEntries means that entries, votes or terms that were stored on this disk are missing.
 	ErrLostEntries = errors.New("this controller's disk has lost entries of the metadata log")
 )
 
-// Quorum is this node's part in the quorum. Call Open, then Start, then Close.
+// Quorum is this node's instance of the metadata quorum. Call Open, then Start, then Close.
 type Quorum struct {
 	opts Options
 	log  *slog.Logger
@@ -33,75 +33,75 @@ type Quorum struct {
 	mu              sync.Mutex
 	rn              *raft.RawNode
 	started         bool
-	closing         bool  // no more decisions are taken
+	closing         bool  // no more appends are accepted
 	stopped         bool  // raft has stopped
 	failed          error // why raft was stopped
 	ticker          shard.Timer
-	ticking         bool // the ticker is set
+	ticking         bool // the ticker is armed
 	table           *entryTable
-	members         members // of the last applied configuration
-	mode            Mode    // of the same
+	members         members // last applied configuration
+	mode            Mode    // mode of the last applied configuration
 	history         []confAt
 	recorded        bool // the applied log contains a configuration
 	survey          survey
 	admission       admission
 	replicatedSaved replicatedSaved
-	hard            hardState // as raft knows it; the disk may be behind
+	hard            hardState // raft's current view; the disk may lag behind
 	pending         []appendWork
 	effects         effects
 
 	lead uint64 // raft id of the leader, 0 if unknown
-	// leaderNode and leaderEpoch are the last leader that an observer was told.
+	// leaderNode and leaderEpoch identify the last leader reported to an observer.
 	leaderNode, leaderEpoch int32
 	state                   raft.StateType
 	applied                 uint64
 	high                    int64 // committed and applied, exclusive offset
 	led                     []leadership
-	campaign                bool // the only voter has not stood for election yet
+	campaign                bool // the sole voter has yet to start its election
 	backoff                 backoff
 
-	active          int32                      // the epoch in which the role leads or is about to be told to
-	reads           map[uint64]func(err error) // running confirmations
-	readSeq         uint64
-	progress        map[uint64]*followerTimes
-	share           bool                // new voter directories may have to be written to the log
-	confWait        *confWait           // the running change of the controllers
-	binding         map[uint64]*binding // bindings that are being written
-	listeners       []func()
-	observers       []*observation
-	remoteObservers map[ObserverID]remoteObserver
-	copyDeleted     atomic.Bool   // set before an observer deletes its copy of the log
-	commits         chan struct{} // closed at the next commit; nil if nobody waits
-	fetching        *snapshotFetch
-	snapshots       []snapshotHeader // complete ones, oldest first
-	unsnapped       int64            // bytes applied since the newest snapshot
-	garbage         []snapshotHeader // snapshots whose files can be deleted
-	pins            int              // readers that need the log
-	handed          chan struct{}    // closed when the hand-over of leadership has succeeded or failed
-	handingTo       uint64           // the successor
-	measure         measure
-	stall           stall
-	catchUp         catchUp
+	active             int32                      // epoch in which this node is active; the role may not be notified yet
+	reads              map[uint64]func(err error) // pending leadership confirmations
+	readSeq            uint64
+	progress           map[uint64]*followerTimes
+	share              bool                // new voter directories may have to be written to the log
+	confWait           *confWait           // the configuration change in progress
+	binding            map[uint64]*binding // bindings that are being written
+	listeners          []func()
+	observers          []*observation
+	remoteObservers    map[ObserverID]remoteObserver
+	copyDeleted        atomic.Bool   // set before an observer deletes its copy of the log
+	commits            chan struct{} // closed at the next commit; nil if there are no waiters
+	fetching           *snapshotFetch
+	snapshots          []snapshotHeader // complete snapshots, oldest first
+	bytesSinceSnapshot int64            // bytes applied since the newest snapshot
+	garbage            []snapshotHeader // snapshots whose files can be deleted
+	pins               int              // number of readers that prevent log deletion
+	handed             chan struct{}    // closed when the leadership transfer succeeds or fails
+	handingTo          uint64           // the successor
+	measure            measure
+	stall              stall
+	catchUp            catchUp
 
-	roleMu    sync.Mutex // held while calling the role, to keep the order
-	toldEpoch int32      // the epoch that the role was told to lead, 0 for none
+	roleMu        sync.Mutex // serializes calls to the role
+	notifiedEpoch int32      // epoch last passed to Role.Lead; 0 after Resign
 }
 
-// confAt is the configuration from an index on.
+// confAt is a configuration and the index at which it took effect.
 type confAt struct {
 	index   uint64
 	members members
 	mode    Mode
 }
 
-// leadership is what this node knows about the log as the leader of one epoch.
+// leadership tracks the commit progress of one epoch in which this node was the leader.
 type leadership struct {
 	epoch     int32
 	committed int64 // see shard.Log.Committed
 	ended     bool  // another leader's entry has been committed since
 }
 
-// effects are what has to be done after mu is unlocked.
+// effects collects the side effects to run after mu is released.
 type effects struct {
 	send      []*raftpb.Message
 	calls     []call
@@ -110,13 +110,13 @@ type effects struct {
 	failure   error
 }
 
-// call is a callback that is due.
+// call is a pending callback.
 type call struct {
 	done func(err error)
 	err  error
 }
 
-// Open reads and checks the files. It does not communicate yet.
+// Open loads and validates the metadata directory. It does not contact other nodes; see Start.
 func Open(o Options) (*Quorum, error) {
 	o, err := o.withDefaults()
 	if err != nil {
@@ -138,7 +138,7 @@ func Open(o Options) (*Quorum, error) {
 	return q, nil
 }
 
-// open loads the files and creates raft's core.
+// open loads the files and creates the raft state machine.
 func (q *Quorum) open() error {
 	o := &q.opts
 	d, st, err := openDisk(o)
@@ -169,11 +169,11 @@ func (q *Quorum) open() error {
 	return nil
 }
 
-// newRaft creates raft's core, which panics on invalid input.
+// newRaft creates the raft state machine and converts raft's panics on invalid input to errors.
 func (q *Quorum) newRaft() (err error) {
 	defer func() {
 		if r := recover(); r != nil {
-			err = fmt.Errorf("BUG: raft refuses the state on disk: %v", r)
+			err = fmt.Errorf("BUG: raft rejected the stored state: %v", r)
 		}
 	}()
 	q.rn, err = raft.NewRawNode(&raft.Config{
@@ -198,7 +198,7 @@ func (q *Quorum) newRaft() (err error) {
 	return err
 }
 
-// Start starts raft or, for an observer, fetching. The only voter stands for election at once.
+// Start starts raft or, for an observer, the fetch loop. A sole voter starts an election immediately.
 func (q *Quorum) Start() {
 	if q.isObserver() {
 		q.running.Add(1)
@@ -223,7 +223,7 @@ func (q *Quorum) Start() {
 	q.tick(false)
 }
 
-// setConfLocked makes the configuration that the log records at an index the current one.
+// setConfLocked installs the configuration that the log records at index.
 func (q *Quorum) setConfLocked(index uint64, ms members, mode Mode) {
 	q.members, q.mode, q.recorded = q.opts.effective(ms, mode), mode, true
 	q.history = append(q.history, confAt{index: index, members: q.members, mode: mode})
@@ -248,17 +248,16 @@ func (q *Quorum) aloneLocked() bool {
 	return len(q.members) == 1 && q.members[0].RaftID == q.opts.RaftID && !q.members[0].Learner
 }
 
-// campaignLocked makes the only voter stand for election once it has applied everything that
-// it knows to be committed, which may include a configuration change.
+// campaignLocked makes a sole voter start its election once it has applied all entries known to be committed, which may
+// include a configuration change.
 func (q *Quorum) campaignLocked() {
 	if !q.campaign || q.applied < q.hard.Commit {
 		return
 	}
 	q.campaign = false
 	if q.aloneLocked() && q.mayVoteLocked() {
-		// Refused only if there is nothing to stand for.
 		if err := q.rn.Campaign(); err != nil {
-			q.log.Warn("cannot stand for election", "err", err)
+			q.log.Warn("Failed to start an election", "err", err)
 		}
 	}
 }

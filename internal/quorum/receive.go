@@ -37,26 +37,25 @@ func (q *Quorum) Receive(req *wire.RaftMessagesRequest) error {
 	}
 	if len(msgs) > 0 {
 		errs = append(errs, q.drive(func() error {
-			var refused []error
+			var rejected []error
 			for _, m := range msgs {
-				refused = append(refused, q.receiveLocked(from, m))
+				rejected = append(rejected, q.receiveLocked(from, m))
 				q.processReadyLocked()
 			}
-			return errors.Join(refused...)
+			return errors.Join(rejected...)
 		}))
 	}
 	return errors.Join(errs...)
 }
 
-// Unreachable tells raft that messages to a controller may have been lost, so that it does not
-// wait for responses.
+// Unreachable notifies raft that messages to a controller may have been lost, so that it does not wait for responses.
 func (q *Quorum) Unreachable(raftID uint64) {
-	_ = q.drive(func() error { // a stopped quorum does not care
+	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.rn.ReportUnreachable(raftID)
-		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless the leader waits for it to load a snapshot
+		q.rn.ReportSnapshot(raftID, raft.SnapshotFailure) // ignored unless a snapshot transfer to it is pending
 		q.noteUnreachableLocked(raftID)
 		if raftID == q.handingTo {
-			q.handedLocked() // it stops too
+			q.handedLocked() // the successor is probably shutting down too
 		}
 		return nil
 	})

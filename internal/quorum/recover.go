@@ -11,17 +11,17 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// RecoveryOffsetGap is the number of offsets that a recovery skips. Broker epochs are offsets of the metadata log, so
-// none that the lost voters have assigned is used again.
+// RecoveryOffsetGap is the number of offsets that a recovery skips. Broker epochs are metadata log offsets, so the gap
+// prevents reuse of an epoch that the lost voters assigned.
 const RecoveryOffsetGap = 1_000_000_000
 
 // Recovery describes the quorum that Recover creates.
 type Recovery struct {
-	// Old is what Salvage has returned for the directory.
+	// Old is the result of Salvage for the directory.
 	Old Stored
 	// Self becomes the only voter. Its raft id is ignored.
 	Self Member
-	// Vacant are lost voters that rejoin when they start with an empty metadata log.
+	// Vacant lists lost voters that may rejoin when they start with an empty metadata log.
 	Vacant []Member
 	// Dynamic keeps kraft.version at 1.
 	Dynamic bool
@@ -29,9 +29,9 @@ type Recovery struct {
 	Records func(add func(value []byte) error) error
 }
 
-// Recover replaces the metadata log in dir by a snapshot that begins a new history. No node may be using the directory.
-// After a crash the directory has the old or the recovered log, and Recover can be run again. It returns the id of the
-// snapshot.
+// Recover replaces the metadata log in dir with a snapshot that starts a new history, and returns the snapshot's ID. No
+// node may be using the directory. After a crash the directory contains either the old or the recovered log, and
+// Recover can be run again.
 func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	term := skipTerms(r.Old.Term, 100)
 	if term > maxTerm-termGap {
@@ -54,7 +54,7 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	if _, err := walkSnapshot(fsys, dir, header.ID, partSuffix, nil); err != nil {
 		return SnapshotID{}, err
 	}
-	// From here on it is the restart of a log at a fetched snapshot, which the loader completes.
+	// The remaining steps are the same as for installing a fetched snapshot, and the loader completes them.
 	h := hardState{RaftID: r.Self.RaftID, DirectoryID: r.Self.DirectoryID, Term: term, RestartOffset: header.ID.EndOffset}
 	if err := h.save(fsys, dir); err != nil {
 		return SnapshotID{}, err
@@ -70,7 +70,8 @@ func Recover(fsys vfs.FS, dir string, r Recovery) (SnapshotID, error) {
 	return header.ID, errors.Join(d.close(true), removeSnapshotsBefore(fsys, dir, header.ID))
 }
 
-// removeSnapshotsBefore deletes the snapshots of the old history, which must not be a fallback for a damaged new one.
+// removeSnapshotsBefore deletes the snapshots of the old history, so that they cannot be used as a fallback if the new
+// one is corrupt.
 func removeSnapshotsBefore(fsys vfs.FS, dir string, id SnapshotID) error {
 	ids, err := listSnapshots(fsys, dir)
 	for _, old := range ids {

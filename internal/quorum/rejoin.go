@@ -10,22 +10,22 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// A controller whose disk is new, or is an old copy, has forgotten votes and entries that others have counted. It rejoins
-// under its raft id in four steps:
+// A controller whose disk was replaced or restored from a backup has lost votes and entries that other voters have
+// counted. It rejoins under the same raft ID in four steps:
 //
 //  1. It sets hardState.Lost and ignores all raft messages.
 //  2. At its request, the leader commits an entry that makes it a learner with its current directory. The remaining
-//     voters commit that entry, so everything that was committed with the old disk's help comes before it.
-//  3. It replicates the log. Once it has applied that entry it may vote: it then rejects every candidate that the old
-//     disk would have rejected.
+//     voters commit that entry, so it follows every entry that the old disk helped to commit.
+//  3. It replicates the log. Once it has applied that entry it may vote, because it then rejects every candidate that
+//     it would have rejected with the old disk.
 //  4. At its request, the leader promotes it, and it clears Lost.
 //
-// A restart before the end begins again at step 2.
+// If the controller restarts before it has finished, it resumes at step 2.
 
-// errInUse means that the member's previous directory is still in contact with the leader.
+// errInUse means that a process with the member's previous directory is still in contact with the leader.
 var errInUse = errors.New("another process is active under this node id")
 
-// admission is the outcome of step 2; zero before it.
+// admission identifies the log position at which this controller was readmitted (step 2). It is zero until then.
 type admission struct {
 	index, term uint64
 }
@@ -38,17 +38,18 @@ func (q *Quorum) mayVoteLocked() bool {
 	return !q.hard.Lost || q.admission.index > 0 && q.applied >= q.admission.index
 }
 
-// mayCampaignLocked reports whether this controller may stand for election.
+// mayCampaignLocked reports whether this controller may start an election.
 func (q *Quorum) mayCampaignLocked() bool { return q.mayVoteLocked() && !q.survey.holding }
 
-// loseLocked is step 1. Without other controllers to rejoin, it ends this node's part in the quorum.
+// loseLocked performs step 1. If rejoining is impossible, because there are no peers or this node is the leader, it
+// stops the quorum instead.
 func (q *Quorum) loseLocked(reason string) {
 	if q.opts.Peers == nil || q.state == raft.StateLeader {
 		q.failLocked(ErrLostEntries)
 		return
 	}
 	if !q.hard.Lost {
-		q.log.Warn("This controller does not vote until it has caught up with the quorum, because " + reason)
+		q.log.Warn("This controller will not vote until it has caught up with the quorum, because " + reason)
 	}
 	q.admission = admission{}
 	q.setLostLocked(true)
@@ -71,15 +72,15 @@ func (q *Quorum) finishRejoinLocked() {
 	}
 }
 
-// Rejoining reports whether this controller is catching up after it has lost its log, or a part of it. Until then its
-// Members may be those of an old part of the log.
+// Rejoining reports whether this controller is catching up after losing all or part of its log. While it is, Members
+// may return an outdated configuration.
 func (q *Quorum) Rejoining() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.hard.Lost
 }
 
-// requestRejoin asks the leader for the next step, if one is due.
+// requestRejoin sends the leader the request for step 2 or 4, if either is due.
 func (q *Quorum) requestRejoin(leader uint64) {
 	q.mu.Lock()
 	query := Query{ClusterID: q.opts.ClusterID}
@@ -95,15 +96,15 @@ func (q *Quorum) requestRejoin(leader uint64) {
 	}
 	state, err := q.opts.Peers.Query(leader, query)
 	if err != nil || query.Action != ActionReadmit || state.Admitted == 0 {
-		return // repeated after the next survey
+		return // retried after the next survey
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.admission = admission{index: state.Admitted, term: state.Term}
 }
 
-// act is the leader's part of steps 2 and 4. done is as for AddLearner.
-func (q *Quorum) act(action Action, nodeID int32, dir wire.UUID, done func(err error)) {
+// handleAction performs the leader's side of steps 2 and 4. See AddLearner for done.
+func (q *Quorum) handleAction(action Action, nodeID int32, dir wire.UUID, done func(err error)) {
 	q.change(done, func() (raftpb.ConfChangeType, uint64, members, error) {
 		old := q.members.ofNode(nodeID)
 		if old == nil || old.RaftID == q.opts.RaftID || dir.IsZero() {
@@ -149,8 +150,8 @@ type replicatedSaved struct {
 // replicatedInterval is the shortest time between two writes of hardState.Replicated.
 const replicatedInterval = time.Second
 
-// trackReplicatedLocked is called at every tick. The leader computes up to where all members have the log, and every
-// member stores that. A voter that starts with a shorter log has been restored from an old copy.
+// trackReplicatedLocked is called on every tick. The leader computes the highest index that all members have stored,
+// and every member persists it. A voter that starts with a shorter log must have been restored from a backup.
 func (q *Quorum) trackReplicatedLocked() {
 	if q.opts.Peers == nil {
 		return

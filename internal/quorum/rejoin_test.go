@@ -120,7 +120,7 @@ func TestLaggingVoterAcceptsReadmittedLeader(t *testing.T) {
 	})
 }
 
-// The entry "b" is committed on two voters. One of them is down, and the other one has forgotten it.
+// Entry "b" is committed on two voters. One of them is down, and the other has lost the entry.
 func TestVoterThatForgotDoesNotVote(t *testing.T) {
 	for name, forget := range map[string]func(c *cluster, id uint64, old *vfs.Mem){
 		"new disk":                 func(c *cluster, id uint64, _ *vfs.Mem) { c.wipe(id) },
@@ -182,7 +182,7 @@ func TestReadmittedVoterDoesNotVoteBeforeCatchingUp(t *testing.T) {
 	})
 }
 
-// The leader has counted an entry that the follower's disk no longer has, and no other voter knows that.
+// The leader has counted an entry that the follower's disk has lost, and no other voter can detect the loss.
 func TestHeartbeatRevealsLostEntries(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		leader, _ := c.leader()
@@ -236,7 +236,7 @@ func TestTwoWipedVotersNeverOverwriteTheThird(t *testing.T) {
 	}
 }
 
-// Two voters are restored from copies and continue in the same terms as the history that the third one has.
+// Two voters are restored from backups and then reuse terms that also occur in the third voter's history.
 func TestHistoriesWithEqualTermsAreNotMerged(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		c.stopAll(c.ids...)
@@ -269,7 +269,7 @@ func TestEmptyVoterDoesNotJoinOtherVoters(t *testing.T) {
 	})
 }
 
-// A wiped voter that lists only itself cannot know of the others, until their leader contacts it.
+// A wiped voter that is configured as the sole voter cannot detect the real quorum until its leader makes contact.
 func TestQuorumOfOneStopsOnContact(t *testing.T) {
 	staticQuorum(t, 3, func(c *cluster) {
 		id := c.ids[2]

@@ -6,16 +6,15 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// Retention bounds what is kept beside the newest snapshot and the log behind it: the
-// snapshot before, which is there in case the newest one is damaged, and the log between
-// them. It is looked at with each new snapshot.
+// Retention limits how long the previous snapshot, and the log between it and the latest snapshot, are retained as a
+// fallback in case the latest snapshot is corrupt. The limits are checked whenever a snapshot is written.
 type Retention struct {
-	// Bytes is what snapshots and log may take together (metadata.max.retention.bytes), Ms
-	// how old the older snapshot may be (metadata.max.retention.ms); below 0: anything.
+	// Bytes is the maximum total size of the snapshots and the log (metadata.max.retention.bytes). Ms is the maximum
+	// age of the previous snapshot (metadata.max.retention.ms). A negative value means no limit.
 	Bytes, Ms int64
 }
 
-// keptLocked is how many snapshots stay now that there is a new one.
+// keptLocked returns the number of snapshots to retain after a new one was written.
 func (q *Quorum) keptLocked() int {
 	r, n := q.opts.Retention, len(q.snapshots)
 	if r == nil || n < keptSnapshots {
@@ -32,11 +31,11 @@ func (q *Quorum) keptLocked() int {
 	return keptSnapshots
 }
 
-// snapshotBytes is the size of a snapshot's file.
+// snapshotBytes returns the size of a snapshot file.
 func (q *Quorum) snapshotBytes(h *snapshotHeader) int64 {
 	info, err := q.opts.FS.Stat(filepath.Join(q.opts.Dir, h.ID.String()))
 	if err != nil {
-		return 0 // whoever reads it tells
+		return 0 // the error is reported when the snapshot is read
 	}
 	return info.Size()
 }

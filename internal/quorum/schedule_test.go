@@ -155,8 +155,8 @@ func (s *schedule) writeSnapshotNow() {
 	}
 }
 
-// burst writes through every node that believes it is the leader. What is committed at the end
-// of the pause counts as acknowledged.
+// burst writes through every node that considers itself the leader. Records committed by the end of the pause count as
+// acknowledged.
 func (s *schedule) burst(count int) {
 	for _, id := range s.ids {
 		n := s.nodes[id]

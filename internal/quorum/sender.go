@@ -11,16 +11,15 @@ import (
 )
 
 const (
-	// maxQueuedMessages and maxQueuedBytes limit the queue for one controller. Raft repeats what
-	// is dropped.
+	// maxQueuedMessages and maxQueuedBytes limit the queue for one controller. Raft retransmits dropped messages.
 	maxQueuedMessages = 1024
 	maxQueuedBytes    = 64 << 20
 	// sendBytes is the approximate size of one request.
 	sendBytes = 1 << 20
-	// Pauses before a failed dial is retried.
+	// minRedial and maxRedial bound the backoff after a failed dial.
 	minRedial = 50 * time.Millisecond
 	maxRedial = 500 * time.Millisecond
-	// proofPause is the pause between the two refused dials that prove that a process is dead.
+	// proofPause is the delay between two dials that must both be refused before a process is considered dead.
 	proofPause = 100 * time.Millisecond
 )
 
@@ -33,12 +32,12 @@ type sender struct {
 	// Owned by the sender's goroutine.
 	pipe     *peer.Pipe
 	redial   time.Duration
-	notUntil time.Time
+	nextDial time.Time
 
-	mu    sync.Mutex
-	queue []*raftpb.Message
-	bytes int
-	told  string // the last refusal that was logged
+	mu            sync.Mutex
+	queue         []*raftpb.Message
+	bytes         int
+	lastRejection string // the last rejection that was logged
 }
 
 // push queues a message, or drops it if the queue is full.
@@ -60,7 +59,7 @@ func (s *sender) push(m *raftpb.Message) {
 // run sends queued messages until the network is closed.
 func (s *sender) run() {
 	defer s.net.running.Done()
-	defer s.hangUp()
+	defer s.disconnect()
 	for {
 		var over <-chan struct{}
 		if s.pipe != nil {
@@ -77,7 +76,7 @@ func (s *sender) run() {
 	}
 }
 
-func (s *sender) hangUp() {
+func (s *sender) disconnect() {
 	if s.pipe != nil {
 		s.pipe.Close()
 		s.pipe = nil
@@ -124,7 +123,7 @@ func (s *sender) write(msgs []*raftpb.Message) error {
 	for i, m := range msgs {
 		b, err := proto.Marshal(m)
 		if err != nil {
-			panic("BUG: raft's message cannot be encoded: " + err.Error())
+			panic("BUG: cannot encode raft message: " + err.Error())
 		}
 		req.Messages[i] = b
 	}
@@ -133,7 +132,7 @@ func (s *sender) write(msgs []*raftpb.Message) error {
 
 // connect dials unless the last failure is too recent.
 func (s *sender) connect() bool {
-	if time.Now().Before(s.notUntil) {
+	if time.Now().Before(s.nextDial) {
 		return false
 	}
 	return s.open() == nil
@@ -145,41 +144,40 @@ func (s *sender) open() error {
 	if !ok {
 		return peer.ErrNoAddress
 	}
-	pipe, err := peer.OpenPipe(s.net.o.Peer, address, wire.APIKeyRaftMessages, 0, s.answered)
+	pipe, err := peer.OpenPipe(s.net.o.Peer, address, wire.APIKeyRaftMessages, 0, s.handleResponse)
 	if err != nil {
 		s.redial = min(max(2*s.redial, s.net.o.RetryBackoff), max(maxRedial, s.net.o.RetryBackoff))
-		s.notUntil = time.Now().Add(s.redial)
+		s.nextDial = time.Now().Add(s.redial)
 		return err
 	}
 	s.pipe, s.redial = pipe, 0
 	return nil
 }
 
-// answered handles a response, which only reports refusals. It runs on the connection's
-// goroutine.
-func (s *sender) answered(r *wire.Reader) error {
+// handleResponse logs rejections, the only information that a response carries. It runs on the connection's goroutine.
+func (s *sender) handleResponse(r *wire.Reader) error {
 	var resp wire.RaftMessagesResponse
 	resp.Decode(r, 0)
 	if err := r.Err(); err != nil || resp.ErrorCode == wire.None || resp.ErrorCode == wire.NotController {
 		return err // normal while a controller starts or stops
 	}
 	s.net.o.Rejected()
-	why := resp.ErrorCode.Error()
+	reason := resp.ErrorCode.Error()
 	if resp.ErrorMessage != nil {
-		why = *resp.ErrorMessage
+		reason = *resp.ErrorMessage
 	}
 	s.mu.Lock()
-	news := why != s.told
-	s.told = why
+	changed := reason != s.lastRejection
+	s.lastRejection = reason
 	s.mu.Unlock()
-	if news {
-		s.net.o.Logger.Error("Another controller refuses this one's messages", "controller", s.net.o.Name(s.to), "err", why)
+	if changed {
+		s.net.o.Logger.Error("Another controller rejected this controller's messages", "controller", s.net.o.Name(s.to), "err", reason)
 	}
 	return nil
 }
 
-// broken closes the connection. If the other end closed it, two more dials show whether the
-// process is dead: a frozen one still accepts connections.
+// broken closes a failed connection. If the peer closed it, two more dials determine whether the process is dead; a
+// frozen process still accepts connections.
 func (s *sender) broken() {
 	s.pipe.Close()
 	wasLost := s.pipe.Lost()

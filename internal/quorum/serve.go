@@ -4,14 +4,14 @@ import (
 	"time"
 )
 
-// Committed is a part of the committed log, for an observer.
+// Committed is the result of an observer's fetch from the committed log.
 type Committed struct {
-	// Batches are whole batches from the requested offset on; empty if there is nothing new.
+	// Batches holds complete batches, starting at the requested offset. It is empty if there are no new records.
 	Batches []byte
-	// LogStartOffset and HighWatermark, which is exclusive, limit what can be fetched.
+	// LogStartOffset and HighWatermark (exclusive) bound the offsets that can be fetched.
 	HighWatermark, LogStartOffset int64
-	// Snapshot, if set, is where the observer has to start, because the log does not reach back to
-	// the offset.
+	// Snapshot, if set, is the snapshot that the observer must load first, because the log no longer contains the
+	// requested offset.
 	Snapshot *SnapshotID
 	// Diverged is set if the observer has records that were never committed here. Diverging is
 	// then the end of its last epoch in this log.
@@ -19,8 +19,8 @@ type Committed struct {
 	Diverging SnapshotID
 }
 
-// FetchCommitted returns at most about maxBytes of the committed log from an offset on.
-// lastEpoch is the epoch of the batch that ends there; it is ignored for offset 0.
+// FetchCommitted returns up to approximately maxBytes of the committed log, starting at offset. lastEpoch is the epoch
+// of the batch that ends at offset; it is ignored for offset 0.
 func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Committed, error) {
 	q.mu.Lock()
 	c := Committed{HighWatermark: q.high, LogStartOffset: q.table.anchor.endOffset}
@@ -47,11 +47,10 @@ func (q *Quorum) FetchCommitted(offset int64, lastEpoch int32, maxBytes int) (Co
 	return c, err
 }
 
-// AwaitCommitted waits until something is committed at or after an offset. It gives up after
-// the time most, or when stop is closed.
-func (q *Quorum) AwaitCommitted(offset int64, most time.Duration, stop <-chan struct{}) {
-	late := time.NewTimer(most)
-	defer late.Stop()
+// AwaitCommitted blocks until the high watermark exceeds offset, maxWait elapses, or stop is closed.
+func (q *Quorum) AwaitCommitted(offset int64, maxWait time.Duration, stop <-chan struct{}) {
+	timeout := time.NewTimer(maxWait)
+	defer timeout.Stop()
 	for {
 		q.mu.Lock()
 		if q.high > offset || q.stopped || q.failed != nil {
@@ -65,7 +64,7 @@ func (q *Quorum) AwaitCommitted(offset int64, most time.Duration, stop <-chan st
 		q.mu.Unlock()
 		select {
 		case <-commits:
-		case <-late.C:
+		case <-timeout.C:
 			return
 		case <-stop:
 			return

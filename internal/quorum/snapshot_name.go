@@ -21,8 +21,8 @@ const (
 	partSuffix     = ".part"
 )
 
-// SnapshotID identifies a snapshot. It contains the state after everything below EndOffset,
-// and Epoch is the epoch of the last record that it covers.
+// SnapshotID identifies a snapshot. The snapshot covers all records below EndOffset, and Epoch is the epoch of the last
+// of them.
 type SnapshotID struct {
 	EndOffset int64
 	Epoch     int32
@@ -33,7 +33,7 @@ func (id SnapshotID) String() string {
 	return fmt.Sprintf("%020d-%010d%s", id.EndOffset, id.Epoch, snapshotSuffix)
 }
 
-// parseSnapshotName is the reverse of String.
+// parseSnapshotName is the inverse of SnapshotID.String.
 func parseSnapshotName(name string) (SnapshotID, bool) {
 	stem, ok := strings.CutSuffix(name, snapshotSuffix)
 	if !ok || len(stem) != 31 || stem[20] != '-' {
@@ -47,8 +47,8 @@ func parseSnapshotName(name string) (SnapshotID, bool) {
 	return SnapshotID{EndOffset: int64(end), Epoch: int32(epoch)}, true
 }
 
-// listSnapshots returns the complete snapshots in dir, oldest first, and deletes the remains
-// of interrupted writes and fetches.
+// listSnapshots returns the complete snapshots in dir, oldest first, and deletes partial files left by interrupted
+// writes and fetches.
 func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 	entries, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -60,7 +60,7 @@ func listSnapshots(fsys vfs.FS, dir string) ([]SnapshotID, error) {
 	var ids []SnapshotID
 	for _, e := range entries {
 		name := e.Name()
-		// A snapshot before the first record comes from formatting and covers nothing.
+		// A snapshot at offset 0 is created by formatting and covers no records.
 		if id, ok := parseSnapshotName(name); ok && !e.IsDir() && id.EndOffset > 0 {
 			ids = append(ids, id)
 		}

@@ -18,7 +18,7 @@ const (
 	snapshotTagVersion = 1
 )
 
-var errSnapshot = errors.New("damaged snapshot")
+var errSnapshot = errors.New("corrupt snapshot")
 
 // snapshotHeader describes a snapshot.
 type snapshotHeader struct {
@@ -68,7 +68,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	}
 	var head [batch.HeaderSize]byte
 	if r.size-r.pos < batch.HeaderSize {
-		return batch.Header{}, nil, fmt.Errorf("%w: cut off at %d", errSnapshot, r.pos)
+		return batch.Header{}, nil, fmt.Errorf("%w: truncated at position %d", errSnapshot, r.pos)
 	}
 	if err := vfs.ReadFull(r.file, head[:], r.pos); err != nil {
 		return batch.Header{}, nil, err
@@ -76,11 +76,11 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 	h, err := batch.ParseHeader(head[:])
 	switch {
 	case err != nil:
-		return h, nil, fmt.Errorf("%w: at %d: %w", errSnapshot, r.pos, err)
+		return h, nil, fmt.Errorf("%w: at position %d: %w", errSnapshot, r.pos, err)
 	case h.Size() > maxSnapshotBatchBytes || int64(h.Size()) > r.size-r.pos:
-		return h, nil, fmt.Errorf("%w: a batch of %d bytes at %d", errSnapshot, h.Size(), r.pos)
+		return h, nil, fmt.Errorf("%w: invalid batch size %d at position %d", errSnapshot, h.Size(), r.pos)
 	case h.BaseOffset != r.offset || h.PartitionLeaderEpoch != r.id.Epoch || h.Count < 1 || h.LastOffsetDelta != h.Count-1:
-		return h, nil, fmt.Errorf("%w: not the batch that belongs at %d", errSnapshot, r.pos)
+		return h, nil, fmt.Errorf("%w: unexpected batch at position %d", errSnapshot, r.pos)
 	}
 	if cap(r.buf) < h.Size() {
 		r.buf = make([]byte, h.Size())
@@ -90,7 +90,7 @@ func (r *snapshotReader) next() (batch.Header, []byte, error) {
 		return h, nil, err
 	}
 	if !batch.CheckCRC(r.buf) {
-		return h, nil, fmt.Errorf("%w: checksum at %d", errSnapshot, r.pos)
+		return h, nil, fmt.Errorf("%w: checksum mismatch at position %d", errSnapshot, r.pos)
 	}
 	r.pos += int64(h.Size())
 	r.offset = h.NextOffset()
@@ -111,7 +111,7 @@ func (r *snapshotReader) header() (snapshotHeader, error) {
 		return snapshotHeader{}, fmt.Errorf("%w: header: %w", errSnapshot, err)
 	}
 	if t, err := batch.ParseControlKey(key); err != nil || t != batch.ControlSnapshotHeader {
-		return snapshotHeader{}, fmt.Errorf("%w: begins with a control record of type %d", errSnapshot, t)
+		return snapshotHeader{}, fmt.Errorf("%w: expected a header, got control record type %d", errSnapshot, t)
 	}
 	return decodeSnapshotHeader(r.id, value)
 }
@@ -133,7 +133,7 @@ func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 		return snapshotHeader{}, newerFormat("snapshot "+id.String(), int(version), snapshotTagVersion)
 	}
 	if t.Err() != nil || version != snapshotTagVersion || index == 0 || index > maxIndex {
-		return snapshotHeader{}, fmt.Errorf("%w: raft's tag, version %d, index %d", errSnapshot, version, index)
+		return snapshotHeader{}, fmt.Errorf("%w: invalid raft tagged field (version %d, index %d)", errSnapshot, version, index)
 	}
 	ms, mode, err := decodeConfig(t.Rest())
 	if errors.Is(err, ErrNewerFormat) {
@@ -145,8 +145,8 @@ func decodeSnapshotHeader(id SnapshotID, value []byte) (snapshotHeader, error) {
 	return snapshotHeader{ID: id, Index: index, LastTimestampMs: rec.LastContainedLogTimestamp, Members: ms, Mode: mode}, nil
 }
 
-// walkSnapshot reads a whole snapshot and checks it up to its footer. fn, which may be nil,
-// gets the value of each data record and must not keep it.
+// walkSnapshot reads and validates a whole snapshot, including its footer. fn, if not nil, is called with the value of
+// each data record and must not retain it.
 func walkSnapshot(fsys vfs.FS, dir string, id SnapshotID, suffix string, fn func(value []byte) error) (snapshotHeader, error) {
 	path := filepath.Join(dir, id.String()+suffix)
 	r, err := openSnapshot(fsys, path, id)
@@ -164,7 +164,7 @@ func walkSnapshot(fsys vfs.FS, dir string, id SnapshotID, suffix string, fn func
 	return header, nil
 }
 
-// data reads what follows the header up to the footer, which must come last.
+// data reads the data batches and the footer, which must be the last batch.
 func (r *snapshotReader) data(fn func(value []byte) error) error {
 	for {
 		h, raw, err := r.next()
@@ -188,7 +188,7 @@ func (r *snapshotReader) footer(raw []byte) error {
 		return fmt.Errorf("%w: footer: %w", errSnapshot, err)
 	}
 	if t, err := batch.ParseControlKey(key); err != nil || t != batch.ControlSnapshotFooter {
-		return fmt.Errorf("%w: a control record of type %d among the data", errSnapshot, t)
+		return fmt.Errorf("%w: unexpected control record type %d", errSnapshot, t)
 	}
 	if r.pos != r.size {
 		return fmt.Errorf("%w: %d bytes after the footer", errSnapshot, r.size-r.pos)
@@ -196,7 +196,7 @@ func (r *snapshotReader) footer(raw []byte) error {
 	return nil
 }
 
-// firstRecord returns key and value of a batch's first record.
+// firstRecord returns the key and value of a batch's first record.
 func firstRecord(raw []byte) (key, value []byte, err error) {
 	r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
 	if err != nil {

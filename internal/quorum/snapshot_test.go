@@ -68,7 +68,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 
 // The requirements of Kafka's SnapshotFileReader: control records at the start and end, a
 // single epoch, offsets from 0 without gaps, and data without keys and timestamp deltas.
-func TestSnapshotHasKafkasForm(t *testing.T) {
+func TestSnapshotUsesKafkaFormat(t *testing.T) {
 	fs := vfs.NewMem()
 	header := testHeader(40)
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {
@@ -107,7 +107,7 @@ func TestSnapshotHasKafkasForm(t *testing.T) {
 }
 
 // A snapshot with any changed or missing byte is rejected.
-func TestDamagedSnapshotIsRefused(t *testing.T) {
+func TestCorruptSnapshotIsRejected(t *testing.T) {
 	fs := vfs.NewMem()
 	header := testHeader(40)
 	if err := writeSnapshot(fs, ".", header, adder("a", "b")); err != nil {

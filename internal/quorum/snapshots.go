@@ -12,18 +12,18 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// keptSnapshots is how many snapshots are kept, with the log from the oldest one on.
+// keptSnapshots is the number of snapshots to retain. The log is retained from the oldest of them.
 const keptSnapshots = 2
 
 var (
-	// ErrSnapshotPosition means that no snapshot can be taken there: the offset is not the end of
-	// a committed batch that is still in the log, or the epoch is another one.
-	ErrSnapshotPosition = errors.New("no snapshot can end at this offset and epoch")
-	// ErrSnapshotNotFound means that this node does not have that snapshot, or not any more.
+	// ErrSnapshotPosition means that the offset is not the end of a committed batch that is still in the log, or that
+	// the epoch does not match that batch.
+	ErrSnapshotPosition = errors.New("invalid snapshot offset or epoch")
+	// ErrSnapshotNotFound means that the snapshot does not exist on this node or has been deleted.
 	ErrSnapshotNotFound = errors.New("snapshot not found")
 )
 
-// raftSnapshot returns the snapshot as raft's messages carry it.
+// raftSnapshot returns the representation of a snapshot in raft messages: its ID and metadata, without the content.
 func raftSnapshot(h *snapshotHeader, ms members) *raftpb.Snapshot {
 	data := binary.BigEndian.AppendUint64(nil, uint64(h.ID.EndOffset))
 	data = binary.BigEndian.AppendUint32(data, uint32(h.ID.Epoch))
@@ -41,34 +41,35 @@ func raftSnapshot(h *snapshotHeader, ms members) *raftpb.Snapshot {
 func snapshotIDOf(s *raftpb.Snapshot) (SnapshotID, error) {
 	b := s.GetData()
 	if len(b) != 12 {
-		return SnapshotID{}, fmt.Errorf("a snapshot's name of %d bytes", len(b))
+		return SnapshotID{}, fmt.Errorf("invalid snapshot ID length %d", len(b))
 	}
 	id := SnapshotID{EndOffset: int64(binary.BigEndian.Uint64(b)), Epoch: int32(binary.BigEndian.Uint32(b[8:]))}
 	if id.EndOffset <= 0 || id.Epoch <= 0 || uint64(id.Epoch) != s.GetMetadata().GetTerm() {
-		return SnapshotID{}, fmt.Errorf("a snapshot that ends at offset %d in epoch %d, term %d",
+		return SnapshotID{}, fmt.Errorf("invalid snapshot ID: end offset %d, epoch %d, term %d",
 			id.EndOffset, id.Epoch, s.GetMetadata().GetTerm())
 	}
 	return id, nil
 }
 
-// WriteSnapshot stores the state after everything below endOffset, whose last batch has that
-// epoch. write calls add with the value of each record. The snapshot is read back and verified
-// before it is used; then all but two snapshots are deleted, and the log below the older one.
-// If a snapshot at that offset exists, nothing happens. It returns ErrSnapshotPosition if
-// offset and epoch are not a committed position. Only one WriteSnapshot may run at a time.
+// WriteSnapshot writes a snapshot of the state at endOffset, where epoch is the epoch of the last batch included. write
+// must call add with the value of each record. The snapshot is read back and verified before use. Snapshots beyond the
+// retention limit are then deleted, as is the log below the oldest remaining one.
+//
+// WriteSnapshot does nothing if an existing snapshot covers endOffset, and returns ErrSnapshotPosition if endOffset and
+// epoch are not a committed position. It must not be called concurrently.
 func (q *Quorum) WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error {
 	header, err := q.snapshotHeaderAt(SnapshotID{EndOffset: endOffset, Epoch: epoch})
 	if err != nil || header == nil {
 		return err
 	}
 	if err := writeSnapshot(q.opts.FS, q.opts.Dir, *header, write); err != nil {
-		return fmt.Errorf("metadata snapshot: %w", err)
+		return fmt.Errorf("failed to write metadata snapshot: %w", err)
 	}
 	return q.adoptSnapshot(header)
 }
 
-// snapshotHeaderAt returns the header for a new snapshot, or nil if an existing one covers as
-// much or an observer does not know the members at that position.
+// snapshotHeaderAt returns the header for a new snapshot. It returns nil if an existing snapshot already covers the
+// position, or if this node is an observer that does not know the membership at that position.
 func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	q.mu.Lock()
 	p, ok := q.table.find(id.EndOffset)
@@ -95,7 +96,7 @@ func (q *Quorum) snapshotHeaderAt(id SnapshotID) (*snapshotHeader, error) {
 	return header, err
 }
 
-// adoptSnapshot registers a new snapshot and deletes what is no longer needed.
+// adoptSnapshot registers a new snapshot and deletes obsolete snapshots and log segments.
 func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.mu.Lock()
 	if n := len(q.snapshots); n > 0 && q.snapshots[n-1].Index >= header.Index {
@@ -110,7 +111,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	}
 	old := q.garbage
 	q.garbage = nil
-	q.unsnapped = q.table.bytes(header.Index+1, q.applied)
+	q.bytesSinceSnapshot = q.table.bytes(header.Index+1, q.applied)
 	oldest := q.snapshots[0].position()
 	compact := len(q.snapshots) == kept && q.pins == 0
 	if compact {
@@ -120,7 +121,7 @@ func (q *Quorum) adoptSnapshot(header *snapshotHeader) error {
 	q.mu.Unlock()
 	for _, h := range old {
 		if err := q.opts.FS.Remove(filepath.Join(q.opts.Dir, h.ID.String())); err != nil {
-			return fmt.Errorf("remove metadata snapshot: %w", err)
+			return fmt.Errorf("failed to remove metadata snapshot: %w", err)
 		}
 	}
 	if !compact {
@@ -147,9 +148,9 @@ func (q *Quorum) Snapshots() []SnapshotID {
 	return ids
 }
 
-// ReadSnapshot returns at most maxBytes of a snapshot's file from a position on, and the
-// file's size (FetchSnapshot, KIP-630). It returns ErrSnapshotNotFound if there is no such
-// snapshot, and an empty part at or after the end.
+// ReadSnapshot returns up to maxBytes of a snapshot file, starting at position, and the total file size (FetchSnapshot,
+// KIP-630). The chunk is empty if position is at or past the end. It returns ErrSnapshotNotFound if the snapshot does
+// not exist.
 func (q *Quorum) ReadSnapshot(id SnapshotID, position int64, maxBytes int) (part []byte, size int64, err error) {
 	if !q.holds(id) {
 		return nil, 0, ErrSnapshotNotFound
@@ -175,8 +176,8 @@ func (q *Quorum) holds(id SnapshotID) bool {
 	return false
 }
 
-// restoreLocked makes the table start at the end of a snapshot, because raft has decided that
-// the log does not reach it. The append loop does the same on disk.
+// restoreLocked resets the table to start at the end of a snapshot that raft has decided to restore. The append loop
+// then resets the log on disk.
 func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 	header := q.fetched(s)
 	if header == nil {
@@ -188,14 +189,14 @@ func (q *Quorum) restoreLocked(s *raftpb.Snapshot) *snapshotHeader {
 	return header
 }
 
-// restoredLocked makes the snapshot's state visible once the log on disk starts there. The log
-// before it is gone, and so are the older snapshots.
+// restoredLocked publishes a restored snapshot once the log on disk has been reset, and marks the older snapshots for
+// deletion.
 func (q *Quorum) restoredLocked(header *snapshotHeader) {
 	q.applied, q.high = header.Index, header.ID.EndOffset
 	q.commitLocked(uint64(header.ID.Epoch))
 	q.garbage = append(q.garbage, q.snapshots...)
 	q.snapshots = []snapshotHeader{*header}
-	q.unsnapped = 0
+	q.bytesSinceSnapshot = 0
 	q.effects.committed = true
 	q.wakeObserversLocked()
 }

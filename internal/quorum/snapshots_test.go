@@ -42,7 +42,7 @@ func (n *node) position() SnapshotID {
 	return SnapshotID{EndOffset: p.endOffset, Epoch: int32(p.term)}
 }
 
-// fill writes values, starting with a counter.
+// fill writes count values, numbered starting at from.
 func (n *node) fill(epoch int32, from, count int) (values []string) {
 	for i := from; i < from+count; i++ {
 		v := fmt.Sprintf("value %d %s", i, strings.Repeat(".", 40))
@@ -128,7 +128,7 @@ func TestSnapshotPositions(t *testing.T) {
 }
 
 // A damaged latest snapshot does no harm, because the log still reaches back to the older one.
-func TestDamagedSnapshotGivesWay(t *testing.T) {
+func TestCorruptSnapshotFallsBackToPrevious(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		o := aloneOptions(t, fs)
@@ -199,32 +199,32 @@ func TestReadSnapshot(t *testing.T) {
 
 // A voter that was down while the log was deleted continues with a snapshot.
 func TestLaggingVoterGetsASnapshot(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
-		late := c.followers(leader)[0].id()
-		c.crash(late, vfs.CrashOptions{})
+		timeout := c.followers(leader)[0].id()
+		c.crash(timeout, vfs.CrashOptions{})
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 15)...)
 			leader.snapshot()
 		}
 		want = append(want, leader.fill(epoch, len(want), 5)...)
-		n := c.start(late)
+		n := c.start(timeout)
 		c.converge()
 		expect(t, n.values(), want)
 		if got := n.q.Snapshots(); len(got) != 1 || got[0] != leader.q.Snapshots()[keptSnapshots-1] {
 			t.Fatalf("the late voter holds %v", got)
 		}
 		// Afterwards it is a normal voter: it can restart and lead.
-		c.crash(late, vfs.CrashOptions{})
-		n = c.start(late)
+		c.crash(timeout, vfs.CrashOptions{})
+		n = c.start(timeout)
 		c.converge()
 		expect(t, n.values(), want)
 		for round := 0; ; round++ {
 			leader, _ = c.leader()
-			if leader.id() == late {
+			if leader.id() == timeout {
 				break
 			}
 			if round == 20 {
@@ -241,16 +241,15 @@ func TestLaggingVoterGetsASnapshot(t *testing.T) {
 	})
 }
 
-// The same, but the leader is unreachable at first and dies while the snapshot is being
-// copied.
+// A lagging voter must recover if the leader is unreachable at first and then dies during the snapshot transfer.
 func TestSnapshotFetchThatFails(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
 		want := leader.fill(epoch, 0, 10)
 		c.converge()
-		late := c.followers(leader)[0].id()
-		c.crash(late, vfs.CrashOptions{})
+		timeout := c.followers(leader)[0].id()
+		c.crash(timeout, vfs.CrashOptions{})
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 30)...)
 			for _, n := range c.nodes {
@@ -258,7 +257,7 @@ func TestSnapshotFetchThatFails(t *testing.T) {
 				n.snapshot()
 			}
 		}
-		n := c.start(late)
+		n := c.start(timeout)
 		for len(n.partFiles()) == 0 {
 			time.Sleep(time.Millisecond)
 		}
@@ -272,12 +271,12 @@ func TestSnapshotFetchThatFails(t *testing.T) {
 }
 
 // The connection that carries a snapshot message may still be waiting to redial a controller that has just started.
-func TestDroppedSnapshotMessageIsRepeatedAtOnce(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+func TestDroppedSnapshotMessageIsRetriedImmediately(t *testing.T) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		leader, epoch := c.leader()
-		late := c.followers(leader)[0].id()
-		c.crash(late, vfs.CrashOptions{})
+		timeout := c.followers(leader)[0].id()
+		c.crash(timeout, vfs.CrashOptions{})
 		var want []string
 		for range keptSnapshots + 1 {
 			want = append(want, leader.fill(epoch, len(want), 30)...)
@@ -292,11 +291,11 @@ func TestDroppedSnapshotMessageIsRepeatedAtOnce(t *testing.T) {
 			if m.GetType() != raftpb.MsgSnap || dropped.Swap(true) {
 				return false
 			}
-			go leader.q.Unreachable(late)
+			go leader.q.Unreachable(timeout)
 			return true
 		}
 		c.net.mu.Unlock()
-		n := c.start(late)
+		n := c.start(timeout)
 		time.Sleep(3 * time.Second)
 		if !dropped.Load() {
 			t.Fatal("no snapshot message was sent")
@@ -321,7 +320,7 @@ func (n *node) partFiles() (out []string) {
 
 // If a voter with a diverging log gets a snapshot, it loses the diverging entries.
 func TestSnapshotOverADivergentTail(t *testing.T) {
-	trio(t, func(t *testing.T, c *cluster) {
+	withThreeVoters(t, func(t *testing.T, c *cluster) {
 		c.tune = smallSegments
 		old, epoch := c.leader()
 		want := old.fill(epoch, 0, 5)

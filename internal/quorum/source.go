@@ -14,23 +14,22 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Source is where an observer gets the committed log from.
+// Source supplies the committed log to an observer.
 type Source interface {
-	// Verify sends the query to the controller of the next Fetch and passes the response to check, unless it has done so
-	// on the current connection. After an error, another controller is next. The error wraps ErrNoSource if check has
+	// Verify sends the query to the controller that the next Fetch will use and passes the response to check, at most
+	// once per connection. After an error it moves on to another controller. The error wraps ErrNoSource if check has
 	// returned ErrDiverged or ErrOtherVoters for all controllers.
 	Verify(query Query, check func(PeerState) error) error
-	// Fetch returns what is committed from an offset on; lastEpoch is the epoch of the batch that
-	// ends there. Without news the response comes after about half a second. The batches are valid
-	// until the next call.
+	// Fetch returns committed batches starting at offset; lastEpoch is the epoch of the batch that ends there. If there
+	// are no new records, it returns after about half a second. The batches are valid until the next call.
 	Fetch(offset int64, lastEpoch int32) (Fetched, error)
-	// FetchSnapshot is as for Transport. It asks the controller that answered the last Fetch.
+	// FetchSnapshot is like Transport.FetchSnapshot. It uses the controller that served the last Fetch.
 	FetchSnapshot(id SnapshotID, position int64, maxBytes int) (part []byte, size int64, err error)
-	// Close ends running calls.
+	// Close aborts calls in progress.
 	Close()
 }
 
-// Fetched is the response to an observer.
+// Fetched is the response to an observer's fetch.
 type Fetched struct {
 	Committed
 	// LeaderID is the node id of the active controller in LeaderEpoch, -1 if unknown.
@@ -38,12 +37,12 @@ type Fetched struct {
 }
 
 const (
-	// observeWaitMs is how long a controller holds a fetch without news. After observeLimit it
-	// counts as unresponsive, and another one is asked.
+	// observeWaitMs is how long a controller delays a fetch when there are no new records. A controller that does not
+	// respond within observeLimit is considered unresponsive, and another one is tried.
 	observeWaitMs = 500
 	observeLimit  = time.Second
-	// maxPassedOver is how many rounds through the other controllers an election may take before
-	// one that did not respond is asked again.
+	// maxPassedOver is the number of times that an unresponsive controller is skipped during an election before it is
+	// tried again.
 	maxPassedOver = 3
 	// observeBytes is the approximate size of one response.
 	observeBytes = 1 << 20
@@ -54,8 +53,8 @@ const (
 // metadataTopicID is the topic id of the metadata log.
 var metadataTopicID = wire.UUID{15: 1}
 
-// NetworkSource is a Source that connects to the controllers. It uses one until that fails, or
-// the active one if it is known.
+// NetworkSource is a Source that connects to the controllers. It prefers the active controller, and otherwise uses the
+// same controller until a request fails.
 type NetworkSource struct {
 	nodeID      int32
 	directoryID wire.UUID
@@ -69,19 +68,19 @@ type NetworkSource struct {
 
 	mu        sync.Mutex
 	next      int
-	endpoints map[int32]string // of active controllers
-	at        string           // "" for the next candidate
-	epoch     int32            // of the last leader that was named
-	// silent has failed in silentEpoch. Until there is another leader, others that still name it
-	// do not send this node back there, and its turn as a candidate is passed over a few times.
-	silent      string
-	silentEpoch int32
-	passedOver  int
+	endpoints map[int32]string // addresses of active controllers, by node ID
+	at        string           // current address; empty to try the next candidate
+	epoch     int32            // epoch of the last reported leader
+	// unresponsive is the address of a controller that failed in unresponsiveEpoch. Until a new leader is elected,
+	// redirects to it are ignored and it is skipped as a candidate up to maxPassedOver times.
+	unresponsive      string
+	unresponsiveEpoch int32
+	passedOver        int
 
 	// Owned by the goroutine that fetches.
 	verified  string          // the address of the connection that Verify has accepted, or ""
 	diverged  map[string]bool // addresses that Verify has rejected since the last accepted one
-	observers map[string]bool // addresses of nodes that were not members of a quorum in that time
+	observers map[string]bool // addresses that responded as non-members during the same period
 	log       *slog.Logger
 }
 
@@ -105,7 +104,7 @@ type NetworkSourceOptions struct {
 func NewNetworkSource(o NetworkSourceOptions) *NetworkSource {
 	s := &NetworkSource{nodeID: o.NodeID, directoryID: o.DirectoryID, clusterID: o.ClusterID, candidates: o.Candidates, addressOf: o.AddressOf}
 	o.Peer.RequestTimeout, o.Peer.ConnectTimeout = observeLimit, observeLimit
-	o.Peer.Repeatable = true // so that a broken connection is an error, and Verify sees the next one
+	o.Peer.Repeatable = true // a broken connection then fails the request, so that Verify checks every new connection
 	s.diverged, s.observers, s.log = map[string]bool{}, map[string]bool{}, o.Logger
 	s.conn = peer.NewConn(o.Peer, s.address)
 	return s
@@ -120,7 +119,7 @@ func (s *NetworkSource) address() (string, bool) {
 		if len(all) == 0 {
 			return "", false
 		}
-		if all[s.next%len(all)] == s.silent && s.passedOver < maxPassedOver {
+		if all[s.next%len(all)] == s.unresponsive && s.passedOver < maxPassedOver {
 			s.passedOver++
 			s.next++
 		}
@@ -149,7 +148,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 	}
 	s.mu.Lock()
 	if silent {
-		s.silent, s.silentEpoch, s.passedOver = s.at, s.epoch, 0
+		s.unresponsive, s.unresponsiveEpoch, s.passedOver = s.at, s.epoch, 0
 	}
 	s.at, s.verified = "", ""
 	s.mu.Unlock()
@@ -160,7 +159,7 @@ func (s *NetworkSource) Verify(query Query, check func(PeerState) error) error {
 		return err
 	}
 	if !s.diverged[address] {
-		s.log.Error("Not fetching metadata from a controller whose log does not continue this node's", "controller", address, "err", err)
+		s.log.Error("Skipping a controller whose metadata log does not match this node's log", "controller", address, "err", err)
 	}
 	s.diverged[address] = true
 	if slices.ContainsFunc(s.candidates(), func(address string) bool { return !s.diverged[address] && !s.observers[address] }) {
@@ -180,13 +179,13 @@ func (s *NetworkSource) Fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err != nil:
-		s.silent, s.silentEpoch, s.passedOver, s.at = s.at, s.epoch, 0, ""
+		s.unresponsive, s.unresponsiveEpoch, s.passedOver, s.at = s.at, s.epoch, 0, ""
 		s.verified = ""
 	case f.LeaderID < 0:
-		s.at = "" // it knows no leader, and may be cut off
+		s.at = "" // the controller knows no leader and may be partitioned
 	default:
 		s.epoch = f.LeaderEpoch
-		if leader != "" && (leader != s.silent || f.LeaderEpoch > s.silentEpoch) {
+		if leader != "" && (leader != s.unresponsive || f.LeaderEpoch > s.unresponsiveEpoch) {
 			s.at = leader
 		}
 	}
@@ -208,10 +207,10 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 		return Fetched{}, err
 	}
 	if resp.ErrorCode != wire.None {
-		return Fetched{}, fmt.Errorf("fetch the metadata log: %w", resp.ErrorCode)
+		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", resp.ErrorCode)
 	}
 	if len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 1 {
-		return Fetched{}, fmt.Errorf("fetch the metadata log: %w", errMessage)
+		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", errMessage)
 	}
 	for _, e := range resp.NodeEndpoints {
 		s.learn(e.NodeId, net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))))
@@ -219,7 +218,7 @@ func (s *NetworkSource) fetch(offset int64, lastEpoch int32) (Fetched, error) {
 	return s.fetched(&resp.Responses[0].Partitions[0])
 }
 
-// maxEndpoints limits the remembered addresses.
+// maxEndpoints limits the number of cached addresses.
 const maxEndpoints = 100
 
 func (s *NetworkSource) learn(nodeID int32, address string) {
@@ -231,7 +230,7 @@ func (s *NetworkSource) learn(nodeID int32, address string) {
 	s.endpoints[nodeID] = address
 }
 
-// Endpoint returns the address of a node that a controller named as the active one.
+// Endpoint returns the address of a node that a fetch response reported as the active controller.
 func (s *NetworkSource) Endpoint(nodeID int32) (string, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -241,7 +240,7 @@ func (s *NetworkSource) Endpoint(nodeID int32) (string, bool) {
 
 func (s *NetworkSource) fetched(p *wire.FetchResponsePartitionData) (Fetched, error) {
 	if p.ErrorCode != wire.None {
-		return Fetched{}, fmt.Errorf("fetch the metadata log: %w", p.ErrorCode)
+		return Fetched{}, fmt.Errorf("failed to fetch the metadata log: %w", p.ErrorCode)
 	}
 	f := Fetched{LeaderID: p.CurrentLeader.LeaderId, LeaderEpoch: p.CurrentLeader.LeaderEpoch}
 	f.Batches, f.HighWatermark, f.LogStartOffset = p.Records, p.HighWatermark, p.LogStartOffset
@@ -254,8 +253,8 @@ func (s *NetworkSource) fetched(p *wire.FetchResponsePartitionData) (Fetched, er
 	return f, nil
 }
 
-// FetchSnapshot implements Source. After an error the same controller is asked again, because
-// another one may not have this snapshot; the next Fetch shows whether it is still there.
+// FetchSnapshot implements Source. A retry after an error goes to the same controller, because others may not have this
+// snapshot. The next Fetch detects whether the controller is down.
 func (s *NetworkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes int) ([]byte, int64, error) {
 	part, size, err := RequestSnapshot(s.conn, s.clusterID, s.nodeID, id, position, maxBytes)
 	if err != nil {
@@ -265,4 +264,4 @@ func (s *NetworkSource) FetchSnapshot(id SnapshotID, position int64, maxBytes in
 }
 
 // Close implements Source.
-func (s *NetworkSource) Close() { _ = s.conn.Close() } // nothing is lost with it
+func (s *NetworkSource) Close() { _ = s.conn.Close() } // a close error loses no data

@@ -7,71 +7,68 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// A disk that hangs returns no error, and raft's clock keeps running: such a leader would stay
-// leader and commit nothing. So it gives up its term, and a node with such a disk does not
-// stand for election. A hanging write has not failed: when it completes, the node continues as
-// a follower.
+// A hung disk returns no error and raft keeps ticking, so a leader with such a disk would remain leader without
+// committing anything. Such a leader therefore steps down, and a node with a hung disk does not start an election. A
+// hung write is not a failure: when it completes, the node continues as a follower.
 
 const (
 	// stallLimit is how long an operation on a leader's metadata log may take.
 	stallLimit = 2 * time.Second
-	// maxStallLimit is the limit for a disk that is always slow.
+	// maxStallLimit caps the limit, which grows for a disk that is consistently slow.
 	maxStallLimit = 10 * time.Second
-	// coldReadLimit is how long raft's core, and everybody who waits for it, may be blocked by
-	// reading entries that are no longer cached.
+	// coldReadLimit is the maximum time for which a read of uncached entries may block raft while the mutex is held.
 	coldReadLimit = 100 * time.Millisecond
 )
 
-// stall tracks a disk that does not respond. Its times are in ticks, so that they exclude the
-// time in which the whole process was frozen.
+// stall tracks disk latency. Durations are measured in ticks, so that they exclude time during which the whole process
+// was paused.
 type stall struct {
 	ticks int // duration of the oldest running operation on the metadata log
 	usual int // average duration of the last appends
 	now   int // total number of ticks
 
-	gaveUp    uint64 // the term whose leadership this node gave up, 0 for none
-	successor uint64 // the controller that was asked to take over
+	gaveUp    uint64 // the term in which this node abandoned leadership, or 0
+	successor uint64 // the target of the leadership transfer
 
-	// stored is the newest term whose vote is on disk. votes are other voters' answers that
-	// arrived before that.
+	// stored is the highest term whose vote is durable. votes holds vote responses that arrived before this node's own
+	// vote was durable.
 	stored uint64
 	votes  []vote
 
-	reading  bool // a read is running that raft's core no longer waits for
+	reading  bool // a read has timed out and is still running
 	unloaded bool // the last requested entries could not be read yet
 }
 
-// vote is an answer to this node's candidacy.
+// vote is a response to this node's vote request.
 type vote struct {
 	from origin
 	msg  *raftpb.Message
 }
 
-// ProbeDisk writes something, so that a hanging disk is noticed before the next change needs
-// it. It does not wait.
+// ProbeDisk queues a write, so that a hung disk is detected before the next metadata change. It does not block.
 func (q *Quorum) ProbeDisk() {
 	if q.isObserver() {
 		return
 	}
-	_ = q.drive(func() error { // a stopped quorum needs no disk
+	_ = q.drive(func() error { // nothing to do if the quorum has stopped
 		q.queueLocked(appendWork{probe: true})
 		return nil
 	})
 }
 
-// limitTicks returns how long this disk may take while this node leads.
+// limitTicks returns the number of ticks that a disk operation may take before the leader steps down.
 func (q *Quorum) limitTicks() int {
 	ticks := func(d time.Duration) int { return int(d.Milliseconds() / q.opts.TickMs) }
 	return min(max(ticks(stallLimit), 3*q.stall.usual), ticks(maxStallLimit))
 }
 
-// checkDiskLocked checks the disk once per tick. It returns whether raft's clock may advance: a
-// follower with a hanging disk must not stand for election.
+// checkDiskLocked is called on every tick and reports whether raft's clock may advance. A follower with a hung disk
+// must not start an election.
 func (q *Quorum) checkDiskLocked() (tick bool) {
 	q.stall.now++
 	q.stall.ticks = max(q.disk.watch.Look())
 	if q.state != raft.StateLeader {
-		return q.answersLocked()
+		return q.diskResponsiveLocked()
 	}
 	if q.stall.ticks >= q.limitTicks() && !q.aloneLocked() && !q.gaveUpLocked() {
 		q.giveUpLocked()
@@ -79,20 +76,19 @@ func (q *Quorum) checkDiskLocked() (tick bool) {
 	return true
 }
 
-// answersLocked reports whether the disk responds, as far as is known.
-func (q *Quorum) answersLocked() bool { return q.stall.ticks < q.opts.ElectionTicks }
+// diskResponsiveLocked reports whether no disk operation has been pending for an election timeout or longer.
+func (q *Quorum) diskResponsiveLocked() bool { return q.stall.ticks < q.opts.ElectionTicks }
 
-// gaveUpLocked reports whether this node has given up a leadership that raft does not know to
-// be over yet.
+// gaveUpLocked reports whether this node has abandoned leadership while raft still considers it the leader.
 func (q *Quorum) gaveUpLocked() bool {
 	return q.stall.gaveUp != 0 && q.stall.gaveUp == q.hard.Term && q.state == raft.StateLeader
 }
 
-// giveUpLocked gives up the leadership of this term for good: some of its uncommitted records
-// may still be committed without this node's role noticing. The most advanced follower is
-// asked to take over. The others get no more messages, and elect a leader if it does not.
+// giveUpLocked abandons leadership for the rest of this term. It cannot be resumed, because uncommitted records may
+// still be committed without the role being notified. Leadership is transferred to the most up-to-date follower. The
+// other followers receive no more messages, so they elect a leader if the transfer fails.
 func (q *Quorum) giveUpLocked() {
-	q.log.Warn("The disk of the metadata log does not answer: this controller gives its leadership up",
+	q.log.Warn("The metadata log disk is unresponsive; resigning as quorum leader",
 		"epoch", q.hard.Term, "waited", time.Duration(q.stall.ticks)*time.Duration(q.opts.TickMs)*time.Millisecond)
 	q.stall.gaveUp, q.stall.successor = q.hard.Term, q.successorLocked()
 	q.dropReadsLocked()
@@ -101,7 +97,7 @@ func (q *Quorum) giveUpLocked() {
 	}
 }
 
-// withheldLocked reports whether a message belongs to a leadership that was given up.
+// withheldLocked reports whether a message must be dropped because this node has abandoned leadership.
 func (q *Quorum) withheldLocked(m *raftpb.Message) bool {
 	if !q.gaveUpLocked() {
 		return false
@@ -120,8 +116,8 @@ func (q *Quorum) noteAppendLocked(began int) {
 	q.stall.usual = (3*q.stall.usual + q.stall.now - began) / 4
 }
 
-// earlyVoteLocked holds back the votes of others until this node's own vote is on disk.
-// Otherwise voters with working disks could elect one whose disk hangs.
+// earlyVoteLocked defers vote responses until this node's own vote is durable. Otherwise voters with healthy disks
+// could elect a node whose disk is hung.
 func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 	if m.GetTerm() <= q.stall.stored || m.GetTerm() != q.hard.Term {
 		return false
@@ -132,24 +128,23 @@ func (q *Quorum) earlyVoteLocked(from origin, m *raftpb.Message) bool {
 	return true
 }
 
-// voteStoredLocked counts the votes that were held back.
+// voteStoredLocked processes the vote responses that earlyVoteLocked deferred.
 func (q *Quorum) voteStoredLocked(term uint64) {
 	q.stall.stored = max(q.stall.stored, term)
 	votes := q.stall.votes
 	q.stall.votes = nil
 	for _, v := range votes {
 		if err := q.receiveLocked(v.from, v.msg); err != nil {
-			q.log.Debug("a vote was dropped", "err", err)
+			q.log.Debug("Dropped a vote response", "err", err)
 		}
 	}
 }
 
-// readCold reads entries for raft's core, which holds the mutex. If the disk does not respond
-// in time, the core is told to come back later: it gets ErrCompacted, finds no snapshot
-// either, and does nothing.
+// readCold reads uncached entries for raft, with the mutex held. If the read times out, it returns ErrCompacted.
+// Snapshot then reports that no snapshot is available, so raft does nothing and retries later.
 func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) {
 	if first > s.applied {
-		// After a start the core has to apply these entries and cannot continue without them.
+		// At startup raft must apply these entries before it can continue, so there is no timeout.
 		return s.disk.readBatches(from, scanBytes, maxOffset)
 	}
 	if s.stall.reading {
@@ -165,12 +160,12 @@ func (s *storage) readCold(first uint64, from, maxOffset int64) ([]byte, error) 
 		raw, err := s.disk.readBatches(from, scanBytes, maxOffset)
 		done <- result{raw, err}
 	})
-	late := time.NewTimer(coldReadLimit)
-	defer late.Stop()
+	timeout := time.NewTimer(coldReadLimit)
+	defer timeout.Stop()
 	select {
 	case r := <-done:
 		return r.raw, r.err
-	case <-late.C:
+	case <-timeout.C:
 	}
 	s.stall.reading, s.stall.unloaded = true, true
 	s.running.Go(func() {

@@ -30,11 +30,11 @@ type Status struct {
 	VoteDirectory wire.UUID
 	// Changing is set on the leader while a change of the voters is not committed yet.
 	Changing bool
-	// Mode is as Quorum.Mode returns it.
+	// Mode is the value of Quorum.Mode.
 	Mode Mode
 	// Voters and Learners are the members of the current configuration.
 	Voters, Learners []ReplicaStatus
-	// Observers fetched the log recently, as far as the leader knows.
+	// Observers lists the observers that have recently fetched from the leader.
 	Observers []ReplicaStatus
 }
 
@@ -43,12 +43,12 @@ type ReplicaStatus struct {
 	Member
 	// LogEndOffset is the offset up to which it has acknowledged the log, -1 if unknown.
 	LogEndOffset int64
-	// LastFetchMs and LastCaughtUpMs are wall-clock times: its last message, and when it last had
-	// everything that the leader had. -1 if never; the leader's own are now.
+	// LastFetchMs is the wall-clock time of the controller's last message, and LastCaughtUpMs the last time it was
+	// fully caught up with the leader. Both are -1 if unknown, and the current time for the leader itself.
 	LastFetchMs, LastCaughtUpMs int64
 }
 
-// followerTimes holds when the leader heard from a follower.
+// followerTimes records when the leader last heard from a follower.
 type followerTimes struct {
 	lastHeard, lastCaughtUp time.Time
 	snapshotTicks           int // how long it has been loading a snapshot
@@ -106,7 +106,7 @@ func (q *Quorum) Status() Status {
 	return st
 }
 
-// describeLocked adds the state of this node.
+// describeLocked fills in the fields of st that describe this node.
 func (q *Quorum) describeLocked(st *Status) {
 	term, _ := q.table.term(q.table.lastIndex())
 	st.LogEndEpoch, st.Vote, st.Changing, st.State = int32(term), -1, q.confWait != nil, "follower"
@@ -157,7 +157,7 @@ func (q *Quorum) replicaStatusLocked(m Member, match map[uint64]uint64) ReplicaS
 		r.LastFetchMs = t.lastHeard.UnixMilli()
 	}
 	switch {
-	case index >= q.table.lastIndex(): // while nothing is written nothing is acknowledged
+	case index >= q.table.lastIndex(): // an idle follower sends no append responses
 		r.LastCaughtUpMs = r.LastFetchMs
 	case !t.lastCaughtUp.IsZero():
 		r.LastCaughtUpMs = t.lastCaughtUp.UnixMilli()
@@ -195,10 +195,10 @@ func (q *Quorum) Members() []Member {
 	return slices.Clone(q.members)
 }
 
-// LogBytesSinceSnapshot returns how much has been committed since the newest snapshot: the
-// node takes another one after 20 MB, or after an hour.
+// LogBytesSinceSnapshot returns the number of bytes committed since the latest snapshot. The node uses it to decide
+// when to write the next one.
 func (q *Quorum) LogBytesSinceSnapshot() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.unsnapped
+	return q.bytesSinceSnapshot
 }

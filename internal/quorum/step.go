@@ -11,17 +11,17 @@ import (
 )
 
 var (
-	// ErrWrongDirectory means that a message comes from, or is meant for, another metadata directory than the one that
-	// this node knows for the raft id.
-	ErrWrongDirectory = errors.New("this controller's identity belongs to another metadata directory")
-	// ErrStarting means that the controller does not accept messages yet. The sender repeats them.
+	// ErrWrongDirectory means that the directory ID of a message's sender or recipient differs from the one bound to
+	// its raft ID.
+	ErrWrongDirectory = errors.New("metadata directory ID mismatch")
+	// ErrStarting means that the controller does not accept messages yet. The sender retries them.
 	ErrStarting = errors.New("the controller is starting")
 	errMessage  = errors.New("invalid raft message")
 )
 
-// Step processes a message of another controller, which uses the metadata directory from. The
-// transport has authenticated the sender. The content is checked here, because raft's core
-// panics on invalid messages. The message must not be changed afterwards.
+// Step processes a message from another controller, whose metadata directory ID is from. The transport must have
+// authenticated the sender. Step validates the content, because raft panics on invalid messages. The caller must not
+// modify the message afterwards.
 func (q *Quorum) Step(from wire.UUID, m *raftpb.Message) error {
 	if err := checkMessage(m); err != nil {
 		return err
@@ -29,13 +29,13 @@ func (q *Quorum) Step(from wire.UUID, m *raftpb.Message) error {
 	return q.drive(func() error { return q.receiveLocked(origin{dir: from}, m) })
 }
 
-// origin is what the transport knows about the sender of a message.
+// origin is the information that the transport provides about a message's sender.
 type origin struct {
-	dir wire.UUID // its metadata directory
+	dir wire.UUID // the sender's metadata directory ID
 	Envelope
 }
 
-// receiveLocked checks a message against what this node knows.
+// receiveLocked validates a message against the local state and passes it to raft.
 func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	if !q.started || m.GetTo() != q.opts.RaftID || m.GetFrom() == q.opts.RaftID {
 		return fmt.Errorf("%w: from controller %s to controller %s", errMessage, q.members.name(m.GetFrom()), q.members.name(m.GetTo()))
@@ -58,7 +58,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 	switch m.GetType() {
 	case raftpb.MsgHeartbeat:
 		if m.GetCommit() > q.table.lastIndex() {
-			// A heartbeat commits only what this node has acknowledged.
+			// The commit index in a heartbeat never exceeds the last entry that this node acknowledged.
 			q.loseLocked(fmt.Sprintf("it has acknowledged entry %d, but its log ends at entry %d", m.GetCommit(), q.table.lastIndex()))
 			return ErrLostEntries
 		}
@@ -68,7 +68,7 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 		}
 	case raftpb.MsgAppResp, raftpb.MsgHeartbeatResp:
 		if !m.GetReject() && m.GetTerm() == q.hard.Term && m.GetIndex() > q.table.lastIndex() {
-			return fmt.Errorf("%w: controller %s acknowledges entry %d, the last one is %d",
+			return fmt.Errorf("%w: controller %s acknowledged entry %d, but the last entry is %d",
 				errMessage, q.members.name(m.GetFrom()), m.GetIndex(), q.table.lastIndex())
 		}
 		q.heardLocked(m)
@@ -81,22 +81,21 @@ func (q *Quorum) receiveLocked(from origin, m *raftpb.Message) error {
 			return nil
 		}
 	case raftpb.MsgTimeoutNow:
-		if !q.answersLocked() || !q.mayVoteLocked() {
+		if !q.diskResponsiveLocked() || !q.mayVoteLocked() {
 			return nil
 		}
 	}
 	return q.rn.Step(m)
 }
 
-// identifyLocked binds a raft id to the directory from which it is first seen, so that a wiped
-// voter cannot vote a second time. known is false while the binding is being written; the
-// message is held back until then.
+// identifyLocked binds a raft ID to the directory ID in its first message, so that a wiped voter cannot vote a second
+// time. known is false while the binding is being persisted; the message is deferred until then.
 func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err error) {
 	id := m.GetFrom()
 	dir, member := q.directoryLocked(id), q.members.find(id)
 	switch {
 	case from.dir.IsZero():
-		return false, fmt.Errorf("%w: no directory id", errMessage)
+		return false, fmt.Errorf("%w: no directory ID", errMessage)
 	case dir == from.dir:
 		return true, nil
 	case dir.IsZero() && (member == nil || !member.Vacant()):
@@ -105,7 +104,8 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 		// process, because only responses count towards a majority.
 		return true, nil
 	default:
-		return false, fmt.Errorf("%w: controller %s is bound to %v and speaks from %v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
+		return false, fmt.Errorf("%w: controller %s is bound to directory %v, but sent a message from directory "+
+			"%v", ErrWrongDirectory, q.members.name(id), dir, from.dir)
 	}
 	if b := q.binding[id]; b != nil {
 		if b.dir == from.dir && len(b.held) < maxHeld {
@@ -114,7 +114,7 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 		return false, nil
 	}
 	if len(q.hard.Bindings)+len(q.binding) >= maxBindings {
-		return false, fmt.Errorf("%w: too many identities", errMessage)
+		return false, fmt.Errorf("%w: too many distinct raft IDs", errMessage)
 	}
 	b := &binding{raftID: id, dir: from.dir, held: []*raftpb.Message{m}}
 	q.binding[id] = b
@@ -122,8 +122,8 @@ func (q *Quorum) identifyLocked(from origin, m *raftpb.Message) (known bool, err
 	return false, nil
 }
 
-// directoryLocked returns the metadata directory of a raft id: the one in the log, else the one of its first message,
-// else zero.
+// directoryLocked returns the directory ID of a member as recorded in the log or, failing that, as bound by its first
+// message. It returns zero if neither is known.
 func (q *Quorum) directoryLocked(raftID uint64) wire.UUID {
 	if m := q.members.find(raftID); m != nil && (m.Learner || !m.DirectoryID.IsZero()) {
 		return m.DirectoryID
@@ -146,7 +146,7 @@ func (q *Quorum) rebindLocked() {
 	}
 }
 
-// maxHeld limits the messages that wait for a binding; raft repeats what is lost.
+// maxHeld limits the number of messages that wait for a binding. Raft retransmits dropped messages.
 const maxHeld = 16
 
 // boundLocked processes the messages that waited for a binding.
@@ -158,13 +158,13 @@ func (q *Quorum) boundLocked(b *binding) {
 	q.share = true
 	for _, m := range b.held {
 		if err := q.receiveLocked(origin{dir: b.dir}, m); err != nil {
-			q.log.Debug("a raft message was dropped", "err", err)
+			q.log.Debug("Dropped a raft message", "err", err)
 		}
 	}
 }
 
-// checkMessage refuses messages that no controller sends or that would make raft's core panic,
-// as far as the message alone shows.
+// checkMessage performs the stateless validation of a message. It rejects messages that no controller sends or that
+// would make raft panic.
 func checkMessage(m *raftpb.Message) error {
 	switch m.GetType() {
 	case raftpb.MsgApp, raftpb.MsgAppResp, raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote,
@@ -187,7 +187,7 @@ func checkMessage(m *raftpb.Message) error {
 	return checkEntries(m)
 }
 
-// checkEntries requires complete, storable entries without a gap.
+// checkEntries verifies that the entries of a message are contiguous and can be stored.
 func checkEntries(m *raftpb.Message) error {
 	term := m.GetLogTerm()
 	for i, e := range m.GetEntries() {

@@ -8,11 +8,10 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// storage is raft's view of the log. All calls come from inside raft's core, so the quorum's
-// mutex is held.
+// storage implements raft.Storage. Its methods are only called by raft, so the quorum's mutex is held.
 //
-// The table knows entries before they are on disk. That is fine for raft: it asks the storage
-// only for what it was told is stored, and the rest is cached.
+// The table includes entries that are not on disk yet. This is safe because raft only requests entries that were
+// reported as stored, and entries that are not on disk are always cached.
 type storage Quorum
 
 var _ raft.Storage = (*storage)(nil)
@@ -76,8 +75,8 @@ func (s *storage) fit(lo, hi, maxSize uint64) uint64 {
 	return hi
 }
 
-// readEntries appends the entries from first to end, exclusive, that one read of the log
-// returns: at least one.
+// readEntries performs one read of the log and appends the entries it returns, at least one, from the range [first,
+// end).
 func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb.Entry, error) {
 	index := first
 	from, maxOffset := s.table.refs[first-s.table.firstIndex()].base, s.table.endOffset(end-1)
@@ -88,7 +87,7 @@ func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb
 	err = batch.ForEach(raw, func(h batch.Header, b []byte) error {
 		r := s.table.refs[index-s.table.firstIndex()]
 		if h.BaseOffset != r.base || int32(len(b)) != r.size || h.PartitionLeaderEpoch != r.term || !batch.CheckCRC(b) {
-			return fmt.Errorf("the batch at offset %d is not raft entry %d", r.base, index)
+			return fmt.Errorf("the batch at offset %d does not match raft entry %d", r.base, index)
 		}
 		e, err := storedEntry(index, h, b)
 		out = append(out, e)
@@ -98,11 +97,11 @@ func (s *storage) readEntries(out []*raftpb.Entry, first, end uint64) ([]*raftpb
 	return out, err
 }
 
-// Snapshot implements raft.Storage. Raft's message only carries the snapshot's name; the
-// follower fetches the file.
+// Snapshot implements raft.Storage. The raft message only carries the snapshot's ID; the follower fetches the file
+// separately.
 func (s *storage) Snapshot() (*raftpb.Snapshot, error) {
 	if s.stall.unloaded {
-		s.stall.unloaded = false // the log was not too short
+		s.stall.unloaded = false // the ErrCompacted came from a read timeout; see readCold
 		return nil, raft.ErrSnapshotTemporarilyUnavailable
 	}
 	if len(s.snapshots) == 0 {

@@ -12,20 +12,20 @@ import (
 
 // Stored describes the metadata log in a directory. It is the zero value if there is none.
 type Stored struct {
-	// RaftID is the raft id under which the log was kept, Term the newest term that its node knew.
+	// RaftID is the raft ID of the node that wrote the log, and Term is the highest term that it had seen.
 	RaftID, Term uint64
 	// Rejoining means that the node had not caught up yet after losing its log.
 	Rejoining bool
-	// Members and Mode are the newest configuration, committed or not. Members is nil if the log records none: that of a
-	// standalone node, or one that has only its first entries.
+	// Members and Mode are the latest configuration, committed or not. Members is nil if the log contains no
+	// configuration, as on a standalone node or shortly after the first start.
 	Members []Member
 	Mode    Mode
 	// HadPeers means that the node has exchanged raft messages with another controller.
 	HadPeers bool
-	// EndOffset is exclusive. The log is known to be committed below CommittedOffset, and may be beyond.
+	// EndOffset is exclusive. CommittedOffset is a lower bound on the committed offset.
 	EndOffset, CommittedOffset int64
 	LastEpoch                  int32
-	// Damage is why Salvage could not use all of the log, or nil.
+	// Damage is the error that prevented Salvage from reading the whole log, or nil.
 	Damage error
 
 	lastIndex uint64
@@ -34,17 +34,17 @@ type Stored struct {
 // Fresh reports whether the node has no log and has never taken part in an election.
 func (s Stored) Fresh() bool { return s.Term == 0 && !s.Rejoining }
 
-// Inspect reads the metadata log in dir without changing any file. It returns the errors of Open.
+// Inspect reads the metadata log in dir without modifying any file. It returns the same errors as Open.
 func Inspect(fsys vfs.FS, dir string) (Stored, error) { return inspect(vfs.NewOverlay(fsys), dir, nil) }
 
-// Salvage is like Inspect, and also passes the newest snapshot and all later batches, committed or not, to o. Of a
-// damaged log it reads the part before the damage.
+// Salvage is like Inspect, but also passes the latest snapshot and all later batches, committed or not, to o. If the
+// log is corrupt, it reads the intact prefix.
 func Salvage(fsys vfs.FS, dir string, o Observer) (Stored, error) {
 	s, damage := inspect(vfs.NewOverlay(fsys), dir, o)
 	if !errors.Is(damage, ErrLostEntries) && !errors.Is(damage, ErrDamagedState) {
 		return s, damage
 	}
-	// A hard state that claims nothing makes the loader treat the damage as a torn write.
+	// With a SyncedOffset of 0, the loader treats the corruption as a torn write.
 	overlay := vfs.NewOverlay(fsys)
 	old, _, _ := loadHardState(overlay, dir)
 	if err := (&hardState{RaftID: 1, DirectoryID: wire.UUID{1}, Term: maxTerm, Commit: old.Commit}).save(overlay, dir); err != nil {
@@ -80,7 +80,7 @@ func inspect(overlay *vfs.Overlay, dir string, o Observer) (Stored, error) {
 		err = (&Quorum{opts: *opts, disk: d, snapshots: st.snapshots}).ReplayStored(o)
 	}
 	if err = errors.Join(err, d.close(false)); err != nil {
-		return Stored{}, fmt.Errorf("read the metadata log: %w", err)
+		return Stored{}, fmt.Errorf("failed to read the metadata log: %w", err)
 	}
 	return s, nil
 }

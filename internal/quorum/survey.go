@@ -10,9 +10,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Raft is only safe among voters that have kept their disks. So a controller surveys the other members when it starts, and
-// again whenever it has no leader. It learns from their PeerState whether it may take part in elections, has to rejoin
-// (rejoin.go), or has to stop.
+// Raft is only safe if voters never lose their durable state. A controller therefore surveys (queries) the other
+// members at startup and whenever it has no leader. Their PeerStates determine whether it may take part in elections,
+// must rejoin (see rejoin.go), or must stop.
 
 // Peers queries other controllers.
 type Peers interface {
@@ -25,8 +25,9 @@ type Peers interface {
 var (
 	// ErrMajorityLost means that too many voters have lost their logs for the quorum ever to elect a leader again.
 	ErrMajorityLost = errors.New("a majority of the voters has lost the metadata log")
-	// ErrOtherVoters means that this controller has no log, and the quorum has other voters than the configured ones.
-	ErrOtherVoters = errors.New("the quorum has other voters")
+	// ErrOtherVoters means that this controller has no log and that the quorum's voters differ from the configured
+	// ones.
+	ErrOtherVoters = errors.New("the quorum has different voters")
 	// ErrDuplicateNode means that another process is an active member of the quorum under this node id.
 	ErrDuplicateNode = errors.New("another process is active in the quorum under this node id")
 	// ErrNotMember means that this controller has no usable log and is not a member under its raft id. It has to Discard
@@ -35,33 +36,34 @@ var (
 )
 
 const (
-	// missingVoterTimeout is how long a start waits for voters that do not respond before it stands for election.
-	// firstStartTimeout applies instead if that would begin a new log.
+	// missingVoterTimeout is how long a starting controller waits for unresponsive voters before it starts an election.
+	// firstStartTimeout applies instead if the election would create a new log.
 	missingVoterTimeout = 4 * time.Second
 	firstStartTimeout   = 10 * time.Second
-	// newerVoterTimeout is how long a start leaves the election to a voter with a newer log.
+	// newerVoterTimeout is how long a starting controller waits for a voter with a more up-to-date log to start the
+	// election.
 	newerVoterTimeout = 30 * time.Second
-	// duplicateAfter is the number of election timeouts for which others must hear from this node id, while this node
-	// hears nothing, to prove a duplicate.
+	// duplicateAfter is the number of election timeouts for which peers must report messages from this node ID, while
+	// this node has no leader, before it concludes that a duplicate process exists.
 	duplicateAfter = 4
 	// The pause between surveys grows from minSurveyPause to maxSurveyPause.
 	minSurveyPause = 20 * time.Millisecond
 	maxSurveyPause = 500 * time.Millisecond
-	// waitLogInterval is the time between log lines about what this controller is waiting for.
+	// waitLogInterval is the minimum interval between log messages that explain why this controller is waiting.
 	waitLogInterval = 10 * time.Second
 )
 
-// survey is the state of the surveys.
+// survey holds the state of the survey loop.
 type survey struct {
-	// unverified means that this controller ignores raft messages, because it has not yet compared its log with the leader's
-	// or a majority's. holding means that it does not stand for election.
+	// unverified means that this controller ignores raft messages, because it has not yet compared its log with that of
+	// the leader or a majority. holding means that it does not start elections.
 	unverified, holding bool
-	// requested is set when a rejected message suggests a survey although there is a leader.
+	// requested forces a survey even if there is a leader, for example after a rejected message.
 	requested bool
 
 	began, logged time.Time
-	leaderHeard   time.Time // when the last message of the leader arrived
-	inUseSince    time.Time // since when others report another process under this node id
+	leaderHeard   time.Time // time of the last message from the leader
+	inUseSince    time.Time // when peers first reported another process with this node ID
 }
 
 // response is one member's response to a survey.
@@ -71,16 +73,17 @@ type response struct {
 	err error
 }
 
-// tally sorts the voters' responses to a survey. A voter that is in none of the lists has not responded, or has yet to
-// notice that it must rejoin.
+// tally classifies the voters' responses to a survey. A voter that is in none of the lists has not responded, or has
+// not yet detected that it must rejoin.
 type tally struct {
-	agreeing []response // may vote, and have this history
-	lost     []int32    // are rejoining
+	agreeing []response // voters that may vote and share this history
+	lost     []int32    // voters that are rejoining
 	diverged []int32
-	reason   error // of the last divergence
+	reason   error // cause of the last divergence
 }
 
-// startSurveyLocked starts the surveys. The only voter does not wait for responses, but it may get other members later.
+// startSurveyLocked starts the survey loop. A sole voter does not wait for responses, but still runs the loop because
+// members may be added later.
 func (q *Quorum) startSurveyLocked() {
 	if q.opts.Peers == nil {
 		return
@@ -132,7 +135,7 @@ func (q *Quorum) runSurveys() {
 }
 
 // surveyOnce queries the other members in parallel and evaluates the responses as they arrive, so that an unreachable
-// member delays nothing that can be decided without it.
+// member does not delay a decision that can be made without it.
 func (q *Quorum) surveyOnce(others members, query Query) {
 	arrivals := make(chan response, len(others))
 	for _, m := range others {
@@ -144,11 +147,11 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 	var responses []response
 	for waiting := len(others); waiting > 0; waiting-- {
 		r := <-arrivals
-		if r.err == nil && (!r.Detailed || r.NodeID == r.member.NodeID) { // otherwise its address is wrong
+		if r.err == nil && (!r.Detailed || r.NodeID == r.member.NodeID) { // a different node ID means that the address is wrong
 			responses = append(responses, r)
 		}
 		leader := uint64(0)
-		_ = q.drive(func() error { // a stopped quorum decides nothing
+		_ = q.drive(func() error { // nothing to do if the quorum has stopped
 			if r.err != nil {
 				q.noteUnreachableLocked(r.member.RaftID)
 			}
@@ -162,8 +165,8 @@ func (q *Quorum) surveyOnce(others members, query Query) {
 	}
 }
 
-// evaluateLocked acts on the responses so far; complete means that no more will arrive. It returns the raft id of the
-// active controller if that is among them and has this history.
+// evaluateLocked acts on the responses received so far; complete means that no more will arrive. It returns the raft ID
+// of the active controller if that controller has responded and shares this history, and 0 otherwise.
 func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uint64) {
 	var t tally
 	for _, r := range responses {
@@ -173,7 +176,7 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 			q.failLocked(err)
 			return 0
 		case err != nil && q.lead == 0 && q.isOwnLeaderLocked(&r.PeerState):
-			q.failLocked(fmt.Errorf("%w, or this controller has an outdated one: %w", ErrMajorityLost, err))
+			q.failLocked(fmt.Errorf("%w, or this controller's log is outdated: %w", ErrMajorityLost, err))
 			return 0
 		case err == nil && (r.Active || !r.Detailed && r.LeaderID == r.member.NodeID):
 			q.followLocked(&r.PeerState)
@@ -201,10 +204,10 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	case empty && len(t.diverged) > 0 && complete:
 		q.failLocked(t.reason)
 	case q.members.voters()-len(t.diverged) < majority:
-		q.failLocked(fmt.Errorf("%w, because controllers %v have another one: %w", ErrMajorityLost, t.diverged, t.reason))
+		q.failLocked(fmt.Errorf("%w, because controllers %v have a different log: %w", ErrMajorityLost, t.diverged, t.reason))
 	case !q.mayVoteLocked():
-		q.logWaitLocked("This controller waits for the other voters to elect a leader, because its own metadata log is incomplete. " +
-			"If a majority has lost its disks, run brolga quorum recover on a surviving controller")
+		q.logWaitLocked("Waiting for the other voters to elect a leader, because this controller's metadata log is incomplete. If a " +
+			"majority of the voters has lost its disks, run brolga quorum recover on a surviving controller")
 	case !empty && q.members.voters()-len(t.diverged)-len(t.lost) < majority:
 		q.failLocked(fmt.Errorf("%w: controllers %v have started with empty or outdated disks", ErrMajorityLost, append(t.lost, t.diverged...)))
 	case q.isFreshLocked():
@@ -220,8 +223,8 @@ func (q *Quorum) evaluateLocked(responses []response, complete bool) (leader uin
 	return 0
 }
 
-// isOwnLeaderLocked reports whether peer leads a quorum of this cluster that counts this node as a member, and is not one
-// that a recovery has replaced.
+// isOwnLeaderLocked reports whether peer leads a quorum of this cluster that includes this node and has not been
+// superseded by a recovery.
 func (q *Quorum) isOwnLeaderLocked(peer *PeerState) bool {
 	return peer.Active && peer.ClusterID == q.opts.ClusterID && peer.Member(q.opts.NodeID) != nil &&
 		peer.Mode.Recoveries == q.mode.Recoveries
@@ -230,13 +233,14 @@ func (q *Quorum) isOwnLeaderLocked(peer *PeerState) bool {
 // isFreshLocked reports whether this controller has never taken part in an election, as far as its disk shows.
 func (q *Quorum) isFreshLocked() bool { return q.hard.Term == 0 && !q.hard.Lost }
 
-// agreesLocked reports whether a voter of this history may be counted towards a majority.
+// agreesLocked reports whether a voter that shares this history counts toward a majority.
 func (q *Quorum) agreesLocked(r *response) bool {
 	if !r.Detailed {
 		return true
 	}
 	if r.LastIndex == 0 && !slices.Equal(NodeIDs(r.Members), NodeIDs(q.members)) {
-		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, and this one with %v: use the same list on all nodes",
+		q.logWaitLocked(fmt.Sprintf("Controller %d is configured with the voters %v, but this controller with %v; use the same list on all "+
+			"nodes",
 			r.NodeID, NodeIDs(r.Members), NodeIDs(q.members)))
 		return false
 	}
@@ -244,7 +248,7 @@ func (q *Quorum) agreesLocked(r *response) bool {
 	return !wiped && r.LastIndex >= q.hard.Replicated
 }
 
-// checkOwnLogLocked begins to rejoin if another voter knows that this controller once had more than it has now.
+// checkOwnLogLocked starts the rejoin procedure if a peer's state shows that this controller has lost entries.
 func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	if q.hard.Lost || peer.LastIndex == 0 {
 		return
@@ -253,14 +257,15 @@ func (q *Quorum) checkOwnLogLocked(peer *PeerState) {
 	switch fresh := q.isFreshLocked() && q.survey.unverified; {
 	case fresh && !q.checkVoterSetLocked(peer):
 	case fresh && !peer.Unseen(q.opts.NodeID):
-		q.loseLocked("the cluster has a metadata log and this disk has none")
+		q.loseLocked("the cluster has a metadata log but this disk has none")
 	case me == nil || me.Learner:
 	case peer.Replicated > q.table.lastIndex():
-		q.loseLocked("its metadata log is shorter than it once was, as after a restore from an old copy")
+		q.loseLocked("its metadata log is shorter than it was before, for example after a restore from a backup")
 	}
 }
 
-// checkVoterSetLocked stops a controller without a log if the quorum has other voters than the configured ones.
+// checkVoterSetLocked stops a controller without a log if the quorum's voters differ from the configured ones. It
+// reports whether the controller may continue.
 func (q *Quorum) checkVoterSetLocked(peer *PeerState) bool {
 	if err := q.compareVotersLocked(peer); err != nil {
 		q.failLocked(err)
@@ -268,13 +273,14 @@ func (q *Quorum) checkVoterSetLocked(peer *PeerState) bool {
 	return q.failed == nil
 }
 
-// compareVotersLocked returns ErrOtherVoters if this node has no log, and peer has other voters than the configured ones.
+// compareVotersLocked returns ErrOtherVoters if this node has no log and peer's voters differ from the configured ones.
 func (q *Quorum) compareVotersLocked(peer *PeerState) error {
 	theirs, mine := NodeIDs(peer.Members), NodeIDs(q.opts.Voters)
 	if !peer.Detailed || !q.opts.Static || len(mine) == 0 || q.table.lastIndex() > 0 || slices.Equal(theirs, mine) {
 		return nil
 	}
-	return fmt.Errorf("%w: controller %d has the voters %v, and this node is configured with %v", ErrOtherVoters, peer.NodeID, theirs, mine)
+	return fmt.Errorf("%w: controller %d has the voters %v, but this node is configured with "+
+		"%v", ErrOtherVoters, peer.NodeID, theirs, mine)
 }
 
 // followLocked acts on the state of the active controller.
@@ -283,7 +289,7 @@ func (q *Quorum) followLocked(leader *PeerState) {
 		return
 	}
 	if !leader.Detailed && q.awaitsAdmissionLocked() {
-		q.logWaitLocked("This controller can only rejoin the quorum when the active controller has been upgraded to this release")
+		q.logWaitLocked("This controller cannot rejoin the quorum until the active controller is upgraded to this release")
 	}
 	if q.checkDuplicateLocked(leader.InUse); q.failed != nil {
 		return
@@ -297,14 +303,15 @@ func (q *Quorum) followLocked(leader *PeerState) {
 			q.failLocked(ErrNotMember)
 		}
 	case me.Vacant() || !me.DirectoryID.IsZero() && me.DirectoryID != q.opts.DirectoryID:
-		q.loseLocked("the quorum knows its node id by another metadata directory")
+		q.loseLocked("its node ID is registered in the quorum with a different directory ID")
 	default:
 		q.checkOwnLogLocked(leader)
 	}
 	q.survey.unverified, q.survey.holding = false, false
 }
 
-// checkDuplicateLocked stops this leaderless controller if others keep hearing from a process with its node id.
+// checkDuplicateLocked stops this leaderless controller if peers keep receiving messages from another process with its
+// node ID.
 func (q *Quorum) checkDuplicateLocked(inUse bool) {
 	switch now, since := q.opts.Clock.Now(), &q.survey.inUseSince; {
 	case !inUse:
@@ -323,15 +330,16 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t tally) {
 	switch {
 	case q.failed != nil || len(t.agreeing)+1 <= voters/2:
 	case begun:
-		q.survey.unverified = false // it stands for election itself once it has a term
+		q.survey.unverified = false // it starts elections only after it has learned a term
 	case len(t.lost) > 0:
 	case len(t.agreeing)+1 == voters:
 		q.survey.unverified = false
 		q.releaseInTurnLocked(t)
 	case q.opts.Clock.Now().Sub(q.survey.began) >= firstStartTimeout &&
 		!slices.ContainsFunc(t.agreeing, func(r response) bool { return r.member.RaftID < q.opts.RaftID }):
-		q.log.Warn("Beginning a new metadata log although not all voters respond", "responding", len(responses)+1, "voters", voters)
-		// Raft adopts the term of any message. The missing voters may have a log, whose terms must not be used again.
+		q.log.Warn("Creating a new metadata log although some voters are unreachable", "responding", len(responses)+1, "voters", voters)
+		// Skip ahead by stepping a message with a higher term, which raft adopts. The missing voters may have a log
+		// whose terms must not be reused.
 		q.stepLocked(&raftpb.Message{Type: raftpb.MsgAppResp.Enum(), From: new(t.agreeing[0].member.RaftID), To: new(q.opts.RaftID),
 			Term: new(skipTerms(0, 1000)), Reject: new(true)})
 		q.survey.unverified, q.survey.holding = false, false
@@ -339,8 +347,9 @@ func (q *Quorum) evaluateFreshLocked(responses []response, t tally) {
 	}
 }
 
-// releaseInTurnLocked lets this controller stand for election, after those with an equal log and a lower raft id. It first
-// waits a while for missing voters and for one with a newer log, whose uncommitted entries are then kept.
+// releaseInTurnLocked allows this controller to start an election, after voters with an equal log and a lower raft ID
+// have had their turn. It first waits a limited time for missing voters and for any voter with a newer log, so that
+// uncommitted entries are preserved.
 func (q *Quorum) releaseInTurnLocked(t tally) {
 	if !q.survey.holding {
 		return
@@ -360,7 +369,7 @@ func (q *Quorum) releaseInTurnLocked(t tally) {
 		if waited < missingVoterTimeout {
 			return
 		}
-		q.log.Warn("Not all voters respond: the election begins without them", "waited", waited.Round(time.Millisecond))
+		q.log.Warn("Starting an election although some voters are unreachable", "waited", waited.Round(time.Millisecond))
 	}
 	q.survey.holding = false
 	q.campaignAfterLocked(time.Duration(before) * rankPause)
@@ -371,7 +380,7 @@ func isNewer(a, b position) bool { return a.term > b.term || a.term == b.term &&
 
 func (q *Quorum) campaignAfterLocked(d time.Duration) {
 	if q.state != raft.StateLeader {
-		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.standAfter(d, deadTries) }})
+		q.effects.calls = append(q.effects.calls, call{done: func(error) { q.campaignAfter(d, deadTries) }})
 	}
 }
 

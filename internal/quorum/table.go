@@ -20,18 +20,17 @@ type ref struct {
 	base int64
 	size int32
 	term int32
-	crc  uint32 // of the batch; it does not cover offset and epoch
+	crc  uint32 // batch checksum; does not cover the offset and epoch
 }
 
-// entryTable knows every entry since the oldest kept snapshot, and maps indexes to offsets and
-// back. It also caches the newest entries, including all that are not on disk yet. The zero
-// value with an anchor is an empty log.
+// entryTable maps between raft indexes and log offsets for every entry since the oldest retained snapshot. It also
+// caches the latest entries, including all that are not on disk yet.
 type entryTable struct {
 	anchor position // the position before the first entry
 	refs   []ref
 	end    int64 // log end offset
 
-	// cached[i] is the entry at cacheFirst+i; the last one is the log's last.
+	// cached[i] is the entry at index cacheFirst+i. The cache is always a suffix of the log.
 	cached      []*raftpb.Entry
 	cacheFirst  uint64
 	cachedBytes int
@@ -79,7 +78,7 @@ func (t *entryTable) at(index uint64) position {
 	return position{index: index, endOffset: t.endOffset(index), term: term}
 }
 
-// bytes returns the size of the entries first to last in the log.
+// bytes returns the total size of the entries from first to last, inclusive.
 func (t *entryTable) bytes(first, last uint64) int64 {
 	var n int64
 	for i := first; i <= last; i++ {
@@ -117,7 +116,7 @@ func (t *entryTable) add(r ref, end int64) {
 	t.cacheFirst = t.lastIndex() + 1
 }
 
-// truncate removes the entries from index on.
+// truncate removes the entries at and after index from.
 func (t *entryTable) truncate(from uint64) {
 	if from > t.lastIndex() {
 		return
@@ -138,15 +137,15 @@ func (t *entryTable) truncate(from uint64) {
 	}
 }
 
-// uncount subtracts n cached entries from index on from the cache's size.
+// uncount subtracts the size of n entries, starting at index, from cachedBytes.
 func (t *entryTable) uncount(index uint64, n int) {
 	for _, r := range t.refs[index-t.firstIndex():][:n] {
 		t.cachedBytes -= int(r.size)
 	}
 }
 
-// trimCache drops the oldest cached entries until at most maxBytes are left. It keeps those
-// above keepFrom, which are not on disk or not applied yet.
+// trimCache evicts the oldest cached entries until at most maxBytes remain. It never evicts entries at or after
+// keepFrom, which may not be on disk or applied yet.
 func (t *entryTable) trimCache(keepFrom uint64, maxBytes int) {
 	n := 0
 	for n < len(t.cached) && t.cacheFirst < keepFrom && t.cachedBytes > maxBytes {

@@ -7,16 +7,15 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 )
 
-// snapshotPatienceTicks is how long a leader waits for a follower to load a snapshot before it
-// probes it again. The follower fetches the file by itself, so only its progress shows how far
-// it is.
-const snapshotPatienceTicks = 200
+// snapshotTimeoutTicks is how long a leader waits for a follower to install a snapshot before probing it again. The
+// follower fetches the file on its own, so the leader cannot observe a failed transfer.
+const snapshotTimeoutTicks = 200
 
-// tick advances raft's clock and sets the timer again. A late timer counts as one tick. A
-// leader without followers needs no clock.
-func (q *Quorum) tick(rang bool) {
+// tick advances raft's clock, if the timer has fired, and rearms the timer. A late timer counts as a single tick. A
+// leader without followers does not tick.
+func (q *Quorum) tick(fired bool) {
 	_ = q.drive(func() error {
-		if rang {
+		if fired {
 			if q.checkDiskLocked() && q.mayCampaignLocked() && !q.backsOffLocked() {
 				q.rn.Tick()
 			}
@@ -48,8 +47,7 @@ func (q *Quorum) rearmLocked() {
 	q.ticking = true
 }
 
-// releaseSnapshotsLocked lets raft probe followers again that have been loading a snapshot for
-// long.
+// releaseSnapshotsLocked makes raft probe followers whose snapshot installation has timed out.
 func (q *Quorum) releaseSnapshotsLocked() {
 	if q.state != raft.StateLeader {
 		return
@@ -61,7 +59,7 @@ func (q *Quorum) releaseSnapshotsLocked() {
 			t.snapshotTicks = 0
 			return
 		}
-		if t.snapshotTicks++; t.snapshotTicks >= snapshotPatienceTicks {
+		if t.snapshotTicks++; t.snapshotTicks >= snapshotTimeoutTicks {
 			t.snapshotTicks = 0
 			stuck = append(stuck, id)
 		}

@@ -21,24 +21,24 @@ type NetworkOptions struct {
 	DirectoryID wire.UUID
 	// Address returns a controller's address, or false if it is unknown.
 	Address func(raftID uint64) (string, bool)
-	// Dead is called when a controller's process is gone: its connection broke, and two further
-	// dials were refused.
+	// Dead is called when a controller's process has exited: its connection was closed and two further dials were
+	// refused.
 	Dead func(raftID uint64)
-	// Name returns a controller's node id, for the log.
+	// Name returns a controller's node ID for log messages.
 	Name func(raftID uint64) string
 	// Unreachable is called when messages to a controller may have been lost.
 	Unreachable func(raftID uint64)
-	// Envelope returns what accompanies the messages to a controller.
+	// Envelope returns the Envelope to send with messages to a controller.
 	Envelope func(raftID uint64) Envelope
 	// Rejected is called when a controller has rejected messages.
 	Rejected func()
-	// RetryBackoff is the first pause after a dial that failed; 0: default.
+	// RetryBackoff is the initial delay after a failed dial. Zero means the default.
 	RetryBackoff time.Duration
 	Logger       *slog.Logger
 }
 
-// Network is a Transport that connects to the controller listeners. Raft's messages use a
-// private API, snapshots FetchSnapshot (KIP-630).
+// Network is a Transport that connects to the controller listeners. Raft messages use a private API, and snapshots use
+// FetchSnapshot (KIP-630).
 type Network struct {
 	o        NetworkOptions
 	stop     chan struct{}
@@ -90,9 +90,8 @@ func (w *Network) Send(msgs []*raftpb.Message) {
 	}
 }
 
-// lane is a connection to a controller. Messages with entries have one of their own: behind
-// megabytes on a slow link, heartbeats would arrive too late, and so would responses, without
-// which a leader assumes that it is cut off.
+// lane identifies one of the two connections to a controller. Messages with entries use a separate connection, so that
+// large appends on a slow link do not delay heartbeats and responses, which would cause an election.
 type lane struct {
 	to   uint64
 	bulk bool
@@ -126,15 +125,16 @@ func (w *Network) FetchSnapshot(from uint64, id SnapshotID, position int64, maxB
 	return RequestSnapshot(conn, w.o.ClusterID, w.o.NodeID, id, position, maxBytes)
 }
 
-var errQueryPending = errors.New("the previous query has no response yet")
+var errQueryPending = errors.New("the previous query is still in progress")
 
-// Query implements Peers. It uses a connection of its own, which a snapshot transfer cannot delay.
+// Query implements Peers. It uses a dedicated connection, so that a snapshot transfer cannot delay it.
 func (w *Network) Query(raftID uint64, query Query) (PeerState, error) {
-	conn, err := w.conn(w.queries, raftID, false) // an unformatted voter serves nothing else
+	conn, err := w.conn(w.queries, raftID, false) // no version negotiation: an unformatted voter only serves queries
 	if err != nil {
 		return PeerState{}, err
 	}
-	// A survey does not wait for slow members. Their queries must neither pile up nor share the connection's buffer.
+	// A survey does not wait for slow members, so allow only one query at a time. Concurrent queries would accumulate
+	// and share the connection's buffer.
 	if _, busy := w.querying.LoadOrStore(raftID, true); busy {
 		return PeerState{}, errQueryPending
 	}
@@ -169,7 +169,7 @@ func (w *Network) Close() {
 	w.closed = true
 	close(w.stop)
 	for _, conn := range w.fetches {
-		_ = conn.Close() // nothing is lost with it
+		_ = conn.Close() // a close error loses no data
 	}
 	w.mu.Unlock()
 	w.CloseQueries()
@@ -182,11 +182,11 @@ func (w *Network) CloseQueries() {
 	defer w.mu.Unlock()
 	w.queriesClosed = true
 	for _, conn := range w.queries {
-		_ = conn.Close() // nothing is lost with it
+		_ = conn.Close() // a close error loses no data
 	}
 }
 
-// sleep waits, and returns false if the network is closed in the meantime.
+// sleep waits for d and returns false if the network is closed first.
 func (w *Network) sleep(d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -198,7 +198,7 @@ func (w *Network) sleep(d time.Duration) bool {
 	}
 }
 
-// fetchSnapshotVersion is the version between nodes of this release.
+// fetchSnapshotVersion is the FetchSnapshot version used between nodes of this release.
 const fetchSnapshotVersion = 1
 
 // RequestSnapshot reads a part of another node's snapshot file. The part is valid until the
@@ -215,14 +215,14 @@ func RequestSnapshot(conn *peer.Conn, clusterID string, nodeID int32, id Snapsho
 		return nil, 0, err
 	}
 	if resp.ErrorCode != wire.None {
-		return nil, 0, fmt.Errorf("fetch a metadata snapshot: %w", resp.ErrorCode)
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", resp.ErrorCode)
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, 0, fmt.Errorf("fetch a metadata snapshot: %w", errMessage)
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", errMessage)
 	}
 	p := &resp.Topics[0].Partitions[0]
 	if p.ErrorCode != wire.None {
-		return nil, 0, fmt.Errorf("fetch a metadata snapshot: %w", p.ErrorCode)
+		return nil, 0, fmt.Errorf("failed to fetch a metadata snapshot: %w", p.ErrorCode)
 	}
 	return p.UnalignedRecords, p.Size, nil
 }

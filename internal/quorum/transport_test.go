@@ -30,8 +30,8 @@ func TestNetworkElectsAndCommits(t *testing.T) {
 	})
 }
 
-// TestDeadLeaderIsReplacedAtOnce: rule 2.3; there is no election timeout.
-func TestDeadLeaderIsReplacedAtOnce(t *testing.T) {
+// When the leader's process dies, a new leader is elected without waiting for an election timeout.
+func TestDeadLeaderIsReplacedImmediately(t *testing.T) {
 	wired(t, func(t *testing.T, c *cluster, w *wires) {
 		for round := range 5 {
 			leader, epoch := c.leader()
@@ -50,8 +50,7 @@ func TestDeadLeaderIsReplacedAtOnce(t *testing.T) {
 	})
 }
 
-// TestMinorityDoesNotElect: after two deaths in a row there is no majority, and the first
-// controller that comes back is enough.
+// After two of three controllers die, no leader is elected until one of them restarts.
 func TestMinorityDoesNotElect(t *testing.T) {
 	wired(t, func(t *testing.T, c *cluster, w *wires) {
 		leader, _ := c.leader()
@@ -70,8 +69,8 @@ func TestMinorityDoesNotElect(t *testing.T) {
 	})
 }
 
-// TestFrozenLeaderIsReplaced: a process that accepts connections but does not respond may not
-// be dead, so its followers wait for the election timeout.
+// A leader that accepts connections but does not respond may still be alive, so its followers wait for the election
+// timeout.
 func TestFrozenLeaderIsReplaced(t *testing.T) {
 	wired(t, func(t *testing.T, c *cluster, w *wires) {
 		leader, epoch := c.leader()
@@ -96,20 +95,19 @@ func TestFrozenLeaderIsReplaced(t *testing.T) {
 	})
 }
 
-// TestNetworkFetchesSnapshots: a voter that is behind the start of the log fetches a snapshot
-// over its connections.
+// A voter that is behind the leader's log start offset fetches a snapshot over the network.
 func TestNetworkFetchesSnapshots(t *testing.T) {
 	wired(t, func(t *testing.T, c *cluster, w *wires) {
 		tune := c.tune
 		c.tune = func(o *Options) { smallSegments(o); tune(o) }
 		leader, epoch := c.leader()
-		late := c.followers(leader)[0].id()
-		w.kill(late)
+		timeout := c.followers(leader)[0].id()
+		w.kill(timeout)
 		for i := range 3 {
 			leader.fill(epoch, i*100, 100)
 			leader.snapshot()
 		}
-		n := c.start(late)
+		n := c.start(timeout)
 		c.converge()
 		if len(n.q.Snapshots()) == 0 {
 			t.Error("the late voter has no snapshot")

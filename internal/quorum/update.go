@@ -7,9 +7,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// Update records the new endpoints of a voter (KIP-853, UpdateVoter). done is called once and
-// must not block: with nil as soon as the change is in the leader's log, as in Kafka, or at
-// once if nothing changes; else with the reason.
+// Update records the new endpoints of a voter (KIP-853, UpdateVoter). done is called once and must not block. As in
+// Kafka, it receives nil as soon as the change is appended to the leader's log, without waiting for the commit. It also
+// receives nil if the endpoints are unchanged.
 func (q *Quorum) Update(raftID uint64, endpoints []Endpoint, done func(err error)) {
 	err := q.drive(func() error {
 		if q.activeLocked() == 0 {

@@ -82,7 +82,7 @@ func (w *wires) dial(address string, _ time.Duration) (net.Conn, error) {
 	return near, nil
 }
 
-// serve answers the requests on a connection like a controller's listener.
+// serve handles the requests on a connection like a controller listener.
 func (w *wires) serve(id uint64, nc net.Conn) {
 	defer nc.Close()
 	for {
@@ -101,7 +101,7 @@ func (w *wires) serve(id uint64, nc net.Conn) {
 		if frozen || n == nil {
 			continue
 		}
-		out, err := w.answer(n, frame)
+		out, err := w.respond(n, frame)
 		if err != nil {
 			w.t.Error(err)
 			return
@@ -112,7 +112,7 @@ func (w *wires) serve(id uint64, nc net.Conn) {
 	}
 }
 
-func (w *wires) answer(n *node, frame []byte) ([]byte, error) {
+func (w *wires) respond(n *node, frame []byte) ([]byte, error) {
 	r := wire.NewReader(frame)
 	h, err := wire.DecodeRequestHeader(r)
 	if err != nil {
@@ -169,11 +169,11 @@ func (w *wires) kill(id uint64) {
 	w.c.disks[id] = w.c.disks[id].CrashClone(vfs.CrashOptions{})
 	delete(w.c.nodes, id)
 	network.Close()
-	// Its attempt to transfer the leadership reaches nobody and takes a while.
+	// Close in the background, because the leadership transfer has to time out.
 	w.closing.Go(func() { n.q.Close() })
 }
 
-// freeze lets a controller accept and read, but do nothing else.
+// freeze makes a controller accept connections and read requests without processing them.
 func (w *wires) freeze(id uint64, frozen bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-func TestAloneLeadsAndCommits(t *testing.T) {
+func TestSoleVoterLeadsAndCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
@@ -32,7 +32,7 @@ func TestAloneLeadsAndCommits(t *testing.T) {
 	})
 }
 
-func TestAloneRestarts(t *testing.T) {
+func TestSoleVoterRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		var want []string
@@ -51,9 +51,9 @@ func TestAloneRestarts(t *testing.T) {
 	})
 }
 
-// What a killed process has written is still in the page cache. After a power failure only
-// synced data is left. Committed records survive both.
-func TestAloneAfterDeath(t *testing.T) {
+// Committed records must survive both a process kill, which preserves the page cache, and a power failure, which
+// preserves only synced data.
+func TestSoleVoterRecoversFromCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
@@ -78,7 +78,7 @@ func TestAloneAfterDeath(t *testing.T) {
 	})
 }
 
-func TestAppendRefusals(t *testing.T) {
+func TestAppendErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
@@ -110,7 +110,7 @@ func TestAppendRefusals(t *testing.T) {
 	})
 }
 
-// A shard on top of the quorum: a decision from start to end, and a restart.
+// TestShardOverTheQuorum verifies that a shard on top of the quorum commits a write and recovers it after a restart.
 func TestShardOverTheQuorum(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
@@ -148,7 +148,7 @@ func TestShardOverTheQuorum(t *testing.T) {
 	})
 }
 
-// lateRole is a role that is only known after Open.
+// lateRole is a Role that is set after Open.
 type lateRole struct{ Role }
 
 // listMachine collects values.
@@ -163,7 +163,7 @@ func (m *listMachine) Replay(_ int64, r shard.Record) error {
 func (m *listMachine) Loaded(int64)   {}
 func (m *listMachine) Unloaded(error) { m.values = nil }
 
-func TestStatusAlone(t *testing.T) {
+func TestSoleVoterStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := mustOpen(t, aloneOptions(t, vfs.NewMem()))
 		end := n.write(n.role.wait(), "a")
@@ -179,9 +179,8 @@ func TestStatusAlone(t *testing.T) {
 	})
 }
 
-// A directory of another node, or another directory of this node, must not be used, because
-// the votes in it belong to another voter.
-func TestForeignDirectoryIsRefused(t *testing.T) {
+// A directory with a different node ID or directory ID must be rejected, because its votes belong to another voter.
+func TestForeignDirectoryIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
@@ -200,8 +199,8 @@ func TestForeignDirectoryIsRefused(t *testing.T) {
 	})
 }
 
-// A voter must not use its log without its votes.
-func TestMissingHardStateIsRefused(t *testing.T) {
+// A voter must not start with a log whose hard state is missing.
+func TestMissingHardStateIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		fs := vfs.NewMem()
 		n := mustOpen(t, aloneOptions(t, fs))
