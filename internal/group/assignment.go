@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// topicPartition is a partition of a topic. Topics are known by id, so that a topic that was
-// deleted and created again is another one.
+// topicPartition identifies a partition by topic ID, so that a recreated topic is distinct from the deleted one.
 type topicPartition struct {
 	topic  wire.UUID
 	number int32
@@ -22,14 +21,14 @@ func (p topicPartition) compare(o topicPartition) int {
 	return cmp.Compare(p.number, o.number)
 }
 
-// assigned is a partition that a member has or shall have.
+// assigned is a partition in a member's current or target assignment.
 type assigned struct {
 	topicPartition
-	// since is the member epoch in which the member got it (KIP-1251), 0 in a target.
+	// since is the member epoch in which the partition was assigned (KIP-1251). It is 0 in a target assignment.
 	since int32
 }
 
-// assignment is a set of partitions, sorted by topic id and number. It is never changed.
+// assignment is an immutable set of partitions, sorted by topic ID and partition number.
 type assignment []assigned
 
 func compareAssigned(a, b assigned) int { return a.compare(b.topicPartition) }
@@ -60,7 +59,7 @@ func (a assignment) split(keep func(p topicPartition) bool) (kept, others assign
 	return kept, others
 }
 
-// with returns the union with partitions that are not in the set yet.
+// with returns the union of a and more, which must be disjoint.
 func (a assignment) with(more assignment) assignment {
 	if len(more) == 0 {
 		return a
@@ -98,7 +97,7 @@ func (a assignment) numbers() []int32 {
 	return n
 }
 
-// newAssignment sorts the partitions and removes repetitions.
+// newAssignment sorts the partitions and removes duplicates.
 func newAssignment(partitions []assigned) assignment {
 	slices.SortFunc(partitions, compareAssigned)
 	return slices.CompactFunc(partitions, func(a, b assigned) bool { return a.topicPartition == b.topicPartition })

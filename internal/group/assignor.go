@@ -8,15 +8,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// assignor shares out the partitions of the subscribed topics. It is a pure function of its input.
+// assignor distributes the partitions of the subscribed topics among the members. It is a pure function of its input.
 type assignor interface {
 	assign(in *assignorInput) map[string]assignment
 }
 
-// assignors are those of Kafka, by the names that clients use.
+// assignors maps the names of Kafka's server-side assignors to their implementations.
 var assignors = map[string]assignor{"uniform": uniformAssignor{}, "range": rangeAssignor{}}
 
-// assignorInput is what an assignor knows: sorted members and the topics of all.
+// assignorInput is the input of an assignor: the sorted members and all subscribed topics.
 type assignorInput struct {
 	members []subscriber
 	topics  map[wire.UUID]assignorTopic
@@ -26,17 +26,17 @@ type assignorInput struct {
 type subscriber struct {
 	id, instance, rack string
 	topics             []wire.UUID // sorted
-	had                assignment  // the target so far
+	previous           assignment  // the previous target assignment
 }
 
 type assignorTopic struct {
 	partitions int32
-	// racks has the racks of each partition's replicas, nil if they are not known.
+	// racks lists the racks of each partition's replicas. It is nil if they are unknown.
 	racks [][]string
 }
 
-// sort puts static members first, by instance id, so that a member that comes back under a new id
-// has the same place.
+// sort puts static members first, ordered by instance ID, so that a member that rejoins with a new member ID keeps its
+// position.
 func (in *assignorInput) sort() {
 	slices.SortFunc(in.members, func(a, b subscriber) int {
 		if (a.instance == "") != (b.instance == "") {
@@ -46,7 +46,7 @@ func (in *assignorInput) sort() {
 	})
 }
 
-// sortedTopics returns the topics by id.
+// sortedTopics returns the topic IDs in ascending order.
 func (in *assignorInput) sortedTopics() []wire.UUID {
 	ids := make([]wire.UUID, 0, len(in.topics))
 	for id := range in.topics {
@@ -58,8 +58,8 @@ func (in *assignorInput) sortedTopics() []wire.UUID {
 
 func compareIDs(a, b wire.UUID) int { return bytes.Compare(a[:], b[:]) }
 
-// rangeAssignor gives each member of a topic a range of its partitions. Members with the same
-// topics get the same numbers of each, which joins need.
+// rangeAssignor gives each subscriber of a topic a contiguous range of its partitions. Members with the same
+// subscription get the same partition numbers of each topic (co-partitioning), which joins require.
 type rangeAssignor struct{}
 
 func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
@@ -85,7 +85,7 @@ func (rangeAssignor) assign(in *assignorInput) map[string]assignment {
 	}
 	targets := make(map[string]assignment, len(parts))
 	for i := range in.members {
-		targets[in.members[i].id] = parts[i] // topics and numbers rise
+		targets[in.members[i].id] = parts[i] // already sorted by topic and partition
 	}
 	return targets
 }

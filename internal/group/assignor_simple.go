@@ -6,9 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// simpleAssignor is that of share groups: every partition has a member, and every member a partition,
-// which several may have if there are more members than partitions. Otherwise it shares out like
-// uniform.
+// simpleAssignor is the assignor for share groups. It works like uniformAssignor, but if there are more members than
+// partitions, members share partitions so that each has at least one.
 type simpleAssignor struct{}
 
 func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
@@ -23,7 +22,7 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 	for i := range in.members {
 		idle[i] = len(targets[in.members[i].id]) == 0
 	}
-	// First who may keep what it had, then the others.
+	// The first pass lets idle members keep a previous partition; the second assigns the rest.
 	for _, keeps := range []bool{true, false} {
 		for i := range in.members {
 			if !idle[i] {
@@ -33,14 +32,14 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 			p, ok := leastShared(in, mem.topics, counts)
 			if ok && keeps {
 				most := counts[p]
-				at := slices.IndexFunc(mem.had, func(had assigned) bool {
+				at := slices.IndexFunc(mem.previous, func(had assigned) bool {
 					_, wanted := slices.BinarySearchFunc(mem.topics, had.topic, compareIDs)
 					return wanted && had.number < in.topics[had.topic].partitions && counts[had.topicPartition] <= most
 				})
 				if at < 0 {
 					continue
 				}
-				p = mem.had[at].topicPartition
+				p = mem.previous[at].topicPartition
 			}
 			if ok {
 				targets[mem.id], idle[i] = assignment{{p, 0}}, false
@@ -51,7 +50,7 @@ func (simpleAssignor) assign(in *assignorInput) map[string]assignment {
 	return targets
 }
 
-// leastShared returns the partition of the topics that the fewest members have.
+// leastShared returns the partition of the given topics that is assigned to the fewest members.
 func leastShared(in *assignorInput, topics []wire.UUID, counts map[topicPartition]int) (best topicPartition, ok bool) {
 	for _, id := range topics {
 		for number := range in.topics[id].partitions {

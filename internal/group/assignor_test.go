@@ -30,10 +30,10 @@ func drawGroup(rng *rand.Rand) *assignorInput {
 			if same || rng.IntN(2) == 0 {
 				s.topics = append(s.topics, id)
 			}
-			for number := range in.topics[id].partitions + 1 { // one that is gone, too
+			for number := range in.topics[id].partitions + 1 { // including one that no longer exists
 				if p := (topicPartition{id, number}); !taken[p] && rng.IntN(4) == 0 {
 					taken[p] = true
-					s.had = append(s.had, assigned{p, 0})
+					s.previous = append(s.previous, assigned{p, 0})
 				}
 			}
 		}
@@ -48,9 +48,8 @@ func drawGroup(rng *rand.Rand) *assignorInput {
 	return in
 }
 
-// TestAssignors: each partition that somebody wants has one member, which wants it. The result does
-// not depend on chance. With equal subscriptions, uniform gives everybody the same number and
-// changes nothing if it is asked again.
+// TestAssignors verifies that every subscribed partition is assigned to exactly one subscriber and that the result is
+// deterministic. With equal subscriptions, the uniform assignor must also be balanced and stable.
 func TestAssignors(t *testing.T) {
 	for seed := range uint64(2_000) {
 		in := drawGroup(rand.New(rand.NewPCG(seed, 1)))
@@ -103,14 +102,14 @@ func checkTargets(t *testing.T, what string, in *assignorInput, targets map[stri
 	next := *in
 	next.members = slices.Clone(in.members)
 	for i := range next.members {
-		next.members[i].had = targets[next.members[i].id]
+		next.members[i].previous = targets[next.members[i].id]
 	}
 	if again := (uniformAssignor{}).assign(&next); fmt.Sprint(again) != fmt.Sprint(targets) {
 		t.Fatalf("%s: without a change %v becomes %v", what, targets, again)
 	}
 }
 
-// Partitions go to members in the rack of a replica, as far as the numbers stay even.
+// Partitions go to members in the rack of a replica, as long as the assignment stays balanced.
 func TestUniformPrefersRacks(t *testing.T) {
 	id := wire.UUID{15: 1}
 	in := &assignorInput{
@@ -121,8 +120,8 @@ func TestUniformPrefersRacks(t *testing.T) {
 	if got := fmt.Sprint(targets["1"].numbers(), targets["2"].numbers()); got != "[1 3] [0 2]" {
 		t.Errorf("racks a and b have %s", got)
 	}
-	// The first member had all of them and gives up what is far away.
-	in.members[1].had, in.members[0].had = newAssignment([]assigned{
+	// The first member owned all partitions and loses those in other racks.
+	in.members[1].previous, in.members[0].previous = newAssignment([]assigned{
 		{topicPartition{id, 0}, 0}, {topicPartition{id, 1}, 0}, {topicPartition{id, 2}, 0}, {topicPartition{id, 3}, 0},
 	}), nil
 	targets = uniformAssignor{}.assign(in)
@@ -131,7 +130,7 @@ func TestUniformPrefersRacks(t *testing.T) {
 	}
 }
 
-func TestRangeSplitsTopicsAlike(t *testing.T) {
+func TestRangeCoPartitionsTopics(t *testing.T) {
 	one, two := wire.UUID{15: 1}, wire.UUID{15: 2}
 	topics := []wire.UUID{one, two}
 	in := &assignorInput{topics: map[wire.UUID]assignorTopic{one: {partitions: 5}, two: {partitions: 5}}}
@@ -144,14 +143,14 @@ func TestRangeSplitsTopicsAlike(t *testing.T) {
 	}
 }
 
-// BenchmarkUniform is 10,000 members and as many partitions, half of which change hands.
+// BenchmarkUniform assigns 10,000 partitions to 10,000 members, moving half of them.
 func BenchmarkUniform(b *testing.B) {
 	id, n := wire.UUID{15: 1}, 10_000
 	in := &assignorInput{topics: map[wire.UUID]assignorTopic{id: {partitions: int32(n)}}}
 	for i := range n {
 		m := subscriber{id: fmt.Sprintf("m%05d", i), topics: []wire.UUID{id}}
 		if i%2 == 0 {
-			m.had = assignment{{topicPartition{id, int32(i)}, 0}}
+			m.previous = assignment{{topicPartition{id, int32(i)}, 0}}
 		}
 		in.members = append(in.members, m)
 	}

@@ -6,9 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// uniformAssignor gives all members the same number of partitions, give or take one, as far as
-// their subscriptions allow. Members keep what they had, first what is in their rack if it is too
-// much; what is free goes first to members in the rack of a replica.
+// uniformAssignor balances the number of partitions per member to within one, as far as the subscriptions allow. It is
+// sticky: members keep their previous partitions, preferring those with a replica in their rack if they must give some
+// up. Unassigned partitions also go first to members in the rack of a replica.
 type uniformAssignor struct{}
 
 func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
@@ -17,8 +17,8 @@ func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 	for _, p := range u.peers {
 		u.keep(p)
 	}
-	u.shareInRacks()
-	u.share()
+	u.assignByRack()
+	u.assignRemaining()
 	for len(u.peers) > 1 && u.level() {
 	}
 	targets := make(map[string]assignment, len(in.members))
@@ -28,23 +28,22 @@ func (uniformAssignor) assign(in *assignorInput) map[string]assignment {
 	return targets
 }
 
-// uniform is an assignment in progress. Members are known by their index.
+// uniform is an assignment in progress. Members are identified by their index in the input.
 type uniform struct {
 	in    *assignorInput
 	parts [][]assigned // by member
 	taken map[topicPartition]struct{}
-	// peers are few, however many the members are: most groups have one subscription.
+	// peers has one entry per distinct subscription. Most groups have only one.
 	peers   []*peers
 	byTopic map[wire.UUID][]*peers
 }
 
-// peers are the members with the same topics.
+// peers is a set of members with the same subscription.
 type peers struct {
 	topics  []wire.UUID
 	members []int
-	quota   int // partitions of each, if they had the topics for themselves
-	// byCount is a queue by the number of partitions. An entry whose member has another number by
-	// now is skipped.
+	quota   int // partitions per member, ignoring other subscriptions to the same topics
+	// byCount buckets the members by their partition count. Entries whose count has changed are skipped lazily.
 	byCount [][]int
 	least   int
 }
@@ -69,8 +68,8 @@ func (u *uniform) findPeers() {
 	}
 }
 
-// keep leaves the members what they had, up to their quota. As many as the quota leaves a rest may
-// keep one more.
+// keep lets each member retain its previous partitions, up to the quota. If the partitions do not divide evenly, as
+// many members as the remainder may retain one more.
 func (u *uniform) keep(p *peers) {
 	total := 0
 	for _, topic := range p.topics {
@@ -80,7 +79,7 @@ func (u *uniform) keep(p *peers) {
 	rest := total % len(p.members)
 	for _, i := range p.members {
 		m := &u.in.members[i]
-		had := m.had
+		had := m.previous
 		if m.rack != "" && len(had) > p.quota {
 			had = u.nearFirst(had, m.rack)
 		}
@@ -99,7 +98,7 @@ func (u *uniform) keep(p *peers) {
 	}
 }
 
-// nearFirst returns the partitions with those in front that have a replica in the rack.
+// nearFirst reorders the partitions so that those with a replica in the rack come first.
 func (u *uniform) nearFirst(had assignment, rack string) assignment {
 	sorted, far := make(assignment, 0, len(had)), assignment(nil)
 	for _, p := range had {
@@ -112,7 +111,7 @@ func (u *uniform) nearFirst(had assignment, rack string) assignment {
 	return append(sorted, far...)
 }
 
-// racksOf returns the racks of a partition's replicas, as far as they are known.
+// racksOf returns the racks of a partition's replicas, or nil if they are unknown.
 func (u *uniform) racksOf(p topicPartition) []string {
 	if racks := u.in.topics[p.topic].racks; int(p.number) < len(racks) {
 		return racks[p.number]
@@ -125,7 +124,7 @@ func (u *uniform) give(member int, p topicPartition) {
 	u.parts[member] = append(u.parts[member], assigned{p, 0})
 }
 
-// free calls fn for each partition that nobody has.
+// free calls fn for each unassigned partition.
 func (u *uniform) free(fn func(p topicPartition, racks []string)) {
 	for _, id := range u.in.sortedTopics() {
 		topic := u.in.topics[id]
@@ -139,9 +138,8 @@ func (u *uniform) free(fn func(p topicPartition, racks []string)) {
 	}
 }
 
-// shareInRacks gives free partitions to members that are in the rack of a replica and below their
-// quota.
-func (u *uniform) shareInRacks() {
+// assignByRack assigns unassigned partitions to members that are in the rack of a replica and below their quota.
+func (u *uniform) assignByRack() {
 	type place struct {
 		p    *peers
 		rack string
@@ -165,7 +163,7 @@ func (u *uniform) shareInRacks() {
 				if len(members) == 0 {
 					continue
 				}
-				// In turn, so that nobody gets all of one topic.
+				// Assign round-robin, so that no member gets all partitions of one topic.
 				i := members[0]
 				u.give(i, p)
 				if members = members[1:]; len(u.parts[i]) < peers.quota {
@@ -178,22 +176,22 @@ func (u *uniform) shareInRacks() {
 	})
 }
 
-// share gives each free partition to the subscriber that has the fewest.
-func (u *uniform) share() {
+// assignRemaining gives each unassigned partition to the subscriber with the fewest partitions.
+func (u *uniform) assignRemaining() {
 	for _, p := range u.peers {
 		for _, i := range slices.Backward(p.members) {
 			u.queue(p, i)
 		}
 	}
 	u.free(func(p topicPartition, _ []string) {
-		if peers, i := u.poorest(p.topic); peers != nil {
+		if peers, i := u.leastLoaded(p.topic); peers != nil {
 			u.give(i, p)
 			u.queue(peers, i)
 		}
 	})
 }
 
-// queue puts the member where its number of partitions belongs.
+// queue adds the member to the bucket for its current partition count.
 func (u *uniform) queue(p *peers, i int) {
 	n := len(u.parts[i])
 	for len(p.byCount) <= n {
@@ -203,19 +201,19 @@ func (u *uniform) queue(p *peers, i int) {
 	p.least = min(p.least, n)
 }
 
-// poorest returns the subscriber of a topic that has the fewest partitions.
-func (u *uniform) poorest(topic wire.UUID) (*peers, int) {
+// leastLoaded returns the subscriber of a topic that has the fewest partitions.
+func (u *uniform) leastLoaded(topic wire.UUID) (*peers, int) {
 	var best *peers
 	member := -1
 	for _, p := range u.byTopic[topic] {
-		if i := p.poorest(u); best == nil || len(u.parts[i]) < len(u.parts[member]) {
+		if i := p.leastLoaded(u); best == nil || len(u.parts[i]) < len(u.parts[member]) {
 			best, member = p, i
 		}
 	}
 	return best, member
 }
 
-func (p *peers) poorest(u *uniform) int {
+func (p *peers) leastLoaded(u *uniform) int {
 	for {
 		queue := p.byCount[p.least]
 		if len(queue) == 0 {
@@ -230,22 +228,22 @@ func (p *peers) poorest(u *uniform) int {
 	}
 }
 
-// level moves partitions to members that have at least two less, and reports whether there were
-// any. Only members with different topics can be that far apart.
+// level moves partitions to members that have at least two fewer, and reports whether it moved any. Such an imbalance
+// is only possible between members with different subscriptions.
 func (u *uniform) level() bool {
 	moved := false
 	for _, p := range u.peers {
 		for _, i := range p.members {
 			for k := 0; k < len(u.parts[i]); k++ {
 				part := u.parts[i][k]
-				to, poor := u.poorest(part.topic)
-				if len(u.parts[poor])+1 >= len(u.parts[i]) {
+				to, recipient := u.leastLoaded(part.topic)
+				if len(u.parts[recipient])+1 >= len(u.parts[i]) {
 					continue
 				}
 				u.parts[i] = slices.Delete(u.parts[i], k, k+1)
-				u.parts[poor] = append(u.parts[poor], part)
+				u.parts[recipient] = append(u.parts[recipient], part)
 				u.queue(p, i)
-				u.queue(to, poor)
+				u.queue(to, recipient)
 				moved = true
 				k--
 			}

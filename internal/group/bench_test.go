@@ -22,21 +22,21 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// crowd is a large number of members in one group, each with its own goroutine.
-type crowd struct {
-	w       *world
+// largeGroup is a group with many members, each with its own goroutine.
+type largeGroup struct {
+	w       *testEnv
 	clients []*client
 	joined  []*wire.JoinGroupResponse
 }
 
-func newCrowd(b *testing.B, n int) *crowd {
-	w := newWorld(b, func(o *Options) { o.Config.InitialRebalanceDelayMs = 10 })
+func newLargeGroup(b *testing.B, n int) *largeGroup {
+	w := newTestEnv(b, func(o *Options) { o.Config.InitialRebalanceDelayMs = 10 })
 	w.log.Elect(1)
 	w.c.Elected(0, 1, w.log)
 	for w.c.ListGroups(&wire.ListGroupsRequest{}).ErrorCode != wire.None {
 		runtime.Gosched()
 	}
-	c := &crowd{w: w, clients: make([]*client, n), joined: make([]*wire.JoinGroupResponse, n)}
+	c := &largeGroup{w: w, clients: make([]*client, n), joined: make([]*wire.JoinGroupResponse, n)}
 	for i := range c.clients {
 		c.clients[i] = w.newClient("g", fmt.Sprint("consumer-", i))
 		c.clients[i].sessionMs = 1_800_000
@@ -45,7 +45,7 @@ func newCrowd(b *testing.B, n int) *crowd {
 }
 
 // each calls fn for all members at the same time.
-func (c *crowd) each(fn func(i int, m *client)) {
+func (c *largeGroup) each(fn func(i int, m *client)) {
 	var all sync.WaitGroup
 	for i, m := range c.clients {
 		all.Go(func() { fn(i, m) })
@@ -54,7 +54,7 @@ func (c *crowd) each(fn func(i int, m *client)) {
 }
 
 // join makes all members join and encodes the responses, as for the network.
-func (c *crowd) join(b *testing.B) {
+func (c *largeGroup) join(b *testing.B) {
 	c.each(func(i int, m *client) {
 		for {
 			resp := c.w.c.JoinGroup(Client{ID: m.id, Host: "127.0.0.1"}, 9, m.joinRequest())
@@ -72,7 +72,7 @@ func (c *crowd) join(b *testing.B) {
 	}
 }
 
-func (c *crowd) sync(b *testing.B) {
+func (c *largeGroup) sync(b *testing.B) {
 	assignment := make([]byte, 60)
 	c.each(func(i int, m *client) {
 		req := &wire.SyncGroupRequest{
@@ -91,19 +91,19 @@ func (c *crowd) sync(b *testing.B) {
 	})
 }
 
-func (c *crowd) heartbeat() {
+func (c *largeGroup) heartbeat() {
 	c.each(func(_ int, m *client) {
 		c.w.c.Heartbeat(&wire.HeartbeatRequest{GroupId: m.group, MemberId: m.memberID, GenerationId: m.generation})
 	})
 }
 
-// BenchmarkAllJoin: a new group with this number of members becomes stable (row g1).
+// BenchmarkAllJoin measures the time until a new group becomes stable.
 func BenchmarkAllJoin(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			var cpu time.Duration
 			for b.Loop() {
-				c := newCrowd(b, n)
+				c := newLargeGroup(b, n)
 				before := cpuTime(b)
 				c.join(b)
 				c.sync(b)
@@ -115,11 +115,11 @@ func BenchmarkAllJoin(b *testing.B) {
 	}
 }
 
-// BenchmarkOneMore: all members of a stable group rejoin because of a rebalance.
+// BenchmarkOneMore measures a rebalance in which all members of a stable group rejoin.
 func BenchmarkOneMore(b *testing.B) {
 	for _, n := range []int{100, 1000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			c := newCrowd(b, n)
+			c := newLargeGroup(b, n)
 			defer c.w.close()
 			c.join(b)
 			c.sync(b)
@@ -141,7 +141,7 @@ func BenchmarkOneMore(b *testing.B) {
 }
 
 // rejoin starts with the leader, which triggers the rebalance.
-func (c *crowd) rejoin(b *testing.B) {
+func (c *largeGroup) rejoin(b *testing.B) {
 	var leader sync.WaitGroup
 	for i, m := range c.clients {
 		if c.joined[i].Leader == m.memberID {
@@ -170,7 +170,7 @@ func (c *crowd) rejoin(b *testing.B) {
 }
 
 func BenchmarkHeartbeat(b *testing.B) {
-	c := newCrowd(b, 1)
+	c := newLargeGroup(b, 1)
 	defer c.w.close()
 	c.join(b)
 	c.sync(b)
@@ -188,7 +188,7 @@ func BenchmarkHeartbeat(b *testing.B) {
 func BenchmarkCommit(b *testing.B) {
 	for _, n := range []int{1, 100} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			c := newCrowd(b, 1)
+			c := newLargeGroup(b, 1)
 			defer c.w.close()
 			c.w.topics.put("big", 3, int32(n))
 			req := commitOf("h", "big", 0, 1)
@@ -225,7 +225,7 @@ func BenchmarkLoad(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		m := newMachine(0, &newWorld(b, nil).opts)
+		m := newMachine(0, &newTestEnv(b, nil).opts)
 		if _, err := log.Read(0, m.Replay); err != nil {
 			b.Fatal(err)
 		}

@@ -7,25 +7,24 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// classicState is the state of a classic group. There is no Dead: a dead group does not exist
-// here.
+// classicState is the state of a classic group. There is no Dead state; a dead group is simply removed.
 type classicState int8
 
 const (
-	// empty: no members, perhaps committed offsets.
+	// empty means that the group has no members, but may have committed offsets.
 	empty classicState = iota
-	// preparingRebalance: waiting for the members to join.
+	// preparingRebalance means that the group is waiting for its members to join.
 	preparingRebalance
-	// completingRebalance: all have joined, waiting for the leader's assignment.
+	// completingRebalance means that all members have joined and are waiting for the leader's assignment.
 	completingRebalance
-	// stable: every member can get its assignment.
+	// stable means that the assignment is available to every member.
 	stable
 )
 
 // deadState is the state that is reported for a group that does not exist.
 const deadState = "Dead"
 
-// String returns the name that the tools show.
+// String returns Kafka's name for the state.
 func (s classicState) String() string {
 	return [...]string{"Empty", "PreparingRebalance", "CompletingRebalance", "Stable"}[s]
 }
@@ -47,22 +46,21 @@ type classicGroup struct {
 	leader          *member
 
 	members roster
-	// pendingJoins are the member ids that were returned with MEMBER_ID_REQUIRED and have not
-	// joined yet.
+	// pendingJoins holds the member IDs that were returned with MEMBER_ID_REQUIRED and have not joined yet.
 	pendingJoins map[string]struct{}
-	// awaitingJoin counts the members waiting in a JoinGroup, unsynced those that have joined the
-	// generation but not sent a SyncGroup.
+	// awaitingJoin counts the members with a pending JoinGroup request. awaitingSync counts the members that have
+	// joined the generation but not sent a SyncGroup.
 	awaitingJoin, awaitingSync int
 	// assigning is set while the leader's assignment is being written.
 	assigning bool
 	// newMemberAdded makes the initial rebalance wait for more members.
 	newMemberAdded bool
-	// upgrading is set while the group gets the consumer protocol.
+	// upgrading is set while the group is being converted to the consumer protocol.
 	upgrading bool
 	topics    subscribedTopics
 }
 
-// newGroup returns a group that did not exist before.
+// newGroup returns a new, empty classic group.
 func newGroup(m *machine, id string, nowMs int64) *classicGroup {
 	return &classicGroup{m: m, id: id, stateMs: nowMs}
 }
@@ -109,11 +107,11 @@ func (m *machine) restoreGroup(id string, meta *wire.GroupMetadataValue) {
 		mem.touch()
 	}
 	if g.members.len() > m.config.MaxSize {
-		m.Submit(nil, func(t *shard.Turn) { g.prepareRebalance(t, "over capacity after the load") })
+		m.Submit(nil, func(t *shard.Turn) { g.prepareRebalance(t, "group exceeds group.max.size after loading") })
 	}
 }
 
-// setState changes the state.
+// setState changes the state and records the previous state and the time of the change.
 func (g *classicGroup) setState(t *shard.Turn, s classicState) {
 	g.previous, g.state, g.stateMs = g.state, s, t.NowMs
 }
@@ -123,7 +121,7 @@ func (g *classicGroup) usesConsumerProtocol() bool {
 	return g.protocolType != nil && *g.protocolType == consumerProtocolType
 }
 
-// rebalanceTimeoutMs is the longest rebalance time-out of all members.
+// rebalanceTimeoutMs returns the longest rebalance timeout of all members.
 func (g *classicGroup) rebalanceTimeoutMs() int64 {
 	var longest int32
 	for _, mem := range g.members.list {
@@ -132,7 +130,7 @@ func (g *classicGroup) rebalanceTimeoutMs() int64 {
 	return int64(longest)
 }
 
-// allJoined reports whether the join phase waits for nobody.
+// allJoined reports whether all members have joined and no member IDs are pending.
 func (g *classicGroup) allJoined() bool {
 	return g.members.len() == g.awaitingJoin && len(g.pendingJoins) == 0
 }
@@ -153,10 +151,10 @@ func (g *classicGroup) checkMember(memberID string, instanceID *string) (*member
 	return nil, wire.UnknownMemberId
 }
 
-// removeMember removes a member and its timer. Its waiting requests are told to rejoin.
+// removeMember removes a member and cancels its timer. Its pending requests fail with UNKNOWN_MEMBER_ID.
 func (g *classicGroup) removeMember(t *shard.Turn, mem *member) {
-	g.answerJoin(t, mem, joinError("", wire.UnknownMemberId))
-	g.answerSync(t, mem, syncError(wire.UnknownMemberId))
+	g.respondToJoin(t, mem, joinError("", wire.UnknownMemberId))
+	g.respondToSync(t, mem, syncError(wire.UnknownMemberId))
 	g.setAwaitingSync(mem, false)
 	g.m.Shard.Cancel(mem)
 	g.members.remove(mem)
@@ -207,7 +205,7 @@ func (g *classicGroup) cancelTimers() {
 	}
 }
 
-// abandon answers all waiting requests because the group goes away.
+// abandon fails all pending requests because the group is being removed or unloaded.
 func (g *classicGroup) abandon(code wire.ErrorCode) {
 	for _, mem := range slices.Clone(g.members.list) {
 		if mem.join != nil {

@@ -7,8 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// joinRequest is a JoinGroup in progress. Its bytes belong to the connection and are valid
-// until the reply is given.
+// joinRequest is a JoinGroup in progress. Its bytes belong to the connection and are valid until the reply is sent.
 type joinRequest struct {
 	*wire.JoinGroupRequest
 	client  Client
@@ -16,14 +15,14 @@ type joinRequest struct {
 	reply   *shard.Reply[*wire.JoinGroupResponse]
 }
 
-// refuse answers with an error.
-func (j *joinRequest) refuse(t *shard.Turn, memberID string, code wire.ErrorCode) {
+// reject responds with an error.
+func (j *joinRequest) reject(t *shard.Turn, memberID string, code wire.ErrorCode) {
 	j.reply.Value = joinError(memberID, code)
 	t.Answer(j.reply)
 }
 
-// why returns the reason that the client gave, for the log.
-func (j *joinRequest) why() string {
+// reason returns the reason that the client gave, for logging.
+func (j *joinRequest) reason() string {
 	if j.Reason == nil || *j.Reason == "" {
 		return "not provided"
 	}
@@ -38,7 +37,7 @@ func joinError(memberID string, code wire.ErrorCode) *wire.JoinGroupResponse {
 // join handles a JoinGroup.
 func (m *machine) join(t *shard.Turn, j *joinRequest) {
 	if m.shareGroup(j.GroupId) != nil {
-		j.refuse(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
 	}
 	if g := m.consumerGroup(j.GroupId); g != nil {
@@ -53,16 +52,16 @@ func (m *machine) join(t *shard.Turn, j *joinRequest) {
 	g := m.group(j.GroupId)
 	if g == nil {
 		if j.MemberId != "" {
-			j.refuse(t, j.MemberId, wire.UnknownMemberId)
+			j.reject(t, j.MemberId, wire.UnknownMemberId)
 			return
 		}
 		g = newGroup(m, strings.Clone(j.GroupId), t.NowMs)
 	}
 	switch {
-	case !g.hasRoomFor(j):
-		g.refuseFull(t, j)
+	case !g.hasCapacityFor(j):
+		g.rejectFull(t, j)
 	case !g.supports(j):
-		j.refuse(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 	case j.MemberId == "":
 		g.joinNew(t, j)
 	default:
@@ -70,9 +69,9 @@ func (m *machine) join(t *shard.Turn, j *joinRequest) {
 	}
 }
 
-// hasRoomFor reports whether group.max.size allows the member. During a join phase only the
-// waiting members count: some of the others may not come back, and more are never admitted.
-func (g *classicGroup) hasRoomFor(j *joinRequest) bool {
+// hasCapacityFor reports whether group.max.size admits the member. During a join phase only members that have already
+// rejoined count, because the others may never return.
+func (g *classicGroup) hasCapacityFor(j *joinRequest) bool {
 	mem := g.members.byID[j.MemberId]
 	if mem == nil && j.GroupInstanceId != nil {
 		mem = g.members.static[*j.GroupInstanceId] // will be replaced
@@ -86,14 +85,14 @@ func (g *classicGroup) hasRoomFor(j *joinRequest) bool {
 	return mem != nil || g.members.len() < g.m.config.MaxSize
 }
 
-// refuseFull refuses a member for which there is no room. If it was a member, it is removed, so
-// that the others need not wait for it.
-func (g *classicGroup) refuseFull(t *shard.Turn, j *joinRequest) {
+// rejectFull rejects a member because the group is full. An existing member is removed, so that the others do not wait
+// for it.
+func (g *classicGroup) rejectFull(t *shard.Turn, j *joinRequest) {
 	g.removePending(j.MemberId)
 	if mem := g.members.byID[j.MemberId]; mem != nil {
 		g.removeMember(t, mem)
 	}
-	j.refuse(t, "", wire.GroupMaxSizeReached)
+	j.reject(t, "", wire.GroupMaxSizeReached)
 	g.completeJoinIfAll(t)
 }
 
@@ -139,23 +138,22 @@ func (g *classicGroup) joinKnown(t *shard.Turn, j *joinRequest) {
 	}
 	mem, code := g.checkMember(j.MemberId, j.GroupInstanceId)
 	if code != wire.None {
-		j.refuse(t, j.MemberId, code)
+		j.reject(t, j.MemberId, code)
 		return
 	}
 	unchanged := mem.matches(j.Protocols)
 	switch {
 	case g.state == completingRebalance && unchanged, g.state == stable && unchanged && g.leader != mem:
-		// The member may have missed the response to its last JoinGroup; in a stable group it then
-		// only has to sync. The leader of a stable group may ask for a rebalance for reasons that
-		// its metadata do not show.
+		// The member may have missed its last JoinGroup response, so resend it. The leader of a stable group is
+		// excluded, because it may need a rebalance for reasons that are not visible in its metadata.
 		j.reply.Value = g.joined(mem)
 		t.Answer(j.reply)
 	case !g.canStore(mem, j):
-		j.refuse(t, j.MemberId, wire.InvalidRequest)
+		j.reject(t, j.MemberId, wire.InvalidRequest)
 	default:
 		g.updateMember(mem, j)
 		g.awaitJoin(t, mem, j.reply)
-		g.rebalance(t, "member "+mem.id+" rejoined during "+g.state.String()+": "+j.why())
+		g.rebalance(t, "member "+mem.id+" rejoined during "+g.state.String()+": "+j.reason())
 	}
 }
 
@@ -165,7 +163,7 @@ func (g *classicGroup) addMember(t *shard.Turn, j *joinRequest, id string) {
 	mem.instanceID = cloneOf(j.GroupInstanceId)
 	mem.clientID, mem.clientHost = strings.Clone(j.client.ID), javaHost(j.client.Host)
 	if !g.canStore(mem, j) {
-		j.refuse(t, j.MemberId, wire.InvalidRequest)
+		j.reject(t, j.MemberId, wire.InvalidRequest)
 		return
 	}
 	g.m.keep(g)
@@ -186,8 +184,8 @@ func (g *classicGroup) addMember(t *shard.Turn, j *joinRequest, id string) {
 	}
 	g.awaitJoin(t, mem, j.reply)
 	mem.touchFor(newMemberJoinTimeoutMs)
-	g.m.log.Debug("member joins", "group", g.id, "member", id, "state", g.state, "reason", j.why())
-	g.rebalance(t, "new member "+id+": "+j.why())
+	g.m.log.Debug("Member joining group", "group", g.id, "member", id, "state", g.state, "reason", j.reason())
+	g.rebalance(t, "new member "+id+": "+j.reason())
 }
 
 // updateMember copies the request's settings to the member.
@@ -201,13 +199,13 @@ func (g *classicGroup) updateMember(mem *member, j *joinRequest) {
 // awaitJoin parks the request until the join phase ends.
 func (g *classicGroup) awaitJoin(t *shard.Turn, mem *member, r *shard.Reply[*wire.JoinGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
-	g.answerJoin(t, mem, joinError(mem.id, wire.RebalanceInProgress))
+	g.respondToJoin(t, mem, joinError(mem.id, wire.RebalanceInProgress))
 	mem.join = r
 	g.awaitingJoin++
 }
 
-// answerJoin answers the member's waiting JoinGroup, if there is one.
-func (g *classicGroup) answerJoin(t *shard.Turn, mem *member, resp *wire.JoinGroupResponse) {
+// respondToJoin completes the member's pending JoinGroup request, if there is one.
+func (g *classicGroup) respondToJoin(t *shard.Turn, mem *member, resp *wire.JoinGroupResponse) {
 	if mem.join == nil {
 		return
 	}

@@ -5,7 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// classicType is the type of classic groups in lists.
+// classicType is the group type that ListGroups reports for classic groups.
 const classicType = "classic"
 
 // status implements kind.
@@ -22,7 +22,7 @@ func (g *classicGroup) status() groupStatus {
 func (g *classicGroup) idle() bool { return g.state == empty && len(g.pendingJoins) == 0 }
 
 // checkCommit implements kind.
-func (g *classicGroup) checkCommit(r *commitRequest) commitVerdict {
+func (g *classicGroup) checkCommit(r *commitRequest) commitResult {
 	inTxn := r.txn.Kind == shard.InTransaction
 	switch {
 	case r.generation < 0 && g.state == empty:
@@ -43,8 +43,8 @@ func (g *classicGroup) checkCommit(r *commitRequest) commitVerdict {
 	return all(wire.None)
 }
 
-// retainedSince implements kind: the retention counts from when the group became empty, or from
-// the commit if there is no group or a live group does not subscribe to the topic.
+// retainedSince implements kind. Retention starts when the group became empty. It starts at the commit instead if the
+// group never had members, or if it is active but not subscribed to the topic.
 func (g *classicGroup) retainedSince(c *committedOffset) (sinceMs int64, counts bool) {
 	switch {
 	case g.protocolType == nil:

@@ -6,21 +6,20 @@ import (
 )
 
 const (
-	// maxPendingJoins limits the unused member ids of one group, maxPendingJoinsTotal those of all
-	// groups of a partition. They cost clients nothing, so clients that never come back must not
-	// pile them up.
+	// maxPendingJoins limits the pending member IDs of one group, and maxPendingJoinsTotal those of all groups in a
+	// partition. Without a limit, clients that never rejoin could exhaust memory.
 	maxPendingJoins      = 10_000
 	maxPendingJoinsTotal = 20_000
 )
 
-// addPending returns a new member id, with which the client has to join again.
+// addPending responds with MEMBER_ID_REQUIRED and a new member ID, with which the client must join again.
 func (g *classicGroup) addPending(t *shard.Turn, j *joinRequest, id string) {
 	switch {
 	case len(g.pendingJoins) >= maxPendingJoins:
-		j.refuse(t, "", wire.GroupMaxSizeReached)
+		j.reject(t, "", wire.GroupMaxSizeReached)
 		return
 	case g.m.pendingJoins >= maxPendingJoinsTotal:
-		j.refuse(t, "", wire.CoordinatorNotAvailable)
+		j.reject(t, "", wire.CoordinatorNotAvailable)
 		return
 	}
 	g.m.keep(g)
@@ -32,19 +31,19 @@ func (g *classicGroup) addPending(t *shard.Turn, j *joinRequest, id string) {
 	g.m.Shard.Schedule(pendingKey{g, id}, int64(j.SessionTimeoutMs), g.m.Decision(nil, func(t *shard.Turn) {
 		g.pendingExpired(t, id)
 	}))
-	j.refuse(t, id, wire.MemberIdRequired)
+	j.reject(t, id, wire.MemberIdRequired)
 }
 
 // pendingExpired drops a member id that was never used.
 func (g *classicGroup) pendingExpired(t *shard.Turn, id string) {
 	if g.removePending(id) {
-		g.m.log.Info("pending member never joined", "group", g.id, "member", id)
+		g.m.log.Info("Removed pending member that never joined", "group", g.id, "member", id)
 		g.completeJoinIfAll(t)
 		g.m.forgetIfIdle(g)
 	}
 }
 
-// removePending removes a pending member id and reports whether it was there.
+// removePending removes a pending member ID and reports whether it existed.
 func (g *classicGroup) removePending(memberID string) bool {
 	if _, ok := g.pendingJoins[memberID]; !ok {
 		return false

@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// rebalance starts a rebalance or, if the join phase is already running, ends it if it waits
-// for nobody.
+// rebalance starts a rebalance. If a join phase is already in progress, it completes it provided that all members have
+// joined.
 func (g *classicGroup) rebalance(t *shard.Turn, reason string) {
 	if g.state == preparingRebalance {
 		g.completeJoinIfAll(t)
@@ -22,7 +22,7 @@ func (g *classicGroup) prepareRebalance(t *shard.Turn, reason string) {
 	if g.state == completingRebalance {
 		for _, mem := range g.members.list {
 			mem.assignment = nil
-			g.answerSync(t, mem, syncError(wire.RebalanceInProgress))
+			g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
 		}
 	}
 	for _, mem := range g.members.list {
@@ -32,7 +32,7 @@ func (g *classicGroup) prepareRebalance(t *shard.Turn, reason string) {
 	g.m.Shard.Cancel(syncKey{g})
 	initial := g.state == empty
 	g.setState(t, preparingRebalance)
-	g.m.log.Info("preparing to rebalance a group", "group", g.id, "generation", g.generation, "reason", reason)
+	g.m.log.Info("Preparing to rebalance group", "group", g.id, "generation", g.generation, "reason", reason)
 	switch {
 	case initial:
 		// The group is new: give more members time to join.
@@ -46,8 +46,8 @@ func (g *classicGroup) prepareRebalance(t *shard.Turn, reason string) {
 	}
 }
 
-// waitForMore extends the initial rebalance by delayMs as long as members keep joining, for
-// remainingMs at most.
+// waitForMore extends the initial rebalance by delayMs as long as members keep joining, by at most remainingMs in
+// total.
 func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
 	g.m.Shard.Schedule(joinKey{g}, delayMs, g.m.Decision(nil, func(t *shard.Turn) {
 		if !g.newMemberAdded || remainingMs == 0 {
@@ -59,13 +59,13 @@ func (g *classicGroup) waitForMore(delayMs, remainingMs int64) {
 	}))
 }
 
-// scheduleJoin ends the join phase after the longest rebalance time-out.
+// scheduleJoin ends the join phase after the longest rebalance timeout.
 func (g *classicGroup) scheduleJoin() {
 	g.m.Shard.Schedule(joinKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, g.completeJoin))
 }
 
-// completeJoinIfAll ends the join phase if it waits for nobody. The initial rebalance always
-// lasts for its delay.
+// completeJoinIfAll ends the join phase if all members have joined. The initial rebalance always waits for its full
+// delay.
 func (g *classicGroup) completeJoinIfAll(t *shard.Turn) {
 	if g.state == preparingRebalance && g.previous != empty && g.allJoined() {
 		g.completeJoin(t)
@@ -86,7 +86,7 @@ func (g *classicGroup) completeJoin(t *shard.Turn) {
 		g.removeMember(t, mem)
 	}
 	if len(late) > 0 {
-		g.m.log.Info("members did not rejoin in time", "group", g.id, "removed", len(late))
+		g.m.log.Info("Removed members that did not rejoin within the rebalance timeout", "group", g.id, "removed", len(late))
 	}
 	switch {
 	case g.members.len() == 0:
@@ -115,7 +115,7 @@ func (g *classicGroup) electLeader() bool {
 	return false
 }
 
-// bumpGeneration increments the generation, from the largest number to 0.
+// bumpGeneration increments the generation, wrapping around after math.MaxInt32.
 func (g *classicGroup) bumpGeneration() {
 	if g.generation == math.MaxInt32 {
 		g.generation = 0
@@ -129,27 +129,27 @@ func (g *classicGroup) becomeEmpty(t *shard.Turn) {
 	g.protocol = nil
 	g.topics.changed()
 	g.setState(t, empty)
-	g.m.log.Info("group is empty", "group", g.id, "generation", g.generation)
+	g.m.log.Info("Group is now empty", "group", g.id, "generation", g.generation)
 	t.Append(groupMetadataRecord(g.id, g.record()))
 	t.Then(func(err error) {
 		if err != nil {
-			// The log still has the members of the last generation. If it is loaded again, they
-			// come back and their sessions expire.
-			g.m.log.Warn("cannot record that a group is empty", "group", g.id, "err", err)
+			// The log still lists the members of the last generation. If it is reloaded, they are restored and their
+			// sessions expire.
+			g.m.log.Warn("Failed to write metadata for empty group", "group", g.id, "err", err)
 		}
 		g.m.forgetIfIdle(g)
 	})
 }
 
-// nextGeneration answers the members that have joined and waits for their SyncGroups.
+// nextGeneration responds to the members that have joined and waits for their SyncGroup requests.
 func (g *classicGroup) nextGeneration(t *shard.Turn) {
 	g.bumpGeneration()
 	g.protocol = g.members.vote()
 	g.topics.changed()
 	g.setState(t, completingRebalance)
-	g.m.log.Info("all have joined a group", "group", g.id, "generation", g.generation, "members", g.members.len())
+	g.m.log.Info("All members have joined the group", "group", g.id, "generation", g.generation, "members", g.members.len())
 	for _, mem := range g.members.list {
-		g.answerJoin(t, mem, g.joined(mem))
+		g.respondToJoin(t, mem, g.joined(mem))
 		mem.isNew = false
 		mem.touch()
 		g.setAwaitingSync(mem, true)

@@ -28,16 +28,16 @@ func (m *machine) heartbeat(req *wire.HeartbeatRequest) wire.ErrorCode {
 	return wire.None
 }
 
-// expired removes a member whose session has expired. A member waiting in a join or a sync
-// counts as alive. A new one does not: it could not have sent a heartbeat.
+// expired removes a member whose session has expired. A member with a pending JoinGroup or SyncGroup counts as alive,
+// unless it is new and therefore cannot send heartbeats yet.
 func (m *member) expired(t *shard.Turn) {
 	g := m.group
 	if g.members.byID[m.id] != m || !m.isNew && (m.join != nil || m.sync != nil) {
 		return
 	}
-	g.m.log.Info("a member's session is over", "group", g.id, "member", m.id)
+	g.m.log.Info("Removing member because its session expired", "group", g.id, "member", m.id)
 	g.removeMember(t, m)
-	g.afterRemoval(t, "the session of "+m.id+" is over")
+	g.afterRemoval(t, "session of member "+m.id+" expired")
 	if g.state == preparingRebalance && g.allJoined() {
 		g.completeJoin(t)
 	}
@@ -82,26 +82,26 @@ func (m *machine) leave(t *shard.Turn, groupID string, leaving []wire.LeaveGroup
 
 // leaveOne removes one member. An administrator may name a static member by its instance id
 // alone.
-func (g *classicGroup) leaveOne(t *shard.Turn, who *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
+func (g *classicGroup) leaveOne(t *shard.Turn, identity *wire.LeaveGroupRequestMemberIdentity) wire.ErrorCode {
 	var mem *member
 	switch {
-	case who.MemberId == "" && who.GroupInstanceId != nil:
-		if mem = g.members.static[*who.GroupInstanceId]; mem == nil {
+	case identity.MemberId == "" && identity.GroupInstanceId != nil:
+		if mem = g.members.static[*identity.GroupInstanceId]; mem == nil {
 			return wire.UnknownMemberId
 		}
-	case g.removePending(who.MemberId):
+	case g.removePending(identity.MemberId):
 		return wire.None
 	default:
 		var code wire.ErrorCode
-		if mem, code = g.checkMember(who.MemberId, who.GroupInstanceId); code != wire.None {
+		if mem, code = g.checkMember(identity.MemberId, identity.GroupInstanceId); code != wire.None {
 			return code
 		}
 	}
 	reason := "not provided"
-	if who.Reason != nil {
-		reason = *who.Reason
+	if identity.Reason != nil {
+		reason = *identity.Reason
 	}
-	g.m.log.Info("a member left", "group", g.id, "member", mem.id, "reason", reason)
+	g.m.log.Info("Member left the group", "group", g.id, "member", mem.id, "reason", reason)
 	g.removeMember(t, mem)
 	return wire.None
 }

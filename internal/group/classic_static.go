@@ -5,15 +5,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// joinReplacing handles a static member (KIP-345) that comes back without its member id, as
-// after a restart. It replaces the old member.
+// joinReplacing handles a static member (KIP-345) that rejoins without its member ID, typically after a restart. It
+// replaces the old member.
 func (g *classicGroup) joinReplacing(t *shard.Turn, j *joinRequest, old *member) {
 	next := g.newMember(memberID(*j.GroupInstanceId, g.m.newUUID()))
 	next.instanceID, next.clientID, next.clientHost = old.instanceID, old.clientID, old.clientHost
 	next.sessionTimeoutMs, next.rebalanceTimeoutMs = j.SessionTimeoutMs, j.RebalanceTimeoutMs
 	next.assignment = old.assignment
 	if !g.canStore(old, j) {
-		j.refuse(t, j.MemberId, wire.InvalidRequest)
+		j.reject(t, j.MemberId, wire.InvalidRequest)
 		return
 	}
 	next.protocols = ownProtocols(j.Protocols)
@@ -28,9 +28,8 @@ func (g *classicGroup) joinReplacing(t *shard.Turn, j *joinRequest, old *member)
 	case preparingRebalance:
 		g.completeJoinIfAll(t)
 	default:
-		// The chosen protocol changes, or the leader is just assigning partitions to the old
-		// member id.
-		g.prepareRebalance(t, "static member "+next.id+" replaces "+old.id+": "+j.why())
+		// Either the selected protocol changes, or the leader is currently assigning partitions to the old member ID.
+		g.prepareRebalance(t, "static member "+next.id+" replaces "+old.id+": "+j.reason())
 	}
 }
 
@@ -43,10 +42,10 @@ func (g *classicGroup) sameProtocolWith(old, next *member) bool {
 	return chosen != nil && g.protocol != nil && *chosen == *g.protocol
 }
 
-// replaceMember replaces old by next and fences the requests that wait for old.
+// replaceMember replaces old with next and fails old's pending requests with FENCED_INSTANCE_ID.
 func (g *classicGroup) replaceMember(t *shard.Turn, old, next *member) {
-	g.answerJoin(t, old, joinError(old.id, wire.FencedInstanceId))
-	g.answerSync(t, old, syncError(wire.FencedInstanceId))
+	g.respondToJoin(t, old, joinError(old.id, wire.FencedInstanceId))
+	g.respondToSync(t, old, syncError(wire.FencedInstanceId))
 	g.setAwaitingSync(old, false)
 	g.m.Shard.Cancel(old)
 	g.members.replace(old, next)
@@ -70,7 +69,7 @@ func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *me
 	}
 	record := groupMetadataRecord(g.id, v)
 	if !g.m.batchFits(recordBytes(record)) {
-		j.refuse(t, j.MemberId, wire.InvalidRequest)
+		j.reject(t, j.MemberId, wire.InvalidRequest)
 		return
 	}
 	t.Append(record)
@@ -85,15 +84,15 @@ func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *me
 			j.reply.Value = g.replaced(j, old, next)
 			t.Answer(j.reply)
 		case !j.reply.Given():
-			// The group has changed in the meantime: join it as it is now.
+			// The group has changed in the meantime, so retry the join.
 			g.m.Submit(j.reply, func(t *shard.Turn) { g.m.join(t, j) })
 		}
 	})
 }
 
-// replaced returns the response for a static member that came back without a rebalance. From
-// version 9 on a leader learns that it leads and has nothing to assign (KIP-814). Older ones
-// must not learn it, or they would assign.
+// replaced returns the response for a static member that rejoined without a rebalance. From version 9, a leader is told
+// to skip the assignment (KIP-814). An older leader is given its old member ID as the leader ID, so that it does not
+// compute an assignment.
 func (g *classicGroup) replaced(j *joinRequest, old, next *member) *wire.JoinGroupResponse {
 	resp := g.joined(next)
 	if g.leader == next {

@@ -11,7 +11,7 @@ type syncRequest struct {
 	reply *shard.Reply[*wire.SyncGroupResponse]
 }
 
-func (s *syncRequest) refuse(t *shard.Turn, code wire.ErrorCode) {
+func (s *syncRequest) reject(t *shard.Turn, code wire.ErrorCode) {
 	s.reply.Value = syncError(code)
 	t.Answer(s.reply)
 }
@@ -29,19 +29,19 @@ func (m *machine) sync(t *shard.Turn, s *syncRequest) {
 	}
 	g := m.groups[s.GroupId]
 	if g == nil || g.state == empty {
-		s.refuse(t, wire.UnknownMemberId)
+		s.reject(t, wire.UnknownMemberId)
 		return
 	}
 	mem, code := g.checkMember(s.MemberId, s.GroupInstanceId)
 	switch {
 	case code != wire.None:
-		s.refuse(t, code)
+		s.reject(t, code)
 	case s.GenerationId != g.generation:
-		s.refuse(t, wire.IllegalGeneration)
+		s.reject(t, wire.IllegalGeneration)
 	case differ(s.ProtocolType, g.protocolType), differ(s.ProtocolName, g.protocol): // KIP-559
-		s.refuse(t, wire.InconsistentGroupProtocol)
+		s.reject(t, wire.InconsistentGroupProtocol)
 	case g.state == preparingRebalance:
-		s.refuse(t, wire.RebalanceInProgress)
+		s.reject(t, wire.RebalanceInProgress)
 	case g.state == stable:
 		g.setAwaitingSync(mem, false)
 		s.reply.Value = g.synced(mem)
@@ -53,7 +53,7 @@ func (m *machine) sync(t *shard.Turn, s *syncRequest) {
 	}
 }
 
-// differ reports whether the request names something else than the actual value.
+// differ reports whether both values are set and are not equal.
 func differ(requested, actual *string) bool {
 	return requested != nil && actual != nil && *requested != *actual
 }
@@ -61,14 +61,14 @@ func differ(requested, actual *string) bool {
 // awaitSync parks the request until the assignment exists.
 func (g *classicGroup) awaitSync(t *shard.Turn, mem *member, r *shard.Reply[*wire.SyncGroupResponse]) {
 	// An earlier request of this member came from an abandoned connection.
-	g.answerSync(t, mem, syncError(wire.RebalanceInProgress))
+	g.respondToSync(t, mem, syncError(wire.RebalanceInProgress))
 	mem.sync = r
 	g.setAwaitingSync(mem, false)
 }
 
-// answerSync answers the member's waiting SyncGroup, if there is one, and restarts its
-// session: no heartbeat was expected in the meantime.
-func (g *classicGroup) answerSync(t *shard.Turn, mem *member, resp *wire.SyncGroupResponse) {
+// respondToSync completes the member's pending SyncGroup request, if there is one. It also restarts the session,
+// because the member sent no heartbeats while it was waiting.
+func (g *classicGroup) respondToSync(t *shard.Turn, mem *member, resp *wire.SyncGroupResponse) {
 	if mem.sync == nil {
 		return
 	}
@@ -87,8 +87,8 @@ func (g *classicGroup) synced(mem *member) *wire.SyncGroupResponse {
 func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest) {
 	t.Waiting = s.reply
 	if g.assigning {
-		// The leader repeats its SyncGroup after a time-out. One assignment per generation is
-		// enough, and answers this request as well.
+		// The leader retried its SyncGroup after a timeout. Only one assignment is written per generation, and it
+		// completes this request too.
 		g.awaitSync(t, leader, s.reply)
 		return
 	}
@@ -102,9 +102,9 @@ func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest)
 	}
 	record := groupMetadataRecord(g.id, v)
 	if !g.m.batchFits(recordBytes(record)) {
-		// Nothing is stored: the leader may sync again with less, or it is removed at the sync
-		// time-out.
-		s.refuse(t, wire.InvalidRequest)
+		// Nothing is stored. The leader may retry with a smaller assignment; otherwise it is removed at the sync
+		// timeout.
+		s.reject(t, wire.InvalidRequest)
 		return
 	}
 	g.awaitSync(t, leader, s.reply)
@@ -113,7 +113,7 @@ func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest)
 	generation := g.generation
 	t.Then(func(err error) {
 		if g.m.groups[g.id] != g || g.state != completingRebalance || g.generation != generation {
-			return // the group has changed, and everybody who waited got an answer
+			return // the group has changed, and all pending requests were completed
 		}
 		g.assigning = false
 		if err != nil {
@@ -124,25 +124,25 @@ func (g *classicGroup) syncLeader(t *shard.Turn, leader *member, s *syncRequest)
 	})
 }
 
-// becomeStable sends the members the assignment that is in the log.
+// becomeStable sends the committed assignment to the members.
 func (g *classicGroup) becomeStable(t *shard.Turn) {
 	meta := g.m.state.group(g.id).meta
 	assigned := make(map[string][]byte, len(meta.Members))
 	for i := range meta.Members {
 		assigned[meta.Members[i].MemberId] = meta.Members[i].Assignment
 	}
-	// The record's time, so that it is the same after a restart.
+	// Use the record's timestamp, so that it is the same after a restart.
 	g.previous, g.state, g.stateMs = g.state, stable, meta.CurrentStateTimestamp
 	for _, mem := range g.members.list {
 		mem.assignment = assigned[mem.id]
-		g.answerSync(t, mem, g.synced(mem))
+		g.respondToSync(t, mem, g.synced(mem))
 	}
 	g.m.metrics.Rebalances.Inc()
-	g.m.log.Info("group is stable", "group", g.id, "generation", g.generation, "members", g.members.len())
+	g.m.log.Info("Stabilized group", "group", g.id, "generation", g.generation, "members", g.members.len())
 }
 
-// syncFailed tells all waiting members that there is no assignment. The generation stays: they
-// look for the coordinator, which may have changed, and sync again.
+// syncFailed fails all pending SyncGroup requests. The generation is unchanged: the members rediscover the coordinator,
+// which may have moved, and sync again.
 func (g *classicGroup) syncFailed(t *shard.Turn, err error) {
 	code := shard.CodeOf(err)
 	g.m.Submit(nil, func(now *shard.Turn) {
@@ -161,7 +161,7 @@ func (g *classicGroup) syncFailed(t *shard.Turn, err error) {
 	})
 }
 
-// scheduleSync removes the members that have not synced after the longest rebalance time-out.
+// scheduleSync removes the members that have not synced within the longest rebalance timeout.
 func (g *classicGroup) scheduleSync() {
 	generation := g.generation
 	g.m.Shard.Schedule(syncKey{g}, g.rebalanceTimeoutMs(), g.m.Decision(nil, func(t *shard.Turn) {

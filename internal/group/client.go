@@ -13,7 +13,7 @@ import (
 type Client struct {
 	// ID is the client id of the request header, "" if there was none.
 	ID string
-	// Host is the remote IP address without a port, as net/netip writes it.
+	// Host is the remote IP address without a port, as formatted by net/netip.
 	Host string
 }
 
@@ -46,8 +46,8 @@ func javaHost(host string) string {
 	return b.String()
 }
 
-// memberID returns the id of a new member: its instance id or client id, a dash and a random
-// UUID. The prefix is cut if the id would exceed the protocol's limit for strings.
+// memberID returns the ID for a new member: its instance ID or client ID, a dash and a random UUID. The prefix is
+// truncated if the ID would exceed the protocol's string length limit.
 func memberID(prefix string, random wire.UUID) string {
 	const uuidLength = 36
 	if most := wire.MaxStringLength - uuidLength - 1; len(prefix) > most {

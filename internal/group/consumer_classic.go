@@ -8,14 +8,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Members that speak the classic protocol in a group with the consumer protocol. Nobody leads:
-// JoinGroup is answered at once and says what the member owns, SyncGroup tells what it has now, and
-// Heartbeat has it join again when there is something to give up or to take.
+// This file supports classic-protocol members in a consumer group. There is no group leader. JoinGroup reports the
+// member's owned partitions and returns immediately, SyncGroup returns its current assignment, and Heartbeat triggers a
+// rejoin when partitions must be revoked or can be assigned.
 
 // joinClassic handles a JoinGroup.
 func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
 	if j.ProtocolType != consumerProtocolType || !g.supports(j) {
-		j.refuse(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
 	}
 	id := strings.Clone(j.MemberId)
@@ -24,19 +24,19 @@ func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
 		if j.GroupInstanceId != nil {
 			id = memberID(*j.GroupInstanceId, g.m.newUUID())
 		} else if j.version >= 4 { // KIP-394
-			j.refuse(t, id, wire.MemberIdRequired)
+			j.reject(t, id, wire.MemberIdRequired)
 			return
 		}
 	}
 	subscription, err := wire.DecodeSubscription(j.Protocols[0].Metadata)
 	if err != nil {
-		j.refuse(t, j.MemberId, wire.InconsistentGroupProtocol)
+		j.reject(t, j.MemberId, wire.InconsistentGroupProtocol)
 		return
 	}
 	c := g.change(t)
 	before, isNew, code := c.classicMemberOf(j, id)
 	if code != wire.None {
-		j.refuse(t, j.MemberId, code)
+		j.reject(t, j.MemberId, code)
 		return
 	}
 	mem := *before
@@ -72,13 +72,13 @@ func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
 	})
 }
 
-// supports reports whether the member supports a protocol that all others with the classic protocol
-// support, so that the group can be a classic one again.
+// supports reports whether the member supports a protocol that all other classic members support, which a downgrade to
+// a classic group requires.
 func (g *consumerGroup) supports(j *joinRequest) bool {
 	counts := map[string]int{}
 	others := 0
 	for _, mem := range g.members {
-		if mem.speaksClassic() && mem.id != j.MemberId {
+		if mem.usesClassic() && mem.id != j.MemberId {
 			others++
 			for _, p := range mem.meta.ClassicMemberMetadata.SupportedProtocols {
 				counts[p.Name]++
@@ -88,8 +88,8 @@ func (g *consumerGroup) supports(j *joinRequest) bool {
 	return slices.ContainsFunc(j.Protocols, func(p wire.JoinGroupRequestProtocol) bool { return counts[p.Name] == others })
 }
 
-// classicMemberOf returns the member that joins. A static one takes the place of its predecessor,
-// whatever protocol that speaks.
+// classicMemberOf returns the joining member. A static member replaces its predecessor, regardless of the predecessor's
+// protocol.
 func (c *change) classicMemberOf(j *joinRequest, id string) (mem *consumerMember, isNew bool, code wire.ErrorCode) {
 	if j.GroupInstanceId != nil {
 		old, known := c.static[*j.GroupInstanceId]
@@ -111,7 +111,7 @@ func (c *change) classicMemberOf(j *joinRequest, id string) (mem *consumerMember
 	return &consumerMember{id: id, meta: new(wire.ConsumerGroupMemberMetadataValue)}, true, wire.None
 }
 
-// ownedBy returns the partitions that a subscription says the member owns.
+// ownedBy returns the owned partitions listed in a subscription.
 func ownedBy(s *wire.ConsumerProtocolSubscription, topics Topics) assignment {
 	var owned []assigned
 	for _, t := range s.OwnedPartitions {
@@ -124,13 +124,13 @@ func ownedBy(s *wire.ConsumerProtocolSubscription, topics Topics) assignment {
 	return newAssignment(owned)
 }
 
-// findClassic returns the member that a request of the classic protocol names.
+// findClassic looks up and validates the member of a classic-protocol request.
 func (g *consumerGroup) findClassic(memberID string, instanceID *string, generation int32) (*consumerMember, wire.ErrorCode) {
 	mem, code := g.find(memberID, instanceID)
 	switch {
 	case code != wire.None:
 		return nil, code
-	case !mem.speaksClassic():
+	case !mem.usesClassic():
 		return nil, wire.UnknownMemberId
 	case generation != mem.current.epoch:
 		return nil, wire.IllegalGeneration
@@ -142,12 +142,12 @@ func (g *consumerGroup) findClassic(memberID string, instanceID *string, generat
 func (g *consumerGroup) syncClassic(t *shard.Turn, s *syncRequest) {
 	mem, code := g.findClassic(s.MemberId, s.GroupInstanceId, s.GenerationId)
 	if code != wire.None {
-		s.refuse(t, code)
+		s.reject(t, code)
 		return
 	}
 	kind, name := consumerProtocolType, mem.meta.ClassicMemberMetadata.SupportedProtocols[0].Name
 	if differ(s.ProtocolType, &kind) || differ(s.ProtocolName, &name) {
-		s.refuse(t, wire.InconsistentGroupProtocol)
+		s.reject(t, wire.InconsistentGroupProtocol)
 		return
 	}
 	g.touch(mem)
@@ -162,15 +162,15 @@ func (g *consumerGroup) heartbeatClassic(req *wire.HeartbeatRequest) wire.ErrorC
 		return code
 	}
 	s := g.touch(mem)
-	if !g.hasNews(mem) {
+	if !g.needsRejoin(mem) {
 		return wire.None
 	}
 	s.awaitRejoin(mem)
 	return wire.RebalanceInProgress
 }
 
-// hasNews reports whether the member has something to give up or to take.
-func (g *consumerGroup) hasNews(mem *consumerMember) bool {
+// needsRejoin reports whether the member must rejoin to revoke or receive partitions.
+func (g *consumerGroup) needsRejoin(mem *consumerMember) bool {
 	switch {
 	case mem.current.epoch < g.targetEpoch, mem.current.state == unrevoked:
 		return true
@@ -183,18 +183,18 @@ func (g *consumerGroup) hasNews(mem *consumerMember) bool {
 	})
 }
 
-// leaveClassic handles a LeaveGroup. An administrator may remove members of either protocol with it
-// (KAFKA-18188), and name a static one by its instance id alone.
+// leaveClassic handles a LeaveGroup. An administrator may use it to remove members of either protocol (KAFKA-18188),
+// and may identify a static member by its instance ID alone.
 func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupRequestMemberIdentity) *wire.LeaveGroupResponse {
 	resp := &wire.LeaveGroupResponse{Members: make([]wire.LeaveGroupResponseMemberResponse, len(leaving))}
 	var gone []*consumerMember
 	for i := range leaving {
-		who := &leaving[i]
-		id := who.MemberId
-		if id == "" && who.GroupInstanceId != nil {
-			id = g.static[*who.GroupInstanceId]
+		identity := &leaving[i]
+		id := identity.MemberId
+		if id == "" && identity.GroupInstanceId != nil {
+			id = g.static[*identity.GroupInstanceId]
 		}
-		mem, code := g.find(id, who.GroupInstanceId)
+		mem, code := g.find(id, identity.GroupInstanceId)
 		switch {
 		case code != wire.None:
 		case slices.Contains(gone, mem):
@@ -202,7 +202,8 @@ func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupReq
 		default:
 			gone = append(gone, mem)
 		}
-		resp.Members[i] = wire.LeaveGroupResponseMemberResponse{MemberId: who.MemberId, GroupInstanceId: who.GroupInstanceId, ErrorCode: code}
+		resp.Members[i] = wire.LeaveGroupResponseMemberResponse{MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId,
+			ErrorCode: code}
 	}
 	if len(gone) > 0 {
 		g.change(t).leave(gone...)
@@ -210,7 +211,7 @@ func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupReq
 	return resp
 }
 
-// downgradeLater looks in a turn of its own whether the group is a classic one again.
+// downgradeLater schedules a downgrade to a classic group if only classic members remain.
 func (m *machine) downgradeLater(id string) {
 	if g := m.consumerGroup(id); g != nil && g.classic > 0 && g.classic == len(g.members) {
 		m.Submit(nil, func(t *shard.Turn) {

@@ -19,7 +19,7 @@ func heapBytes() uint64 {
 // A group with the consumer protocol and one member needs at most 2 KiB beyond its offsets, timers
 // included.
 func TestConsumerGroupsAreSmall(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		const groups = 2000
 		for i := range groups {
 			wantCode(t, "join", w.newConsumer(fmt.Sprint("group-", i), wire.UUID{1, byte(i >> 8), byte(i)}.String(), "t").heartbeat(), wire.None)
@@ -36,10 +36,10 @@ func TestConsumerGroupsAreSmall(t *testing.T) {
 	})
 }
 
-// BenchmarkConsumersJoin is what the coordinator does until 999 members are at rest.
+// BenchmarkConsumersJoin measures the coordinator's work until a group of 999 members is stable.
 func BenchmarkConsumersJoin(b *testing.B) {
 	for b.Loop() {
-		w := newWorld(b, func(o *Options) {
+		w := newTestEnv(b, func(o *Options) {
 			o.ConsumerGroup = func(string) ConsumerGroupConfig {
 				return ConsumerGroupConfig{SessionTimeoutMs: 45_000, HeartbeatIntervalMs: 5_000, AssignmentIntervalMs: 10}
 			}

@@ -11,10 +11,9 @@ const (
 	newMember     = 1
 )
 
-// ConsumerGroupDescribe returns the state, the members and the assignments of groups with the
-// consumer protocol (versions 0–1; 1: the protocol of each member). A group of another type gets
-// the same error as a missing one, GROUP_ID_NOT_FOUND, with another message. The caller fills in
-// the authorised operations.
+// ConsumerGroupDescribe returns the state, members and assignments of consumer groups. It supports versions 0–1;
+// version 1 adds each member's protocol. A group of another type gets GROUP_ID_NOT_FOUND, like a missing group, but
+// with a different message. The caller fills in the authorized operations.
 func (c *Coordinator) ConsumerGroupDescribe(req *wire.ConsumerGroupDescribeRequest) *wire.ConsumerGroupDescribeResponse {
 	type row = wire.ConsumerGroupDescribeResponseDescribedGroup
 	waits := make([]*shard.Reply[*row], len(req.GroupIds))
@@ -59,7 +58,7 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 		d.ErrorCode, d.ErrorMessage = wire.GroupIdNotFound, &message
 		return d
 	}
-	c := g.change(nil) // to look at
+	c := g.change(nil) // read-only
 	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.state(), g.epoch, g.targetEpoch, c.assignorName()
 	for _, mem := range g.sortedMembers() {
 		meta := mem.meta
@@ -67,13 +66,14 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 			MemberId: mem.id, InstanceId: meta.InstanceId, RackId: meta.RackId, MemberEpoch: mem.current.epoch,
 			ClientId: meta.ClientId, ClientHost: meta.ClientHost, SubscribedTopicNames: meta.SubscribedTopicNames,
 			SubscribedTopicRegex: meta.SubscribedTopicRegex,
-			Assignment:           c.described(mem.current.partitions.with(mem.current.revoking)), // it still owns those
-			TargetAssignment:     c.described(mem.target), MemberType: newMember,
+			// partitions pending revocation are still owned
+			Assignment:       c.described(mem.current.partitions.with(mem.current.revoking)),
+			TargetAssignment: c.described(mem.target), MemberType: newMember,
 		}
 		if row.SubscribedTopicRegex == nil {
 			row.SubscribedTopicRegex = new(string) // as in Kafka
 		}
-		if mem.speaksClassic() {
+		if mem.usesClassic() {
 			row.MemberType = classicMember
 		}
 		d.Members = append(d.Members, row)
@@ -81,15 +81,15 @@ func (m *machine) describeConsumerGroup(id string) *wire.ConsumerGroupDescribeRe
 	return d
 }
 
-// described names the topics of an assignment. One that was deleted is left out.
+// described converts an assignment to its response form with topic names. Deleted topics are omitted.
 func (c *change) described(a assignment) wire.ConsumerGroupDescribeResponseAssignment {
-	var told wire.ConsumerGroupDescribeResponseAssignment
+	var out wire.ConsumerGroupDescribeResponseAssignment
 	for id, partitions := range a.topics {
 		if topic, ok := c.topics.TopicByID(id); ok {
-			told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupDescribeResponseTopicPartitions{
+			out.TopicPartitions = append(out.TopicPartitions, wire.ConsumerGroupDescribeResponseTopicPartitions{
 				TopicId: id, TopicName: topic.Name, Partitions: partitions.numbers(),
 			})
 		}
 	}
-	return told
+	return out
 }

@@ -13,14 +13,14 @@ import (
 // consumerType is the type of groups with the consumer protocol.
 const consumerType = "consumer"
 
-// consumerGroup is a group with the consumer protocol as one turn sees it. Its soft state is that
-// of its members, in the machine's sessions.
+// consumerGroup is a view of a consumer group (KIP-848) for the duration of one turn. The members' soft state is in
+// machine.sessions.
 type consumerGroup struct {
 	m *machine
 	*consumerState
 }
 
-// consumerGroup returns the group if it exists and has the consumer protocol, else nil.
+// consumerGroup returns the group if it is a consumer group, or nil.
 func (m *machine) consumerGroup(id string) *consumerGroup {
 	if g := m.modernGroup(id); g != nil && g.share == nil {
 		return g
@@ -28,8 +28,7 @@ func (m *machine) consumerGroup(id string) *consumerGroup {
 	return nil
 }
 
-// modernGroup returns the group if it exists and has the consumer protocol or is a share group, else
-// nil.
+// modernGroup returns the group if it is a consumer group or a share group, or nil.
 func (m *machine) modernGroup(id string) *consumerGroup {
 	if gs := m.state.group(id); gs != nil && gs.consumer != nil {
 		return &consumerGroup{m, gs.consumer}
@@ -45,7 +44,7 @@ func (g *consumerGroup) settings() ConsumerGroupConfig {
 	return g.m.groupConfig(g.id)
 }
 
-// state returns the state that the tools show.
+// state returns Kafka's name for the group's state.
 func (g *consumerGroup) state() string {
 	switch {
 	case len(g.members) == 0:
@@ -82,12 +81,12 @@ func (g *consumerGroup) tombstones(b *tombstones) bool {
 	return b.add(consumerGroupTombstones(g.id, g.consumerState)...)
 }
 
-// firstEpochCommit is the first version of OffsetCommit that can say that a member's epoch is stale.
+// firstEpochCommit is the first OffsetCommit version that supports STALE_MEMBER_EPOCH.
 const firstEpochCommit = 9
 
-// checkCommit implements kind. A member may commit in the epoch that it knows, which an answer
-// under way may have raised, if it had the partition by then (KIP-1251).
-func (g *consumerGroup) checkCommit(r *commitRequest) commitVerdict {
+// checkCommit implements kind. A member's epoch may be outdated because a heartbeat response is in flight, so a commit
+// with an older epoch is accepted for partitions that were already assigned in that epoch (KIP-1251).
+func (g *consumerGroup) checkCommit(r *commitRequest) commitResult {
 	if r.generation < 0 && len(g.members) == 0 {
 		return all(wire.None)
 	}
@@ -95,12 +94,12 @@ func (g *consumerGroup) checkCommit(r *commitRequest) commitVerdict {
 	switch {
 	case code != wire.None:
 		return all(code)
-	case mem.speaksClassic():
+	case mem.usesClassic():
 		if r.generation != mem.current.epoch {
 			return all(wire.IllegalGeneration)
 		}
 		return all(wire.None)
-	case r.version < firstEpochCommit: // a TxnOffsetCommit counts as the newest
+	case r.version < firstEpochCommit: // TxnOffsetCommit is treated as the latest version
 		return all(wire.UnsupportedVersion)
 	case r.generation == mem.current.epoch:
 		return all(wire.None)
@@ -118,10 +117,10 @@ func (g *consumerGroup) checkCommit(r *commitRequest) commitVerdict {
 			codes[i] = wire.StaleMemberEpoch
 		}
 	}
-	return commitVerdict{codes: codes}
+	return commitResult{codes: codes}
 }
 
-// find returns a member by its id or, if it is static, by both.
+// find looks up a member by member ID and, for a static member, checks its instance ID.
 func (g *consumerGroup) find(memberID string, instanceID *string) (*consumerMember, wire.ErrorCode) {
 	if instanceID != nil {
 		switch id, known := g.static[*instanceID]; {
@@ -137,7 +136,7 @@ func (g *consumerGroup) find(memberID string, instanceID *string) (*consumerMemb
 	return nil, wire.UnknownMemberId
 }
 
-// matched returns the topics that a member's regular expression stands for.
+// matched returns the topics that match a member's regular expression.
 func (g *consumerGroup) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
 	if meta.SubscribedTopicRegex == nil {
 		return nil
@@ -148,19 +147,19 @@ func (g *consumerGroup) matched(meta *wire.ConsumerGroupMemberMetadataValue) []s
 	return nil
 }
 
-// sortedMembers returns the members in an order that does not depend on chance.
+// sortedMembers returns the members sorted by ID.
 func (g *consumerGroup) sortedMembers() []*consumerMember {
 	return slices.SortedFunc(maps.Values(g.members), func(a, b *consumerMember) int { return cmp.Compare(a.id, b.id) })
 }
 
-// change is a turn that changes a consumer group. It sees the group as it will be once the turn's
-// records are replayed.
+// change is a turn that modifies a consumer group. It sees the group as it will be once the turn's records are
+// replayed.
 type change struct {
 	*consumerGroup
 	t       *shard.Turn
 	topics  Topics
-	members map[string]*consumerMember                           // changed ones, nil for those that are gone
-	regexes map[string]*wire.ConsumerGroupRegularExpressionValue // changed ones, nil for those that are gone
+	members map[string]*consumerMember                           // changed members; nil if removed
+	regexes map[string]*wire.ConsumerGroupRegularExpressionValue // changed regular expressions; nil if removed
 	epoch   int32
 }
 
@@ -197,7 +196,7 @@ func (c *change) count() int {
 	return n
 }
 
-// matched returns the topics that a member's regular expression stands for.
+// matched returns the topics that match a member's regular expression after the change.
 func (c *change) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
 	if meta.SubscribedTopicRegex != nil {
 		if v := c.regexes[*meta.SubscribedTopicRegex]; v != nil {
@@ -207,7 +206,7 @@ func (c *change) matched(meta *wire.ConsumerGroupMemberMetadataValue) []string {
 	return c.consumerGroup.matched(meta)
 }
 
-// newEpoch raises the group's epoch: its targets have to be computed anew.
+// newEpoch bumps the group epoch, which invalidates the target assignment.
 func (c *change) newEpoch() {
 	if c.epoch == math.MaxInt32 {
 		return
@@ -216,7 +215,7 @@ func (c *change) newEpoch() {
 	c.t.Append(c.records().epoch(c.id, c.epoch, c.hash()))
 }
 
-// remove removes a member.
+// remove appends the tombstones for a member.
 func (c *change) remove(mem *consumerMember) {
 	for _, r := range c.records().memberTombstones(c.id, mem.id) {
 		c.t.Append(r)
@@ -224,7 +223,7 @@ func (c *change) remove(mem *consumerMember) {
 	c.members[mem.id] = nil
 }
 
-// dropRegexes deletes the regular expressions that no member has any more.
+// dropRegexes deletes the regular expressions that no member subscribes to anymore.
 func (c *change) dropRegexes() {
 	if len(c.consumerGroup.regexes) == 0 {
 		return
@@ -243,7 +242,7 @@ func (c *change) dropRegexes() {
 	}
 }
 
-// setRegex notes the topics of a regular expression after the change.
+// setRegex records the topics that match a regular expression after the change.
 func (c *change) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
 	if c.regexes == nil {
 		c.regexes = map[string]*wire.ConsumerGroupRegularExpressionValue{}
@@ -251,7 +250,7 @@ func (c *change) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionVa
 	c.regexes[regex] = v
 }
 
-// leave removes members and lets the others have what they had.
+// leave removes members and schedules a new target assignment.
 func (c *change) leave(leaving ...*consumerMember) {
 	for _, mem := range leaving {
 		c.remove(mem)
@@ -264,7 +263,7 @@ func (c *change) leave(leaving ...*consumerMember) {
 		if err != nil {
 			m.Submit(nil, func(*shard.Turn) {
 				for _, mem := range leaving {
-					c.touch(mem) // it is still there
+					c.touch(mem) // the removal failed, so restart its session
 				}
 			})
 			return

@@ -13,35 +13,33 @@ import (
 type consumerHeartbeat struct {
 	*wire.ConsumerGroupHeartbeatRequest
 	client Client
-	// reported are the partitions that the member owns, if it says so.
-	reported assignment
-	said     bool
-	// resolved has the topics of the member's regular expression, if they were looked up.
+	// reported holds the partitions that the member owns. It is only valid if hasReported is set.
+	reported    assignment
+	hasReported bool
+	// resolved holds the topics that match the member's regular expression, if it has been resolved.
 	resolved *wire.ConsumerGroupRegularExpressionValue
 }
 
-// heartbeatResult is the answer, or a regular expression to be resolved before there is one.
+// heartbeatResult is either a response or a regular expression that must be resolved first.
 type heartbeatResult struct {
 	resp    *wire.ConsumerGroupHeartbeatResponse
 	resolve string
 }
 
-// ConsumerGroupHeartbeat adds a member to a group with the consumer protocol, renews its session,
-// tells it which partitions it has, and removes it (KIP-848; versions 0–1; 1: regular
-// expressions, and member ids that the clients choose).
+// ConsumerGroupHeartbeat joins or leaves a consumer group, renews the member's session, and returns its assignment
+// (KIP-848). It supports versions 0–1; version 1 adds regular expressions and client-generated member IDs.
 //
-// mayDescribe reports whether the client may see a topic. A regular expression stands only for
-// such topics.
+// mayDescribe reports whether the client is authorized to describe a topic. Regular expressions only match such topics.
 func (c *Coordinator) ConsumerGroupHeartbeat(
 	client Client, version int16, req *wire.ConsumerGroupHeartbeatRequest, mayDescribe func(topic string) bool,
 ) *wire.ConsumerGroupHeartbeatResponse {
-	if refusal := c.checkConsumerHeartbeat(version, req); refusal != nil {
-		return refusal
+	if rejection := c.checkConsumerHeartbeat(version, req); rejection != nil {
+		return rejection
 	}
 	if req.MemberId == "" {
 		req.MemberId = c.opts.NewUUID().String()
 	}
-	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, said: req.TopicPartitions != nil}
+	h := &consumerHeartbeat{ConsumerGroupHeartbeatRequest: req, client: client, hasReported: req.TopicPartitions != nil}
 	var owned []assigned
 	for _, topic := range req.TopicPartitions {
 		for _, p := range topic.Partitions {
@@ -74,7 +72,8 @@ func heartbeatError(code wire.ErrorCode, message string) *wire.ConsumerGroupHear
 	return resp
 }
 
-// checkConsumerHeartbeat checks what does not depend on the group. It returns nil if all is well.
+// checkConsumerHeartbeat performs the validation that does not depend on the group. It returns nil if the request is
+// valid.
 func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerGroupHeartbeatResponse {
 	invalid := func(message string) *wire.ConsumerGroupHeartbeatResponse {
 		return heartbeatError(wire.InvalidRequest, message)
@@ -94,8 +93,8 @@ func (c *Coordinator) checkConsumerHeartbeat(version int16, req *wire.ConsumerGr
 	case req.MemberEpoch == awayEpoch && req.InstanceId == nil:
 		return invalid("InstanceId can't be null.")
 	case req.MemberEpoch == joinEpoch && req.TopicPartitions == nil && req.MemberId != "":
-		// librdkafka 2.15 sends a short heartbeat when it subscribes right after it has left. Kafka's
-		// INVALID_REQUEST would end it; this makes it join with all fields.
+		// librdkafka 2.15 sends an incomplete heartbeat when it subscribes right after leaving. Kafka's INVALID_REQUEST
+		// is fatal to it, whereas this error makes it rejoin with all fields.
 		return heartbeatError(wire.UnknownMemberId, "TopicPartitions must be empty when (re-)joining.")
 	case req.MemberEpoch == joinEpoch && req.RebalanceTimeoutMs == -1:
 		return invalid("RebalanceTimeoutMs must be provided in first request.")
@@ -116,12 +115,12 @@ func (m *machine) consumerHeartbeat(t *shard.Turn, h *consumerHeartbeat) heartbe
 	g := m.consumerGroup(h.GroupId)
 	switch {
 	case m.shareGroup(h.GroupId) != nil:
-		return refused(wire.GroupIdNotFound, "Group "+h.GroupId+" is not a consumer group.")
+		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" is not a consumer group.")
 	case g == nil && h.MemberEpoch < joinEpoch:
-		return refused(wire.GroupIdNotFound, "Group "+h.GroupId+" not found.")
+		return rejected(wire.GroupIdNotFound, "Group "+h.GroupId+" not found.")
 	case g == nil && h.MemberEpoch != joinEpoch:
-		// Not GROUP_ID_NOT_FOUND, which ends a consumer that comes back after a long sleep.
-		return refused(wire.UnknownMemberId, "Group "+h.GroupId+" has no member "+h.MemberId+".")
+		// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
+		return rejected(wire.UnknownMemberId, "Group "+h.GroupId+" has no member "+h.MemberId+".")
 	case h.MemberEpoch < joinEpoch:
 		return g.consumerLeaves(t, h)
 	}
@@ -133,20 +132,20 @@ func (m *machine) consumerHeartbeat(t *shard.Turn, h *consumerHeartbeat) heartbe
 		switch g, code = m.newConsumerGroup(t, strings.Clone(h.GroupId)); code {
 		case wire.None:
 		case wire.GroupMaxSizeReached:
-			return refused(code, "Group "+h.GroupId+" has too many members to get the consumer protocol.")
+			return rejected(code, "Group "+h.GroupId+" has too many members to be upgraded to the consumer protocol.")
 		default:
-			return refused(code, "Group "+h.GroupId+" is not a consumer group.")
+			return rejected(code, "Group "+h.GroupId+" is not a consumer group.")
 		}
 	}
 	return g.heartbeat(t, h)
 }
 
-func refused(code wire.ErrorCode, message string) heartbeatResult {
+func rejected(code wire.ErrorCode, message string) heartbeatResult {
 	return heartbeatResult{resp: heartbeatError(code, message)}
 }
 
-// newConsumerGroup returns a group for its first member with the consumer protocol, or says why the
-// group cannot have one. An empty group changes its type and keeps its offsets.
+// newConsumerGroup creates or upgrades a group for its first consumer-protocol member, or returns an error code. An
+// empty classic group is converted and keeps its offsets.
 func (m *machine) newConsumerGroup(t *shard.Turn, id string) (*consumerGroup, wire.ErrorCode) {
 	if old := m.group(id); old != nil && old.state != empty {
 		return old.upgrade(t)
@@ -155,16 +154,16 @@ func (m *machine) newConsumerGroup(t *shard.Turn, id string) (*consumerGroup, wi
 		t.Append(groupTombstone(id))
 	}
 	c := newConsumerState(id, m.state.topics)
-	c.epoch, c.targetEpoch = 1, 1 // as in Kafka, where the first member raises them
+	c.epoch, c.targetEpoch = 1, 1 // as in Kafka; the first member bumps them
 	return &consumerGroup{m, c}, wire.None
 }
 
-// heartbeat handles the heartbeat of a member or of one that joins.
+// heartbeat handles the heartbeat of an existing or joining member.
 func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeatResult {
 	c := g.change(t)
-	before, isNew, refusal := c.memberOf(h)
-	if refusal != nil {
-		return *refusal
+	before, isNew, rejection := c.memberOf(h)
+	if rejection != nil {
+		return *rejection
 	}
 	mem := *before
 	mem.meta = h.merge(before.meta)
@@ -174,7 +173,7 @@ func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeat
 	}
 	targetEpoch := c.subscribe(&mem, h, isNew || !sameSubscription(before.meta, mem.meta))
 	had := mem.current
-	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.said, func(p topicPartition) bool { return c.free(p, mem.id) })
+	mem.current = reconcile(had, targetEpoch, mem.target, h.reported, h.hasReported, func(p topicPartition) bool { return c.free(p, mem.id) })
 	if !mem.current.same(&had) {
 		t.Append(currentRecord(c.id, mem.id, &mem.current))
 	}
@@ -183,21 +182,23 @@ func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeat
 	resp := &wire.ConsumerGroupHeartbeatResponse{
 		MemberId: &h.MemberId, MemberEpoch: mem.current.epoch, HeartbeatIntervalMs: session.expect(c.interval(&mem), t),
 	}
-	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.said
-	// An answer may be lost, and librdkafka then repeats a request that asks for nothing.
-	session.untold = !mem.current.partitions.same(had.partitions) || session.untold && !(h.said && h.reported.same(mem.current.partitions))
-	if full || h.MemberEpoch != had.epoch || session.untold {
-		resp.Assignment = toldAssignment(mem.current.partitions)
+	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.hasReported
+	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
+	// full request.
+	session.unacked = !mem.current.partitions.same(had.partitions) || session.unacked &&
+		!(h.hasReported && h.reported.same(mem.current.partitions))
+	if full || h.MemberEpoch != had.epoch || session.unacked {
+		resp.Assignment = responseAssignment(mem.current.partitions)
 	}
 	return heartbeatResult{resp: resp}
 }
 
-// subscribe raises the group's epoch if the member is new or has changed its subscription, or if its regular
-// expression stands for other topics, and returns the epoch of the targets.
+// subscribe bumps the group epoch if the member is new, its subscription has changed, or its regular expression matches
+// different topics. It returns the target assignment epoch.
 func (c *change) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bool) int32 {
 	joins, alone := h.MemberEpoch == joinEpoch, c.count() == 1
 	matched := h.resolved != nil && mem.meta.SubscribedTopicRegex != nil
-	// As in Kafka, topics that a member names do not wait for those that its regular expression adds.
+	// As in Kafka, explicitly named topics are assigned before those matched by the regular expression.
 	namesFirst := matched && joins && alone && len(mem.meta.SubscribedTopicNames) > 0
 	if matched && !namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) || changed {
 		c.dropRegexes()
@@ -206,19 +207,19 @@ func (c *change) subscribe(mem *consumerMember, h *consumerHeartbeat, changed bo
 	targetEpoch := c.targetEpoch
 	if joins || !changed || !alone {
 		targetEpoch = c.target(mem)
-	} // else with the next heartbeat, see nextStepMs
+	} // otherwise deferred to the next heartbeat; see nextStepMs
 	if namesFirst && c.resolved(*mem.meta.SubscribedTopicRegex, h.resolved) {
 		c.newEpoch()
 	}
 	return targetEpoch
 }
 
-func toldAssignment(a assignment) *wire.ConsumerGroupHeartbeatResponseAssignment {
-	told := &wire.ConsumerGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ConsumerGroupHeartbeatResponseTopicPartitions{}}
+func responseAssignment(a assignment) *wire.ConsumerGroupHeartbeatResponseAssignment {
+	out := &wire.ConsumerGroupHeartbeatResponseAssignment{TopicPartitions: []wire.ConsumerGroupHeartbeatResponseTopicPartitions{}}
 	for topic, partitions := range a.topics {
-		told.TopicPartitions = append(told.TopicPartitions, wire.ConsumerGroupHeartbeatResponseTopicPartitions{
+		out.TopicPartitions = append(out.TopicPartitions, wire.ConsumerGroupHeartbeatResponseTopicPartitions{
 			TopicId: topic, Partitions: partitions.numbers(),
 		})
 	}
-	return told
+	return out
 }

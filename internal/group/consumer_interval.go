@@ -6,28 +6,29 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// Members that wait for others or for their targets come again early, because Kafka's interval of
-// five seconds for each step is long. In a large group this would cost more than all else: a
-// thousand members that ask twice a second do so in vain until the one for which they wait has sent
-// its own heartbeat. So the members of large groups are told when it is worth while.
+// Members that are waiting for other members or for a target assignment get a shortened heartbeat interval, because
+// Kafka's default of five seconds per step makes rebalances slow. In a large group, however, frequent heartbeats would
+// dominate the cost and most would make no progress. Members of large groups are therefore given an interval that ends
+// when progress is expected.
 const (
 	soonMs = 500
-	// earlyPerMs is how many early heartbeats of a group there may be in a millisecond.
+	// earlyPerMs is the maximum number of early heartbeats per millisecond for one group.
 	earlyPerMs = 5
-	// vainMs is the time between two heartbeats of a group that may come in vain.
-	vainMs = 10
-	// followMs is how soon the first member of a group comes again. It has all partitions, and if others
-	// have followed it they wait for it.
+	// idlePollMs is the minimum average interval between a group's heartbeats that are unlikely to make progress.
+	idlePollMs = 10
+	// followMs is the initial heartbeat interval of a group's first member. That member owns all partitions, so members
+	// that join after it must wait for its next heartbeat.
 	followMs = 1_000
-	// momentMs is what a client needs to give up partitions, and a coordinator to compute targets.
-	momentMs = 100
-	// nextStepMs is when the only member of a group comes for what another subscription gives it. The
-	// answer does not have it yet: librdkafka 2.16 stays out of the group for ever if the application
-	// unsubscribes and subscribes while it gives up partitions.
+	// slackMs is the time allowed for a client to revoke partitions, or for the coordinator to compute a target
+	// assignment.
+	slackMs = 100
+	// nextStepMs is the heartbeat interval of a sole member whose subscription has changed. The new assignment is
+	// deferred to that heartbeat, because librdkafka 2.16 never rejoins if the application unsubscribes and subscribes
+	// during a revocation.
 	nextStepMs = 50
 )
 
-// interval returns when the member should send its next heartbeat.
+// interval returns the delay until the member's next heartbeat, in milliseconds.
 func (c *change) interval(mem *consumerMember) int32 {
 	interval := c.settings().HeartbeatIntervalMs
 	if mem.current.state == memberStable && mem.current.epoch == c.epoch && !c.initializing() {
@@ -41,30 +42,30 @@ func (c *change) interval(mem *consumerMember) int32 {
 	}
 	count := int64(c.count())
 	early := max(soonMs, count/earlyPerMs)
-	if vain := count * vainMs; vain > early {
-		row := count / earlyPerMs // many wait for the same moment: each gets a place in a row
-		if wait := min(c.untilProgress(mem, row), vain); wait > early {
-			c.m.told++
-			early = wait + int64(c.m.told/earlyPerMs)%(row+1)
+	if idlePoll := count * idlePollMs; idlePoll > early {
+		spread := count / earlyPerMs // stagger the members that are waiting for the same event over this period
+		if wait := min(c.untilProgress(mem, spread), idlePoll); wait > early {
+			c.m.staggered++
+			early = wait + int64(c.m.staggered/earlyPerMs)%(spread+1)
 		}
 	}
 	return int32(min(int64(interval), early))
 }
 
-// untilProgress returns the milliseconds until the member may get what it waits for. Members that
-// have partitions hear of new targets first, in a row of that many milliseconds, so that the others
-// find what those give up.
-func (c *change) untilProgress(mem *consumerMember, row int64) int64 {
+// untilProgress returns the milliseconds until the member can be expected to make progress. Members that own partitions
+// are scheduled first, over a period of spread milliseconds, so that they have revoked them by the time the others send
+// a heartbeat.
+func (c *change) untilProgress(mem *consumerMember, spread int64) int64 {
 	switch {
 	case mem.current.state == unrevoked || c.initializing():
 		return 0
 	case c.epoch != c.targetEpoch:
-		wait := c.untilTarget() + momentMs
-		if r := c.m.rushes[c.id]; c.epoch-max(r.epoch, c.targetEpoch) > rushChanges && r.waits < rushWaits {
-			wait += c.settings().AssignmentIntervalMs // that is certain already
+		wait := c.untilTarget() + slackMs
+		if r := c.m.bursts[c.id]; c.epoch-max(r.epoch, c.targetEpoch) > burstChanges && r.waits < maxBurstWaits {
+			wait += c.settings().AssignmentIntervalMs // the computation will be postponed; see postponeTarget
 		}
 		if len(mem.current.partitions) == 0 {
-			wait += row + momentMs
+			wait += spread + slackMs
 		}
 		return wait
 	case mem.current.state != unreleased:
@@ -79,14 +80,14 @@ func (c *change) untilProgress(mem *consumerMember, row int64) int64 {
 		last = holder
 		s := c.m.sessions[sessionKey{c.id, holder.id}]
 		if s == nil || holder.current.state == unrevoked {
-			return 0 // it may give it up at any time
+			return 0 // the owner may revoke it at any time
 		}
 		first = min(first, s.dueMs)
 	}
-	return first - c.t.NowMs + momentMs
+	return first - c.t.NowMs + slackMs
 }
 
-// expect notes when the member was told to send its next heartbeat.
+// expect records when the member's next heartbeat is due and returns intervalMs.
 func (s *consumerSession) expect(intervalMs int32, t *shard.Turn) int32 {
 	s.dueMs = t.NowMs + int64(intervalMs)
 	return intervalMs

@@ -8,10 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Members of an application that starts get their partitions once, and do not ask in vain all the
-// time: what a thousand of them cost a broker is their requests.
+// When many members start together, each must be assigned partitions only once and send few unproductive heartbeats,
+// because requests dominate the broker's cost.
 func TestManyMembersStart(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		const count, stepMs, joinsPerStep = 500, 10, 2
 		w.topics.put("t", 1, count+1)
 		members, dueMs := make([]*consumer, count), make([]int, count)
@@ -37,7 +37,7 @@ func TestManyMembersStart(t *testing.T) {
 					heartbeats++
 					dueMs[i] = nowMs + int(c.intervalMs)
 					if has := owned(c); has != had {
-						dueMs[i] = nowMs + stepMs // clients say at once what they have now
+						dueMs[i] = nowMs + stepMs // clients acknowledge a new assignment immediately
 						changes++
 					}
 				}
@@ -54,11 +54,11 @@ func TestManyMembersStart(t *testing.T) {
 	})
 }
 
-// librdkafka 2.16 stays out of its group for ever if it unsubscribes and subscribes while it gives up
-// partitions. So a consumer that changes its subscription several times at once, as in the client's
-// test subscribe_many_updates, is asked for none before it has come to rest.
-func TestNewSubscriptionGivesNothingUpAtOnce(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// librdkafka 2.16 never rejoins if it unsubscribes and subscribes during a revocation. A consumer that changes its
+// subscription several times in a row, as in librdkafka's test subscribe_many_updates, must therefore not get a
+// revocation until its subscription is stable.
+func TestSubscriptionChangeDefersRevocation(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		a := w.newConsumer("g", "a", "t")
 		wantCode(t, "join", a.heartbeat(), wire.None)
 		for _, topics := range [][]string{{"t", "u"}, {"u"}} {
@@ -69,7 +69,7 @@ func TestNewSubscriptionGivesNothingUpAtOnce(t *testing.T) {
 				t.Errorf("the answer to the subscription to %s: interval %d ms, assignment %v", topics, resp.HeartbeatIntervalMs, resp.Assignment)
 			}
 		}
-		for range 2 { // what it gives up, and what it gets
+		for range 2 { // one heartbeat to revoke, one to assign
 			wantCode(t, "heartbeat", a.heartbeat(), wire.None)
 		}
 		if got := a.has(); got != "u:0,1,2,3" || a.intervalMs < followMs {

@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The index of topics has what the groups want now, and nothing of groups that are gone.
+// The topic index contains the current subscriptions and no deleted groups.
 func TestTopicIndex(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		groups := func(topic string) string {
 			var ids []string
 			for id := range w.machine().state.topics[topic] {
@@ -42,9 +42,9 @@ func TestTopicIndex(t *testing.T) {
 	})
 }
 
-// librdkafka joins with an empty pattern and no names when it has just unsubscribed. An error would end it.
+// librdkafka joins with an empty pattern and no topic names right after unsubscribing. An error would be fatal to it.
 func TestJoinWithoutTopics(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		for _, regex := range []*string{new(string), nil} {
 			req := w.newConsumer("g", "1").request()
 			req.SubscribedTopicNames, req.SubscribedTopicRegex = nil, regex
@@ -60,9 +60,9 @@ func TestJoinWithoutTopics(t *testing.T) {
 	})
 }
 
-// A target assignment is one batch. Whoever would make it larger than a batch can be is refused.
+// A member is rejected if the target assignment would no longer fit into one batch.
 func TestGroupTooLargeForABatch(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.topics.put("t", 1, 300)
 		name := strings.Repeat("x", 30_000)
 		joined := 0

@@ -7,10 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A consumer whose answer was lost says again what it said before. It goes on from there, and what it
-// was given while nobody heard it is still its own.
-func TestLostAnswer(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// After a lost response, a consumer retries with its previous epoch. The retry is accepted, and the consumer keeps the
+// partitions from the lost response.
+func TestLostResponse(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newConsumer("g", "a", "t"), w.newConsumer("g", "b", "t")
 		wantCode(t, "join a", a.heartbeat(), wire.None)
 		wantCode(t, "join b", b.heartbeat(), wire.None)
@@ -27,11 +27,10 @@ func TestLostAnswer(t *testing.T) {
 	})
 }
 
-// librdkafka repeats a heartbeat whose answer did not come in time, and does not say again what it has. So
-// the consumer is told its partitions until it has reported them: otherwise it would keep for five minutes what
-// another one waits for.
-func TestLostAnswerIsRepeated(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// librdkafka retries a timed-out heartbeat without reporting its partitions. The assignment must therefore be resent
+// until the consumer reports it; otherwise it would block another member for five minutes.
+func TestLostAssignmentIsResent(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newConsumer("g", "a", "t"), w.newConsumer("g", "b", "t")
 		wantCode(t, "join a", a.heartbeat(), wire.None)
 		wantCode(t, "a has everything", a.heartbeat(), wire.None)
@@ -62,22 +61,22 @@ func TestLostAnswerIsRepeated(t *testing.T) {
 	})
 }
 
-// A member of a group that is gone joins anew. Who only wants to leave is told that there is no such group,
-// by Kafka's code, whatever the kind.
+// A member of a deleted group is told to rejoin. A leave request gets GROUP_ID_NOT_FOUND, as in Kafka, for every group
+// type.
 func TestMembersOfMissingGroup(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
-		consumer, sharer := w.newConsumer("g", "a", "t"), w.newSharer("s", "a", "t")
+	withEnv(t, nil, func(w *testEnv) {
+		consumer, shareMember := w.newConsumer("g", "a", "t"), w.newShareMember("s", "a", "t")
 		wantCode(t, "a consumer leaves", consumer.leave(leaveEpoch), wire.GroupIdNotFound)
-		wantCode(t, "a member of a share group leaves", sharer.leave(), wire.GroupIdNotFound)
-		consumer.epoch, sharer.epoch = 3, 3
+		wantCode(t, "a member of a share group leaves", shareMember.leave(), wire.GroupIdNotFound)
+		consumer.epoch, shareMember.epoch = 3, 3
 		wantCode(t, "a consumer comes back", consumer.heartbeat(), wire.UnknownMemberId)
-		wantCode(t, "a member of a share group comes back", sharer.heartbeat(), wire.UnknownMemberId)
+		wantCode(t, "a member of a share group comes back", shareMember.heartbeat(), wire.UnknownMemberId)
 	})
 }
 
-// Clients read the expression as a string, which Kafka never leaves out.
+// The described regular expression is never null, as in Kafka, because clients expect a string.
 func TestDescribedExpression(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		wantCode(t, "join", w.newConsumer("g", "a", "t").heartbeat(), wire.None)
 		got := begin(w, "describe", func() *wire.ConsumerGroupDescribeResponse {
 			return w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}})

@@ -11,24 +11,24 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// randomConsumer is a consumer whose requests may take long, fail or lose their answers.
+// randomConsumer is a consumer whose requests may be delayed, fail or lose their responses.
 type randomConsumer struct {
 	*consumer
 	beating *call[*wire.ConsumerGroupHeartbeatResponse]
 	sentMs  int64
-	// aliveMs is when it sent the last heartbeat that was answered: until its session is over nobody
-	// may have its partitions.
+	// aliveMs is when the last successful heartbeat was sent. No other consumer may own this one's partitions until its
+	// session expires.
 	aliveMs int64
-	full    bool // its next heartbeat says everything, because an answer was lost
+	full    bool // the next heartbeat is a full request, because a response was lost
 	lives   int
 }
 
 func nowMs() int64 { return time.Now().UnixMilli() }
 
-// step sends the next request of a consumer or lets it have an accident.
+// step sends the consumer's next request or injects a fault.
 func (c *randomConsumer) step(others []*randomConsumer, mv move) {
 	switch mv.what {
-	case 0, 1: // the process restarts; a static one may say that it will be back
+	case 0, 1: // the process restarts; a static member may leave temporarily
 		if mv.what == 1 && c.beating == nil && c.epoch > 0 {
 			epoch := int32(leaveEpoch)
 			if c.instanceID != nil && mv.detail%2 == 0 {
@@ -45,7 +45,7 @@ func (c *randomConsumer) step(others []*randomConsumer, mv move) {
 		clear(c.owned)
 	case 2: // the subscription changes
 		c.topics, c.full = [][]string{{"t"}, {"u"}, {"t", "u"}}[mv.detail%3], true
-	case 3: // an answer is lost
+	case 3: // a response is lost
 		if c.beating != nil {
 			c.beating, c.full = nil, true
 		}
@@ -68,9 +68,9 @@ func (c *randomConsumer) begin(req *wire.ConsumerGroupHeartbeatRequest) *call[*w
 	})
 }
 
-// collect follows an answer. It fails the test if another consumer still has what this one gets.
+// collect applies a response. It fails the test if another consumer still owns a newly assigned partition.
 func (c *randomConsumer) collect(others []*randomConsumer) {
-	if c.beating == nil || !c.beating.answered() {
+	if c.beating == nil || !c.beating.responded() {
 		return
 	}
 	resp := c.beating.result()
@@ -114,9 +114,9 @@ func contains(list []int32, p int32) bool {
 	return false
 }
 
-// playConsumers executes a random run and then lets the group come to rest.
+// playConsumers executes a random run and then lets the group stabilize.
 func playConsumers(tb *bubbleTB, moves []move) {
-	w := newWorld(tb, nil)
+	w := newTestEnv(tb, nil)
 	defer w.close()
 	defer func() {
 		if p := recover(); p != nil && p != (stopped{}) {
@@ -136,11 +136,11 @@ func playConsumers(tb *bubbleTB, moves []move) {
 	partitions := int32(4)
 	for _, mv := range moves {
 		switch {
-		case mv.who < len(consumers):
-			consumers[mv.who].step(consumers, mv)
-		case mv.who == len(consumers):
+		case mv.identity < len(consumers):
+			consumers[mv.identity].step(consumers, mv)
+		case mv.identity == len(consumers):
 			w.disturb(mv)
-		case mv.who == len(consumers)+1 && mv.what == 0:
+		case mv.identity == len(consumers)+1 && mv.what == 0:
 			partitions++
 			w.topics.put("t", 1, partitions)
 			w.c.topicsChanged(w.topics.Version(), []string{"t"})
@@ -164,9 +164,9 @@ func playConsumers(tb *bubbleTB, moves []move) {
 	w.checkReplay()
 }
 
-// checkSettled: everybody has its target in the newest epoch, and together they have each partition
-// once.
-func (w *world) checkSettled(consumers []*randomConsumer) {
+// checkSettled verifies that every member has its target assignment in the latest epoch, and that each partition is
+// assigned exactly once.
+func (w *testEnv) checkSettled(consumers []*randomConsumer) {
 	w.t.Helper()
 	g := w.c.ConsumerGroupDescribe(&wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(consumers) {
@@ -198,8 +198,8 @@ func (w *world) checkSettled(consumers []*randomConsumer) {
 	}
 }
 
-// Whatever clients, disks and leaders do, no partition has two members that are alive, and in the
-// end the group comes to rest.
+// Under random client, disk and leader failures, no partition may have two live owners, and the group must eventually
+// stabilize.
 func TestRandomConsumers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		moves := moves(rt)

@@ -64,7 +64,8 @@ func heldTopics(a assignment) []wire.ConsumerGroupCurrentMemberAssignmentValueTo
 	return list
 }
 
-// recordFormat has the records that consumer groups and share groups both have, each of its own type.
+// recordFormat builds the records that exist for both consumer groups and share groups, but have different record
+// types.
 type recordFormat interface {
 	epoch(group string, epoch int32, topicsHash int64) shard.Record
 	targetEpoch(group string, epoch int32, nowMs int64) shard.Record
@@ -105,7 +106,8 @@ func regexTombstone(group, regex string) shard.Record {
 	return consumerTombstone(&wire.ConsumerGroupRegularExpressionKey{GroupId: group, RegularExpression: regex})
 }
 
-// memberTombstones deletes a member. Its metadata come last, because the member is gone with them.
+// memberTombstones returns the tombstones for a member. The metadata tombstone comes last, because replaying it removes
+// the member.
 func memberTombstones(group, member string) []shard.Record {
 	return []shard.Record{
 		consumerTombstone(&wire.ConsumerGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
@@ -114,7 +116,7 @@ func memberTombstones(group, member string) []shard.Record {
 	}
 }
 
-// consumerGroupTombstones deletes a group, with the members that it may have left.
+// consumerGroupTombstones returns the tombstones for a group and any remaining members.
 func consumerGroupTombstones(group string, c *consumerState) []shard.Record {
 	var records []shard.Record
 	for _, id := range slices.Sorted(maps.Keys(c.members)) {
@@ -145,8 +147,8 @@ func currentOf(v *wire.ConsumerGroupCurrentMemberAssignmentValue) memberAssignme
 	}
 }
 
-// heldOf reads partitions. Releases before 4.3 did not write when each was assigned: then a
-// commit has to come in the member's own epoch.
+// heldOf decodes a member's partitions. Kafka releases before 4.3 did not store assignment epochs; these default to the
+// member epoch.
 func heldOf(
 	v *wire.ConsumerGroupCurrentMemberAssignmentValue, topics []wire.ConsumerGroupCurrentMemberAssignmentValueTopicPartitions,
 ) assignment {

@@ -24,7 +24,7 @@ func TestConsumerScenarios(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			inWorld(t, nil, func(w *world) {
+			withEnv(t, nil, func(w *testEnv) {
 				s := &consumerScenario{w: w, members: map[string]*scenarioConsumer{}}
 				datadriven.RunTest(t, file, s.command)
 			})
@@ -34,36 +34,35 @@ func TestConsumerScenarios(t *testing.T) {
 
 // consumerScenario is a coordinator with the group "g".
 type consumerScenario struct {
-	w       *world
+	w       *testEnv
 	members map[string]*scenarioConsumer
-	told    strings.Builder
+	output  strings.Builder
 }
 
 type scenarioConsumer struct {
 	*consumer
 	silent bool
-	nextMs int64  // of its next heartbeat
-	shown  string // what was written down last
+	nextMs int64  // time of the next heartbeat
+	shown  string // last state written to the output
 }
 
-// command executes a line of a scenario and returns what has changed for the members since the
-// previous line.
+// command executes one scenario command and returns the changes to the members since the previous one.
 //
 //	join a t,u [static=id] [rack=r] [assignor=range] [regex=…]
-//	                     a consumer starts; it sends its heartbeats when the group asks for them
-//	leave a, away a      it leaves; a static member that will come back is away
-//	remove a [static=id] an administrator removes it with LeaveGroup, a static one by that id alone
-//	crash a              it sends nothing more
-//	busy a, ready a      it gives up no partitions, and does so again
-//	wait 10s             time passes
-//	topic new 3          a topic is created, or gets more partitions
+//	                     start a consumer, which sends heartbeats at the requested interval
+//	leave a, away a      leave the group; away is a static member's temporary leave
+//	remove a [static=id] remove the member with LeaveGroup, by instance ID if given
+//	crash a              stop sending requests
+//	busy a, ready a      stop and resume revoking partitions
+//	wait 10s             advance the clock
+//	topic new 3          create a topic or add partitions
 //	delete-topic t
-//	move-coordinator     another broker leads the partition of __consumer_offsets
+//	move-coordinator     move the partition of __consumer_offsets to another broker
 //	commit a t 0 42 [epoch=3] [version=8]
-//	group                the state and the epochs
+//	group                print the group's state and epochs
 func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string {
 	t.Helper()
-	s.told.Reset()
+	s.output.Reset()
 	arg := func(i int) string {
 		if i < len(d.CmdArgs) {
 			return d.CmdArgs[i].Key
@@ -93,17 +92,17 @@ func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string 
 		if d.Cmd == "away" {
 			epoch = awayEpoch
 		}
-		fmt.Fprintf(&s.told, "%s %s: %s\n", arg(0), d.Cmd, outcome(m.leave(epoch)))
+		fmt.Fprintf(&s.output, "%s %s: %s\n", arg(0), d.Cmd, outcome(m.leave(epoch)))
 		delete(s.members, arg(0))
 	case "remove":
-		who := wire.LeaveGroupRequestMemberIdentity{MemberId: arg(0), GroupInstanceId: option("static")}
-		if who.GroupInstanceId != nil {
-			who.MemberId = ""
+		identity := wire.LeaveGroupRequestMemberIdentity{MemberId: arg(0), GroupInstanceId: option("static")}
+		if identity.GroupInstanceId != nil {
+			identity.MemberId = ""
 		}
 		resp := begin(s.w, "removal of "+arg(0), func() *wire.LeaveGroupResponse {
-			return s.w.c.LeaveGroup(5, &wire.LeaveGroupRequest{GroupId: "g", Members: []wire.LeaveGroupRequestMemberIdentity{who}})
+			return s.w.c.LeaveGroup(5, &wire.LeaveGroupRequest{GroupId: "g", Members: []wire.LeaveGroupRequestMemberIdentity{identity}})
 		}).result()
-		fmt.Fprintf(&s.told, "remove %s: %s\n", arg(0), outcome(resp.Members[0].ErrorCode))
+		fmt.Fprintf(&s.output, "remove %s: %s\n", arg(0), outcome(resp.Members[0].ErrorCode))
 	case "crash":
 		m.silent = true
 	case "busy", "ready":
@@ -136,7 +135,7 @@ func (s *consumerScenario) command(t *testing.T, d *datadriven.TestData) string 
 	default:
 		d.Fatalf(t, "there is no command %s", d.Cmd)
 	}
-	return s.told.String()
+	return s.output.String()
 }
 
 func (s *consumerScenario) commit(t *testing.T, m *scenarioConsumer, args []datadriven.CmdArg, epoch, version *string) {
@@ -161,10 +160,10 @@ func (s *consumerScenario) commit(t *testing.T, m *scenarioConsumer, args []data
 			}},
 		}}
 	resp := begin(s.w, "commit", func() *wire.OffsetCommitResponse { return s.w.c.OffsetCommit(v, req) }).result()
-	fmt.Fprintf(&s.told, "%s commit: %s\n", args[0].Key, outcome(resp.Topics[0].Partitions[0].ErrorCode))
+	fmt.Fprintf(&s.output, "%s commit: %s\n", args[0].Key, outcome(resp.Topics[0].Partitions[0].ErrorCode))
 }
 
-// wait lets time pass. Members send their heartbeats when they are due.
+// wait advances the clock. Members send their heartbeats when they are due.
 func (s *consumerScenario) wait(pause time.Duration) {
 	const step = 100 * time.Millisecond
 	for range int(pause / step) {
@@ -177,17 +176,17 @@ func (s *consumerScenario) wait(pause time.Duration) {
 	}
 }
 
-// beat sends a heartbeat and, as the clients do, another one at once if it has changed something.
+// beat sends a heartbeat and, like real clients, immediately sends another if the assignment has changed.
 func (s *consumerScenario) beat(name string, m *scenarioConsumer) {
 	for before := ""; before != m.has(); {
 		before = m.has()
 		if code := m.heartbeat(); code != wire.None {
-			fmt.Fprintf(&s.told, "%s heartbeat: %s\n", name, code.Name())
+			fmt.Fprintf(&s.output, "%s heartbeat: %s\n", name, code.Name())
 		}
 	}
 	m.nextMs = time.Now().UnixMilli() + int64(max(m.intervalMs, 500))
 	if now := fmt.Sprintf("%s has %s in epoch %d", name, m.has(), m.epoch); now != m.shown {
-		fmt.Fprintln(&s.told, now)
+		fmt.Fprintln(&s.output, now)
 		m.shown = now
 	}
 }

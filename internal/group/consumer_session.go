@@ -4,50 +4,50 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// sessionKey names a member of a group with the consumer protocol.
+// sessionKey identifies a member of a consumer group or share group.
 type sessionKey struct{ group, member string }
 
-// consumerSession is the soft state of such a member. It is the key of the timer that ends it.
+// consumerSession is the soft state of a consumer group or share group member. It is also the key of the session timer.
 type consumerSession struct {
 	sessionKey
 	m *machine
-	// revoking is set while a timer waits for the member to give up partitions.
+	// revoking is set while the revocation timer is running.
 	revoking bool
-	// rejoining is set while a timer waits for a JoinGroup of a member with the classic protocol.
+	// rejoining is set while the rejoin timer of a classic member is running.
 	rejoining bool
-	// untold is set until the member reports the partitions that it was given last.
-	untold bool
-	expire shard.Decide
+	// unacked is set until the member reports the last assignment that was sent to it.
+	unacked bool
+	expire  shard.Decide
 	// dueMs is when the member's next heartbeat is expected, 0 if that is not known.
 	dueMs int64
 }
 
-// revocationKey is the timer key of a member that has to give up partitions, rejoinKey that of one
-// that was told to join again.
+// revocationKey is the timer key for a member that must revoke partitions, and rejoinKey for a classic member that must
+// rejoin.
 type (
 	revocationKey struct{ s *consumerSession }
 	rejoinKey     struct{ s *consumerSession }
 )
 
-// touch begins or renews a member's session.
+// touch starts or renews a member's session.
 func (g *consumerGroup) touch(mem *consumerMember) *consumerSession {
 	m := g.m
 	s := m.sessions[sessionKey{g.id, mem.id}]
 	if s == nil {
 		s = &consumerSession{sessionKey: sessionKey{g.id, mem.id}, m: m}
-		s.expire = m.Decision(nil, func(t *shard.Turn) { s.fence(t, "its session is over") })
+		s.expire = m.Decision(nil, func(t *shard.Turn) { s.fence(t, "session expired") })
 		m.sessions[s.sessionKey] = s
 	}
 	timeoutMs := int64(g.settings().SessionTimeoutMs)
-	if mem.speaksClassic() {
+	if mem.usesClassic() {
 		timeoutMs = int64(mem.meta.ClassicMemberMetadata.SessionTimeoutMs)
 	}
 	m.Shard.Schedule(s, timeoutMs, s.expire)
 	return s
 }
 
-// awaitRevocation gives the member its rebalance time-out to give up partitions. again restarts
-// the timer, because the member has given up some and has to give up others.
+// awaitRevocation removes the member unless it revokes its partitions within its rebalance timeout. again restarts the
+// timer, because the set of partitions to revoke has changed.
 func (s *consumerSession) awaitRevocation(mem *consumerMember, again bool) {
 	if mem.current.state != unrevoked {
 		if s.revoking {
@@ -63,12 +63,12 @@ func (s *consumerSession) awaitRevocation(mem *consumerMember, again bool) {
 	s.m.Shard.Schedule(revocationKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Turn) {
 		s.revoking = false
 		if g := s.m.consumerGroup(s.group); g != nil && g.members[s.member] != nil && g.members[s.member].current.state == unrevoked {
-			s.fence(t, "it did not give up its partitions in time")
+			s.fence(t, "did not revoke its partitions within the rebalance timeout")
 		}
 	}))
 }
 
-// awaitRejoin gives a member with the classic protocol its rebalance time-out to join again.
+// awaitRejoin removes a classic member unless it rejoins within its rebalance timeout.
 func (s *consumerSession) awaitRejoin(mem *consumerMember) {
 	if s.rejoining {
 		return
@@ -76,11 +76,11 @@ func (s *consumerSession) awaitRejoin(mem *consumerMember) {
 	s.rejoining = true
 	s.m.Shard.Schedule(rejoinKey{s}, int64(mem.meta.RebalanceTimeoutMs), s.m.Decision(nil, func(t *shard.Turn) {
 		s.rejoining = false
-		s.fence(t, "it did not join again in time")
+		s.fence(t, "did not rejoin within the rebalance timeout")
 	}))
 }
 
-// endRejoin is called when it has.
+// endRejoin cancels the rejoin timer.
 func (s *consumerSession) endRejoin() {
 	if s.rejoining {
 		s.rejoining = false
@@ -88,18 +88,18 @@ func (s *consumerSession) endRejoin() {
 	}
 }
 
-// fence removes the member.
+// fence removes the member from its group.
 func (s *consumerSession) fence(t *shard.Turn, reason string) {
 	g := s.m.modernGroup(s.group)
 	if g == nil || g.members[s.member] == nil {
 		s.m.endSession(s.group, s.member)
 		return
 	}
-	s.m.log.Info("a member is removed", "group", s.group, "member", s.member, "reason", reason)
+	s.m.log.Info("Removing member from the group", "group", s.group, "member", s.member, "reason", reason)
 	g.change(t).leave(g.members[s.member])
 }
 
-// endSession forgets the soft state of a member that is gone.
+// endSession drops the soft state and timers of a removed member.
 func (m *machine) endSession(group, member string) {
 	if s := m.sessions[sessionKey{group, member}]; s != nil {
 		m.Shard.Cancel(s)
@@ -109,7 +109,7 @@ func (m *machine) endSession(group, member string) {
 	}
 }
 
-// restoreConsumerGroup builds the soft state of a loaded group. All time-outs begin anew.
+// restoreConsumerGroup builds the soft state of a loaded group and restarts all timeouts.
 func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	c.findHolders()
 	g := consumerGroup{m, c}
@@ -118,7 +118,7 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	}
 	m.Submit(nil, func(t *shard.Turn) {
 		if g := m.shareGroup(id); g != nil {
-			g.goOnDeleting(t)
+			g.resumeDeletion(t)
 		}
 		if g := m.modernGroup(id); g != nil {
 			g.topicsChanged(t)
@@ -127,7 +127,7 @@ func (m *machine) restoreConsumerGroup(id string, c *consumerState) {
 	})
 }
 
-// topicsChanged raises the group's epoch if topics to which it subscribes have changed.
+// topicsChanged bumps the group epoch if any subscribed topic has changed.
 func (g *consumerGroup) topicsChanged(t *shard.Turn) {
 	c := g.change(t)
 	if len(g.members) > 0 && c.hash() != g.topicsHash {
@@ -150,5 +150,5 @@ func (g *consumerGroup) topicsChanged(t *shard.Turn) {
 	})
 }
 
-// topicsKey is the timer key of a group that has yet to look at changed topics.
+// topicsKey is the timer key for retrying topicsChanged.
 type topicsKey string

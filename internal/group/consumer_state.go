@@ -11,30 +11,31 @@ import (
 // group. Only replay changes it.
 type consumerState struct {
 	id string
-	// epoch rises when members, subscriptions or topics change. targetEpoch is the epoch for which
-	// the members' targets were computed.
+	// epoch is the group epoch, which is bumped when members, subscriptions or topics change. targetEpoch is the group
+	// epoch for which the target assignment was computed.
 	epoch, targetEpoch int32
-	// topicsHash tells whether subscribed topics have changed while nobody coordinated the group.
+	// topicsHash is used to detect changes to the subscribed topics while the group had no coordinator.
 	topicsHash int64
-	targetMs   int64 // when the targets were computed
+	targetMs   int64 // when the target assignment was computed
 	members    map[string]*consumerMember
-	regexes    map[string]*wire.ConsumerGroupRegularExpressionValue // nil if there have been none
-	// share is set if this is a share group (KIP-932). Its members have their target as soon as they
-	// hear of it, because several may have the same partition.
+	regexes    map[string]*wire.ConsumerGroupRegularExpressionValue // allocated on first use
+	// share is set if this is a share group (KIP-932). Its members adopt their target assignment immediately, because
+	// partitions can be shared.
 	share *sharedTopics
 
-	// What follows is derived from the members.
+	// The remaining fields are derived from the members.
 
-	// holders has the members of the partitions that may still be read by somebody.
+	// holders maps each assigned or not yet revoked partition to its owner.
 	holders map[topicPartition]*consumerMember
-	static  map[string]string // member ids by instance id; nil if there have been none
-	classic int               // members that speak the classic protocol
-	idBytes int               // of all members' ids
-	wanted  map[string]int    // how many members and regular expressions want a topic
-	index   topicIndex        // of all groups
+	static  map[string]string // member IDs by instance ID; allocated on first use
+	classic int               // number of members that use the classic protocol
+	idBytes int               // total length of all member IDs
+	wanted  map[string]int    // number of members and regular expressions that subscribe to each topic
+	index   topicIndex        // shared by all groups
 }
 
-// consumerMember is the replicated state of one member. Replay replaces what it points to.
+// consumerMember is the replicated state of one member. Replay replaces the values of its fields and never modifies
+// them in place.
 type consumerMember struct {
 	id      string
 	meta    *wire.ConsumerGroupMemberMetadataValue
@@ -42,32 +43,31 @@ type consumerMember struct {
 	current memberAssignment
 }
 
-// memberState is how far a member has reached its target assignment (Kafka's MemberState, whose
-// numbers are stored).
+// memberState is a member's reconciliation state. The values are stored and match Kafka's MemberState.
 type memberState int8
 
 const (
-	// memberStable: it has its target assignment.
+	// memberStable means that the member has its target assignment.
 	memberStable memberState = iota
-	// unrevoked: it still has to give up partitions.
+	// unrevoked means that the member still has to revoke partitions.
 	unrevoked
-	// unreleased: it waits for partitions that other members still have.
+	// unreleased means that the member is waiting for other members to revoke partitions.
 	unreleased
 )
 
-// memberAssignment is what a member has.
+// memberAssignment is a member's current assignment.
 type memberAssignment struct {
 	epoch, previousEpoch int32
 	state                memberState
 	partitions           assignment
-	revoking             assignment // what it has to give up, no longer in partitions
+	revoking             assignment // pending revocation; not included in partitions
 }
 
-// Member epochs with a meaning of their own.
+// Special member epochs in heartbeat requests.
 const (
 	joinEpoch  = 0
 	leaveEpoch = -1
-	// awayEpoch is that of a static member that has left and may come back.
+	// awayEpoch is the epoch of a static member that has left temporarily.
 	awayEpoch = -2
 )
 
@@ -78,11 +78,11 @@ func newConsumerState(id string, index topicIndex) *consumerState {
 	}
 }
 
-// speaksClassic reports whether the member speaks the classic protocol.
-func (mem *consumerMember) speaksClassic() bool { return mem.meta.ClassicMemberMetadata != nil }
+// usesClassic reports whether the member uses the classic protocol.
+func (mem *consumerMember) usesClassic() bool { return mem.meta.ClassicMemberMetadata != nil }
 
-// applyConsumerGroup applies a record of a consumer group. Compaction may have left any of a
-// group's records, so each has to make sense without the others.
+// applyConsumerGroup applies a consumer group record. Compaction can leave any subset of a group's records, so each
+// must be valid on its own.
 func (s *state) applyConsumerGroup(key, value []byte) error {
 	decoded, err := wire.DecodeGroupRecordKey(key)
 	if err != nil {
@@ -125,10 +125,10 @@ func (s *state) applyConsumerGroup(key, value []byte) error {
 			c.setCurrent(k.MemberId, v)
 		}
 	}
-	return nil // the partition metadata of releases before 4.1 are in the hash now
+	return nil // other records, such as the partition metadata of Kafka before 4.1, are obsolete
 }
 
-// consumer returns the consumer group, nil if there is none and create is false.
+// consumer returns the consumer group, creating it if create is set. Otherwise it returns nil for a missing group.
 func (s *state) consumer(id string, create bool) *consumerState {
 	gs := s.groups[id]
 	switch {
@@ -142,7 +142,7 @@ func (s *state) consumer(id string, create bool) *consumerState {
 	return gs.consumer
 }
 
-// applyConsumerEpoch applies the record that a consumer group has as long as it exists.
+// applyConsumerEpoch applies a ConsumerGroupMetadata record, whose tombstone deletes the group.
 func (s *state) applyConsumerEpoch(id string, v wire.Record) {
 	if v, ok := v.(*wire.ConsumerGroupMetadataValue); ok {
 		c := s.consumer(id, true)
@@ -151,7 +151,7 @@ func (s *state) applyConsumerEpoch(id string, v wire.Record) {
 	}
 	if gs := s.groups[id]; gs != nil && gs.consumer != nil && gs.consumer.share == nil {
 		gs.consumer.forgetTopics()
-		// Offsets stay if the group changes its type; a deletion has deleted them before.
+		// Offsets are preserved when the group changes its type. DeleteGroups deletes them before this record.
 		gs.consumer, gs.exists = nil, gs.meta != nil || len(gs.offsets) > 0
 		s.forgetIfEmpty(id, gs)
 	}
@@ -168,12 +168,12 @@ func (c *consumerState) member(id string) *consumerMember {
 	return mem
 }
 
-// setMeta stores who a member is and what it wants; nil removes it.
+// setMeta stores a member's metadata and subscription. A nil value removes the member.
 func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataValue) {
 	old := c.members[id]
 	if old != nil {
 		c.want(old.meta.SubscribedTopicNames, -1)
-		if old.speaksClassic() {
+		if old.usesClassic() {
 			c.classic--
 		}
 		if i := old.meta.InstanceId; i != nil && c.static[*i] == id {
@@ -191,7 +191,7 @@ func (c *consumerState) setMeta(id string, v *wire.ConsumerGroupMemberMetadataVa
 	c.want(v.SubscribedTopicNames, 1)
 	mem := c.member(id)
 	mem.meta = v
-	if mem.speaksClassic() {
+	if mem.usesClassic() {
 		c.classic++
 	}
 	if v.InstanceId != nil {
@@ -221,7 +221,7 @@ func (c *consumerState) setCurrent(id string, v *wire.ConsumerGroupCurrentMember
 	}
 }
 
-// hold makes the member the holder of these partitions only.
+// hold makes the member the owner of exactly these partitions.
 func (c *consumerState) hold(mem *consumerMember, lists ...assignment) {
 	if c.share != nil {
 		return
@@ -240,8 +240,8 @@ func (c *consumerState) hold(mem *consumerMember, lists ...assignment) {
 	}
 }
 
-// findHolders finds the holders again after a load: on the way there the log may have shown a
-// partition with its new holder before the old one gave it up (KAFKA-19862).
+// findHolders rebuilds holders after a load. A compacted log may assign a partition to its new owner before the old
+// owner revokes it (KAFKA-19862).
 func (c *consumerState) findHolders() {
 	clear(c.holders)
 	for _, mem := range c.members {

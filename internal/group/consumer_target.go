@@ -8,14 +8,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// targetKey is the timer key of a group whose targets have to be computed.
+// targetKey is the timer key for computing a group's target assignment.
 type targetKey string
 
-// retryMs is the pause after a refused append, so that a full disk is not asked all the time.
+// retryMs is the backoff after a failed append, for example because the disk is full.
 const retryMs = 1_000
 
-// target returns the epoch of the targets, and sets the one of mem. The only member of a group
-// gets its target at once, others when the timer has run.
+// target returns the target assignment epoch. If the target is outdated, it is computed immediately and stored in mem
+// for a sole member, and scheduled otherwise.
 func (c *change) target(mem *consumerMember) int32 {
 	if c.epoch == c.targetEpoch {
 		return c.targetEpoch
@@ -30,8 +30,8 @@ func (c *change) target(mem *consumerMember) int32 {
 	return c.epoch
 }
 
-// scheduleTarget has the targets computed if they are not for the group's epoch, one interval after
-// the last ones: members that come and go at the same time then cost one computation.
+// scheduleTarget schedules the computation of an outdated target assignment for one interval after the previous one, so
+// that concurrent membership changes are batched.
 func (c *change) scheduleTarget() {
 	if c.epoch == c.targetEpoch || c.count() == 0 || c.m.assigning[c.id] {
 		return
@@ -40,55 +40,55 @@ func (c *change) scheduleTarget() {
 	m.Shard.Schedule(targetKey(id), c.untilTarget(), m.Decision(nil, func(t *shard.Turn) { m.computeTarget(t, id) }))
 }
 
-// untilTarget returns the milliseconds until the next targets may be computed.
+// untilTarget returns the milliseconds until the next target assignment may be computed.
 func (c *change) untilTarget() int64 {
 	intervalMs := c.settings().AssignmentIntervalMs
-	return min(max(c.targetMs, c.m.rushes[c.id].lastMs)+intervalMs-c.t.NowMs, intervalMs) // the clock may have been set back
+	return min(max(c.targetMs, c.m.bursts[c.id].lastMs)+intervalMs-c.t.NowMs, intervalMs) // the clock may have been set back
 }
 
-// rush is a group into which many members come at the same time, as they do when an application
-// starts. Targets computed meanwhile would only be taken back: each costs the members that get
-// something for a moment a dozen requests.
-type rush struct {
-	lastMs int64 // when it was looked at last
-	epoch  int32 // the group's epoch then
+// joinBurst tracks a group that many members are joining at once, as happens when an application starts. A target
+// assignment computed during the burst would be revoked immediately, at a cost of about a dozen requests per affected
+// member.
+type joinBurst struct {
+	lastMs int64 // time of the last check
+	epoch  int32 // group epoch at the last check
 	waits  int
 }
 
 const (
-	// rushChanges is how many changes in an interval make a rush.
-	rushChanges = 50
-	// rushWaits is how many intervals the targets wait at most.
-	rushWaits = 3
+	// burstChanges is the number of epoch bumps per interval above which a group is in a burst.
+	burstChanges = 50
+	// maxBurstWaits is the maximum number of intervals by which a burst postpones the target assignment.
+	maxBurstWaits = 3
 )
 
-// rushed reports whether the targets have to wait for another interval.
-func (c *change) rushed() bool {
-	r, known := c.m.rushes[c.id]
+// postponeTarget reports whether the group is in a burst and, if so, schedules the computation for the next interval.
+func (c *change) postponeTarget() bool {
+	r, known := c.m.bursts[c.id]
 	if !known {
 		r.epoch = c.targetEpoch
 	}
-	if c.epoch-r.epoch <= rushChanges || r.waits == rushWaits {
-		delete(c.m.rushes, c.id)
+	if c.epoch-r.epoch <= burstChanges || r.waits == maxBurstWaits {
+		delete(c.m.bursts, c.id)
 		return false
 	}
-	c.m.rushes[c.id] = rush{c.t.NowMs, c.epoch, r.waits + 1}
+	c.m.bursts[c.id] = joinBurst{c.t.NowMs, c.epoch, r.waits + 1}
 	c.scheduleTarget()
 	return true
 }
 
-// computeTarget computes the targets beside the loop, because that takes long for large groups.
+// computeTarget computes the target assignment on a separate goroutine, because this is slow for large groups.
 func (m *machine) computeTarget(t *shard.Turn, id string) {
 	g := m.modernGroup(id)
 	if g == nil || g.epoch == g.targetEpoch || len(g.members) == 0 || m.assigning[id] {
 		return
 	}
 	c := g.change(t)
-	if c.rushed() {
+	if c.postponeTarget() {
 		return
 	}
 	a, in, epoch := c.assignor(), c.assignorInput(), g.epoch
-	assigning := m.assigning // that of this leadership
+	assigning := m.assigning // capture the map, which is replaced when leadership changes
 	assigning[id] = true
 	m.Runtime.Go(func() {
 		targets := a.assign(in)
@@ -101,8 +101,8 @@ func (m *machine) computeTarget(t *shard.Turn, id string) {
 	})
 }
 
-// setTargets stores targets. They count even if the group's epoch has risen since, without the
-// members that are gone: else members that keep joining would put them off for ever.
+// setTargets stores a target assignment, skipping members that have left. It does so even if the group epoch has been
+// bumped in the meantime, because a steady stream of joins would otherwise delay the assignment indefinitely.
 func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[string]assignment) {
 	if epoch <= g.targetEpoch {
 		g.change(t).scheduleTarget()
@@ -120,14 +120,14 @@ func (g *consumerGroup) setTargets(t *shard.Turn, epoch int32, targets map[strin
 	}
 	end := g.records().targetEpoch(g.id, epoch, t.NowMs)
 	if !decisionFits(size + recordBytes(end)) {
-		// Joins have been refused for long, so topics must have got many partitions.
+		// Joins are rejected well before this limit, so the subscribed topics must have gained many partitions.
 		t.Records = nil
-		g.m.log.Error("the targets of a group are too large, it keeps the earlier ones", "group", g.id, "bytes", size,
-			"most", shard.MaxBatchBytes)
+		g.m.log.Error("Target assignment is too large to store; keeping the previous assignment", "group", g.id, "bytes", size,
+			"limit", shard.MaxBatchBytes)
 		return
 	}
 	t.Append(end)
-	g.m.log.Info("computed the targets of a group", "group", g.id, "epoch", epoch, "members", len(targets))
+	g.m.log.Info("Computed a new target assignment", "group", g.id, "epoch", epoch, "members", len(targets))
 	m, id := g.m, g.id
 	t.Then(func(err error) {
 		if err == nil {
@@ -152,7 +152,7 @@ func (c *change) assignor() assignor {
 	return assignors[c.assignorName()]
 }
 
-// assignorName returns the assignor that most members ask for, else the first of the broker.
+// assignorName returns the assignor requested by the most members, or the broker's default.
 func (c *change) assignorName() string {
 	votes, best := map[string]int{}, c.m.config.ConsumerAssignors[0]
 	for mem := range c.each {
@@ -171,9 +171,9 @@ func (c *change) assignorName() string {
 // assignorInput describes the group for an assignor.
 func (c *change) assignorInput() *assignorInput {
 	in := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
-	lists := map[string][]wire.UUID{} // of members with the same subscription
+	lists := map[string][]wire.UUID{} // cached by subscription
 	for mem := range c.each {
-		s := subscriber{id: mem.id, had: mem.target}
+		s := subscriber{id: mem.id, previous: mem.target}
 		if mem.meta.InstanceId != nil {
 			s.instance = *mem.meta.InstanceId
 		}

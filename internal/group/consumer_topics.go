@@ -9,10 +9,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// topicIndex has the groups with the consumer protocol by the topics to which they subscribe.
+// topicIndex maps each topic to the consumer groups and share groups that subscribe to it.
 type topicIndex map[string]map[string]struct{}
 
-// want counts members that name a topic, and regular expressions that stand for it.
+// want adjusts the subscription counts of the topics by more and updates the index.
 func (c *consumerState) want(topics []string, more int) {
 	for _, topic := range topics {
 		c.wanted[topic] += more
@@ -31,15 +31,14 @@ func (c *consumerState) want(topics []string, more int) {
 	}
 }
 
-// forgetTopics takes a deleted group out of the index. Members of which compaction has left
-// something may still have been in it.
+// forgetTopics removes a deleted group from the index. Entries may remain if compaction left records of its members.
 func (c *consumerState) forgetTopics() {
 	for topic := range c.wanted {
 		c.want([]string{topic}, -c.wanted[topic])
 	}
 }
 
-// setRegex stores the topics for which a regular expression stands; nil removes it.
+// setRegex stores the topics that match a regular expression. A nil value removes it.
 func (c *consumerState) setRegex(regex string, v *wire.ConsumerGroupRegularExpressionValue) {
 	if old := c.regexes[regex]; old != nil {
 		c.want(old.Topics, -1)
@@ -98,7 +97,7 @@ func (c *change) wants() []string {
 	return names
 }
 
-// hash is a number that differs if the subscribed topics do: their ids, partitions or racks.
+// hash returns a hash of the IDs, partition counts and racks of the subscribed topics.
 func (c *change) hash() int64 {
 	names := c.wants()
 	if len(names) == 0 {
@@ -119,8 +118,7 @@ func (c *change) hash() int64 {
 	return int64(h.Sum64())
 }
 
-// fits reports whether the targets of the group can still be written if one more member joins: they
-// have to go into one batch.
+// fits reports whether the group's target assignment would still fit into one batch if this member joined.
 func (c *change) fits(id string) bool {
 	const perMember, perTopic, perPartition = recordOverheadBytes + 2 + 2 + 2 + 2 + 5 + 1, 16 + 5 + 1, 4
 	members, partitions, topics := c.count()+1, 0, 0
@@ -131,5 +129,5 @@ func (c *change) fits(id string) bool {
 		}
 	}
 	bytes := members*(perMember+len(c.id)) + c.idBytes + len(id) + min(partitions, members*topics)*perTopic + partitions*perPartition
-	return bytes <= shard.MaxBatchBytes/2 // replaced members and the records beside the targets need some, too
+	return bytes <= shard.MaxBatchBytes/2 // leave space for replaced members and for other records
 }

@@ -5,11 +5,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A group changes its protocol while its members work: the first member with the consumer protocol
-// makes a consumer group of it, and when the last such member has gone it is a classic one again
-// (KIP-848, group.consumer.migration.policy). Its members keep what they have both ways.
+// A group can change its protocol online (KIP-848, group.consumer.migration.policy). The first consumer-protocol member
+// upgrades a classic group, and the group is downgraded when the last such member leaves. Members keep their partitions
+// in both directions.
 
-// upgrade turns a classic group into one with the consumer protocol, or says why it cannot be one.
+// upgrade converts a classic group to a consumer group, or returns an error code.
 func (g *classicGroup) upgrade(t *shard.Turn) (*consumerGroup, wire.ErrorCode) {
 	if !g.m.config.ConsumerUpgrade || !g.usesConsumerProtocol() || g.members.len() >= g.m.config.ConsumerMaxSize {
 		return nil, wire.GroupIdNotFound
@@ -36,9 +36,9 @@ func (g *classicGroup) upgrade(t *shard.Turn) (*consumerGroup, wire.ErrorCode) {
 		size += recordBytes(r)
 	}
 	if !decisionFits(size) {
-		return nil, wire.GroupMaxSizeReached // half a group must never be in the log
+		return nil, wire.GroupMaxSizeReached // the conversion must be written as one batch
 	}
-	// What the group will be when they are replayed.
+	// Build the state that will result from replaying the records.
 	next := newState()
 	for _, r := range records {
 		t.Append(r)
@@ -52,11 +52,11 @@ func (g *classicGroup) upgrade(t *shard.Turn) (*consumerGroup, wire.ErrorCode) {
 	}
 	g.upgrading = true
 	t.Then(func(error) { g.upgrading = false })
-	g.m.log.Info("group gets the consumer protocol", "group", g.id, "members", g.members.len())
+	g.m.log.Info("Upgrading group to the consumer protocol", "group", g.id, "members", g.members.len())
 	return upgraded, wire.None
 }
 
-// classicMeta describes a member that speaks the classic protocol.
+// classicMeta converts a classic member to consumer group member metadata.
 func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	if len(mem.protocols) == 0 {
 		return nil, false
@@ -78,8 +78,8 @@ func classicMeta(mem *member) (*wire.ConsumerGroupMemberMetadataValue, bool) {
 	}, true
 }
 
-// assignedTo reads a ConsumerProtocolAssignment. It refuses data of a client's own assignor, which
-// nobody would write any more.
+// assignedTo decodes a ConsumerProtocolAssignment. It rejects assignments with user data, which a server-side assignor
+// could not maintain.
 func assignedTo(b []byte, topics Topics) (assignment, bool) {
 	if len(b) == 0 {
 		return nil, true
@@ -99,7 +99,7 @@ func assignedTo(b []byte, topics Topics) (assignment, bool) {
 	return newAssignment(list), true
 }
 
-// assignmentBytes writes a ConsumerProtocolAssignment in the version of the member's subscription.
+// assignmentBytes encodes a ConsumerProtocolAssignment in the version of the member's subscription.
 func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 	version := int16(0)
 	if protocols := mem.meta.ClassicMemberMetadata.SupportedProtocols; len(protocols) > 0 {
@@ -117,15 +117,15 @@ func assignmentBytes(mem *consumerMember, topics Topics) []byte {
 	return wire.AppendAssignment(nil, &a, version)
 }
 
-// downgrade makes a classic group of one whose members all speak the classic protocol. They join
-// again, because from now on one of them leads.
+// downgrade converts a consumer group that has only classic members to a classic group. It triggers a rebalance,
+// because the group now needs a leader.
 func (g *consumerGroup) downgrade(t *shard.Turn) {
 	if !g.m.config.ConsumerDowngrade || g.classic == 0 || g.classic < len(g.members) {
 		return
 	}
 	topics, members := g.m.topics(), g.sortedMembers()
 	kind := consumerProtocolType
-	generation := int32(0) // that of the members, so that they need not give up what they have
+	generation := int32(0) // the highest member epoch, so that members need not revoke their partitions
 	for _, mem := range members {
 		generation = max(generation, mem.current.epoch)
 	}
@@ -150,10 +150,10 @@ func (g *consumerGroup) downgrade(t *shard.Turn) {
 	}
 	t.Append(groupMetadataRecord(g.id, meta))
 	g.m.restoreGroup(g.id, meta)
-	g.m.groups[g.id].prepareRebalance(t, "the last member with the consumer protocol has gone")
+	g.m.groups[g.id].prepareRebalance(t, "the last consumer-protocol member left")
 	t.Then(func(err error) {
 		if err != nil {
-			g.m.forget(g.id) // it still has the consumer protocol
+			g.m.forget(g.id) // the downgrade failed, so it is still a consumer group
 			return
 		}
 		for _, mem := range members {
@@ -167,7 +167,7 @@ func (g *consumerGroup) commonProtocol() *string {
 	counts := map[string]int{}
 	var first *string
 	for _, mem := range g.sortedMembers() {
-		if !mem.speaksClassic() {
+		if !mem.usesClassic() {
 			continue
 		}
 		for _, p := range mem.meta.ClassicMemberMetadata.SupportedProtocols {

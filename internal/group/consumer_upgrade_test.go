@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// partitionsOfT is an assignment as the leader of a classic group writes it.
+// partitionsOfT encodes a classic assignment of partitions of topic "t".
 func partitionsOfT(userData []byte, partitions ...int32) string {
 	a := wire.ConsumerProtocolAssignment{
 		AssignedPartitions: []wire.ConsumerProtocolAssignmentTopicPartition{{Topic: "t", Partitions: partitions}}, UserData: userData,
@@ -38,7 +38,7 @@ func (c *client) joinedAndSynced(assign string) []int32 {
 	return a.AssignedPartitions[0].Partitions
 }
 
-func (w *world) groupType(id string) string {
+func (w *testEnv) groupType(id string) string {
 	for _, g := range w.c.ListGroups(&wire.ListGroupsRequest{}).Groups {
 		if g.GroupId == id {
 			return g.GroupType
@@ -47,10 +47,10 @@ func (w *world) groupType(id string) string {
 	return "none"
 }
 
-// A classic group gets the consumer protocol with its first member that speaks it, and loses it with
-// the last one. Its older member works on meanwhile, and its offsets stay.
-func TestGroupChangesItsProtocolAndBack(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// A classic group is upgraded when its first consumer-protocol member joins, and downgraded when the last one leaves.
+// The classic member keeps working throughout, and the offsets are preserved.
+func TestUpgradeAndDowngrade(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		older := w.newClient("g", "older")
 		older.joinedAndSynced(partitionsOfT(nil, 0, 1, 2, 3))
 		wantCode(t, "commit", older.commit("t", 0, 7), wire.None)
@@ -92,7 +92,7 @@ func TestGroupChangesItsProtocolAndBack(t *testing.T) {
 	})
 }
 
-// Groups that only their own clients understand stay as they are.
+// Groups with a custom protocol or assignor data are not upgraded.
 func TestGroupsThatCannotChange(t *testing.T) {
 	for name, change := range map[string]func(o *Options, c *client) string{
 		"not allowed":            func(o *Options, _ *client) string { o.Config.ConsumerUpgrade = false; return partitionsOfT(nil, 0) },
@@ -100,7 +100,7 @@ func TestGroupsThatCannotChange(t *testing.T) {
 		"Connect":                func(_ *Options, c *client) string { c.kind = "connect"; return partitionsOfT(nil, 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(o *Options) { change(o, &client{}) }, func(w *world) {
+			withEnv(t, func(o *Options) { change(o, &client{}) }, func(w *testEnv) {
 				older := w.newClient("g", "older")
 				older.joinedAndSynced(change(&w.opts, older))
 				wantCode(t, "join with the consumer protocol", w.newConsumer("g", "newer", "t").heartbeat(), wire.GroupIdNotFound)
@@ -110,9 +110,9 @@ func TestGroupsThatCannotChange(t *testing.T) {
 	}
 }
 
-// A client that no consumer understands is refused before it gets a member id.
+// A client with a different protocol type is rejected before it gets a member ID.
 func TestConnectJoinsConsumers(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		wantCode(t, "join", w.newConsumer("g", "a", "t").heartbeat(), wire.None)
 		worker := w.newClient("g", "worker")
 		worker.kind = "connect"
@@ -120,9 +120,9 @@ func TestConnectJoinsConsumers(t *testing.T) {
 	})
 }
 
-// An empty group changes its type without a word, and keeps its offsets.
+// An empty group changes its type transparently and keeps its offsets.
 func TestEmptyGroupChangesItsType(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		newer := w.newConsumer("g", "newer", "t")
 		wantCode(t, "join", newer.heartbeat(), wire.None)
 		req := commitOf("g", "t", 1, 5)
@@ -142,8 +142,8 @@ func TestEmptyGroupChangesItsType(t *testing.T) {
 	})
 }
 
-// FuzzConsumerGroupHeartbeat: no request makes the coordinator fail, and what it stores can be read
-// again.
+// FuzzConsumerGroupHeartbeat checks that no request crashes the coordinator and that all stored records can be
+// replayed.
 func FuzzConsumerGroupHeartbeat(f *testing.F) {
 	topics := []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}
 	regex := "t.*"
@@ -161,7 +161,7 @@ func FuzzConsumerGroupHeartbeat(f *testing.F) {
 		if req.Decode(r, 1); r.Err() != nil {
 			return
 		}
-		inWorld(t, nil, func(w *world) {
+		withEnv(t, nil, func(w *testEnv) {
 			wantCode(t, "join", w.newConsumer("g", "a", "t").heartbeat(), wire.None)
 			for range 2 {
 				w.newConsumer("g", "a", "t").send(&req)

@@ -20,10 +20,10 @@ type Options struct {
 	// ConsumerGroup returns the settings of a group with the consumer protocol. It is called from
 	// any goroutine.
 	ConsumerGroup func(id string) ConsumerGroupConfig
-	// ShareGroup returns those of a share group, ShareStates keeps what became of its records.
+	// ShareGroup returns the settings of a share group. ShareStates is the client for the share coordinators.
 	ShareGroup  func(id string) ConsumerGroupConfig
 	ShareStates ShareStates
-	// ListOffsets asks the leaders of any partitions for their ends.
+	// ListOffsets sends a ListOffsets request to the partition leaders.
 	ListOffsets func(*wire.ListOffsetsRequest) *wire.ListOffsetsResponse
 	// Partitions returns the number of partitions of __consumer_offsets or, before the topic
 	// exists, offsets.topic.num.partitions.
@@ -32,16 +32,15 @@ type Options struct {
 	MaxMessageBytes func() int
 	// NewUUID returns 16 random bytes.
 	NewUUID func() wire.UUID
-	// Alive returns false while this broker may have been replaced without noticing, for example
-	// after its process was frozen. It then coordinates nothing. nil means always true.
+	// Alive returns false while this broker may have been fenced without noticing, for example after its process was
+	// paused. The coordinator serves no requests during that time. If nil, the broker is always considered alive.
 	Alive   func() bool
 	Metrics *metrics.Group
 	Log     *slog.Logger
 }
 
-// Coordinator coordinates the groups whose partition of __consumer_offsets this broker leads.
-// Its request methods block until the response is known, for a join or a sync up to the
-// group's rebalance time-out.
+// Coordinator coordinates the groups whose partition of __consumer_offsets this broker leads. Its request methods block
+// until the response is ready; JoinGroup and SyncGroup can block for up to the group's rebalance timeout.
 type Coordinator struct {
 	opts       Options
 	partitions *shard.Partitions[*machine]
@@ -60,7 +59,7 @@ func New(o Options) *Coordinator {
 		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.OffsetCommitTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.opts) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("cannot load the groups, they stay unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
+			o.Log.Error("Failed to load groups; they remain unavailable", "topic", offsetsTopic, "partition", number, "epoch", epoch, "err", err)
 		},
 	})
 	o.Metrics.Counts.Set(c.Counts)
@@ -71,9 +70,9 @@ func New(o Options) *Coordinator {
 // coordinates the group.
 func (c *Coordinator) PartitionFor(groupID string) int32 { return c.partitions.PartitionFor(groupID) }
 
-// Elected tells the coordinator that this broker leads the partition of __consumer_offsets in
-// that epoch, with that log. It returns at once and loads the groups in the background. An
-// epoch that is not newer than the current one is ignored.
+// Elected notifies the coordinator that this broker has become the leader of a partition of __consumer_offsets. It
+// returns immediately and loads the groups from log in the background. An epoch that is not newer than the current one
+// is ignored.
 func (c *Coordinator) Elected(number, epoch int32, log shard.Log) {
 	c.partitions.Elected(number, epoch, log)
 }
@@ -81,9 +80,9 @@ func (c *Coordinator) Elected(number, epoch int32, log shard.Log) {
 // Leads reports whether this broker has been elected for the partition.
 func (c *Coordinator) Leads(number int32) bool { return c.partitions.Leads(number) }
 
-// Resigned tells Partitions that this broker no longer leads the partition. Waiting requests
-// get NOT_COORDINATOR. It returns at once.
+// Resigned notifies the coordinator that this broker no longer leads the partition. Pending requests fail with
+// NOT_COORDINATOR. It does not block.
 func (c *Coordinator) Resigned(number int32) { c.partitions.Resigned(number) }
 
-// Close answers everything that waits and returns when all shards have stopped.
+// Close fails all pending requests and waits for all shards to stop.
 func (c *Coordinator) Close() { c.partitions.Close() }

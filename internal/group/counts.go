@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// Counts counts the groups coordinated here, for the metrics. It does not wait for commits, so
-// that metrics work when nothing else does.
+// Counts returns the group counts for metrics. It does not wait for commits, so that metrics remain available while
+// replication is stalled.
 func (c *Coordinator) Counts() metrics.GroupCounts {
 	var sum metrics.GroupCounts
 	for _, p := range c.partitions.All() {

@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// DeleteGroups deletes groups without members, with their offsets (versions 0–3). Each group
-// has its own result. As in Kafka, the error message of version 3 is null for classic groups.
+// DeleteGroups deletes empty groups and their offsets (versions 0–3), and returns a result for each group. As in Kafka,
+// the error message in version 3 is null for classic groups.
 func (c *Coordinator) DeleteGroups(req *wire.DeleteGroupsRequest) *wire.DeleteGroupsResponse {
 	resp := &wire.DeleteGroupsResponse{}
 	seen := make(map[string]bool, len(req.GroupsNames))
@@ -29,7 +29,7 @@ func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 		switch {
 		case code != wire.None:
 			return code
-		case step.code != wire.None || step.over:
+		case step.code != wire.None || step.done:
 			return step.code
 		case step.states != nil:
 			failed, code := c.deleteShareStates(step.states)
@@ -43,16 +43,15 @@ func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 	}
 }
 
-// deleteStep is the result of one step.
+// deleteStep is the result of one step of a group deletion.
 type deleteStep struct {
 	code wire.ErrorCode
-	over bool
-	// states, if not nil, are to be deleted by the share coordinators before the next step.
+	done bool
+	// states, if not nil, is a request to send to the share coordinators before the next step.
 	states *wire.DeleteShareGroupStateRequest
 }
 
-// deleteGroup deletes offsets of the group and, once the last ones fit into the batch, the
-// group.
+// deleteGroup deletes one batch of the group's offsets. The last batch also deletes the group.
 func (m *machine) deleteGroup(t *shard.Turn, id string) deleteStep {
 	g := m.kind(id)
 	switch {
@@ -66,7 +65,7 @@ func (m *machine) deleteGroup(t *shard.Turn, id string) deleteStep {
 			return deleteStep{states: states}
 		}
 	}
-	batch := tombstones{t: t, bytes: batchOverheadBytes, most: m.maxBytes()}
+	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	full := false
 	if gs := m.state.group(id); gs != nil {
 		gs.eachPartition(func(topic string, partition int32) bool {
@@ -79,7 +78,7 @@ func (m *machine) deleteGroup(t *shard.Turn, id string) deleteStep {
 	}
 	over := g.tombstones(&batch)
 	if over {
-		m.log.Info("group was deleted", "group", id)
+		m.log.Info("Deleted group", "group", id)
 	}
-	return deleteStep{over: over}
+	return deleteStep{done: over}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (w *world) deleteGroups(names ...string) []wire.ErrorCode {
+func (w *testEnv) deleteGroups(names ...string) []wire.ErrorCode {
 	w.t.Helper()
 	resp := begin(w, "delete", func() *wire.DeleteGroupsResponse {
 		return w.c.DeleteGroups(&wire.DeleteGroupsRequest{GroupsNames: names})
@@ -20,7 +20,7 @@ func (w *world) deleteGroups(names ...string) []wire.ErrorCode {
 }
 
 func TestDeleteGroups(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("live", 1)
 		left := w.stableGroup("left", 1)[0]
 		left.commit("t", 0, 1)
@@ -42,9 +42,9 @@ func TestDeleteGroups(t *testing.T) {
 	})
 }
 
-// A group of the same name begins without the offsets of a deleted one.
-func TestDeletedGroupComesBack(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// A recreated group does not inherit the offsets of the deleted one.
+func TestRecreatedGroupHasNoOffsets(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 7).code()
 		wantCode(t, "delete", w.deleteGroups("g")[0], wire.None)
 		w.commit("g", "t", 1, 8).code()
@@ -56,7 +56,7 @@ func TestDeletedGroupComesBack(t *testing.T) {
 
 // A group with more offsets than fit in one batch is deleted in several steps.
 func TestDeleteGroupWithVeryManyOffsets(t *testing.T) {
-	inWorld(t, func(o *Options) { o.MaxMessageBytes = func() int { return 5_000 } }, func(w *world) {
+	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 5_000 } }, func(w *testEnv) {
 		w.topics.put("big", 3, 2000)
 		for i := range 2000 {
 			w.c.OffsetCommit(9, commitOf("g", "big", int32(i), 1))
@@ -72,7 +72,7 @@ func TestDeleteGroupWithVeryManyOffsets(t *testing.T) {
 
 // A member that was joining a deleted group starts again.
 func TestDeleteGroupWithAPendingMember(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		c := w.newClient("g", "c")
 		c.memberID = c.join().result().MemberId
@@ -88,7 +88,7 @@ func TestDeleteGroupWithAPendingMember(t *testing.T) {
 	})
 }
 
-func (w *world) deleteOffsets(group string, topics ...string) *wire.OffsetDeleteResponse {
+func (w *testEnv) deleteOffsets(group string, topics ...string) *wire.OffsetDeleteResponse {
 	w.t.Helper()
 	req := &wire.OffsetDeleteRequest{GroupId: group}
 	for _, name := range topics {
@@ -100,7 +100,7 @@ func (w *world) deleteOffsets(group string, topics ...string) *wire.OffsetDelete
 }
 
 func TestOffsetDelete(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		c.commit("t", 0, 1)
 		c.commit("u", 0, 2)
@@ -122,8 +122,8 @@ func TestOffsetDelete(t *testing.T) {
 	})
 }
 
-func TestOffsetDeleteRefusals(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestOffsetDeleteErrors(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		connect := w.newClient("connect", "c")
 		connect.kind = "connect"
 		w.runUntilIdle(connect)
@@ -137,7 +137,7 @@ func TestOffsetDeleteRefusals(t *testing.T) {
 // If a member's subscription cannot be parsed, all offsets are kept.
 func TestOffsetDeleteWithUnreadableSubscription(t *testing.T) {
 	for _, metadata := range []string{"", "x", "\xff\xff\x00\x00\x00\x00", "\x00\x01\x7f\xff\xff\xff"} {
-		inWorld(t, nil, func(w *world) {
+		withEnv(t, nil, func(w *testEnv) {
 			c := w.newClient("g", "c")
 			c.protocols[0].Metadata = []byte(metadata)
 			w.runUntilIdle(c)
@@ -147,8 +147,8 @@ func TestOffsetDeleteWithUnreadableSubscription(t *testing.T) {
 	}
 }
 
-func TestDeletedTopicTakesItsOffsetsAlong(t *testing.T) {
-	inWorld(t, func(o *Options) { o.MaxMessageBytes = func() int { return 2_000 } }, func(w *world) {
+func TestTopicDeletionDeletesOffsets(t *testing.T) {
+	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 2_000 } }, func(w *testEnv) {
 		for i := range 100 {
 			w.c.OffsetCommit(9, commitOf(fmt.Sprint("g", i), "t", 0, 1))
 			w.c.OffsetCommit(9, commitOf(fmt.Sprint("g", i), "u", 0, 1))
@@ -167,9 +167,9 @@ func TestDeletedTopicTakesItsOffsetsAlong(t *testing.T) {
 	})
 }
 
-// A topic that was created again is not the one that was deleted.
-func TestDeletedTopicLeavesItsSuccessorAlone(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// Deleting a topic does not affect the offsets of a new topic with the same name.
+func TestTopicDeletionKeepsOffsetsOfRecreatedTopic(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("old", "t", 0, 1).code()
 		gone := w.topics.remove("t")
 		w.topics.put("t", 99, 4)
@@ -183,7 +183,7 @@ func TestDeletedTopicLeavesItsSuccessorAlone(t *testing.T) {
 }
 
 func TestTopicDeletedWhileLoading(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.resign()
 		gone := w.topics.remove("t")

@@ -5,9 +5,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// DescribeGroups returns the state and the members of classic groups (versions 0–6; 4:
-// instance ids, 6: GROUP_ID_NOT_FOUND with a message for an unknown group, which older
-// versions see as Dead). The caller fills in the authorised operations.
+// DescribeGroups returns the state and members of classic groups. It supports versions 0–6; version 4 adds instance
+// IDs. From version 6 an unknown group gets GROUP_ID_NOT_FOUND, whereas older versions report it as Dead. The caller
+// fills in the authorized operations.
 func (c *Coordinator) DescribeGroups(version int16, req *wire.DescribeGroupsRequest) *wire.DescribeGroupsResponse {
 	waits := make([]*shard.Reply[*wire.DescribeGroupsResponseDescribedGroup], len(req.Groups))
 	for i, id := range req.Groups {
@@ -36,8 +36,8 @@ func newDescription(id string) *wire.DescribeGroupsResponseDescribedGroup {
 	return d
 }
 
-// describe describes one group. Metadata and protocol are included only if the group is
-// stable: before that there is no generation that they belong to.
+// describe describes one group. The protocol and member metadata are only included for a stable group, because they can
+// change during a rebalance.
 func (m *machine) describe(version int16, id string) *wire.DescribeGroupsResponseDescribedGroup {
 	d := newDescription(id)
 	g := m.group(id)

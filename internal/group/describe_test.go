@@ -10,7 +10,7 @@ import (
 )
 
 func TestListGroups(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 0 }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 0 }, func(w *testEnv) {
 		w.stableGroup("stable", 1)
 		wantCode(t, "leave", w.stableGroup("empty", 1)[0].leave(), wire.None)
 		w.commit("simple", "t", 0, 1).code()
@@ -43,7 +43,7 @@ func TestListGroups(t *testing.T) {
 }
 
 func TestDescribeGroups(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a := w.newClient("g", "a").static("ia")
 		w.runUntilIdle(a)
 		describe := func(version int16, id string) wire.DescribeGroupsResponseDescribedGroup {
@@ -105,7 +105,7 @@ func TestJavaHost(t *testing.T) {
 }
 
 func TestCounts(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("stable", 3)
 		w.commit("simple", "t", 0, 1).code()
 		w.commit("simple", "t", 1, 1).code()

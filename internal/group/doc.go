@@ -1,25 +1,28 @@
-// Package group is the group coordinator: the membership of classic groups (the JoinGroup
-// protocol, KIP-62, 345, 394, 559 and 814), of groups with the consumer protocol (KIP-848) and of
-// share groups (KIP-932), and the committed offsets of all groups. The leader
-// of a partition of __consumer_offsets coordinates the groups whose ids hash to that
-// partition. Each partition has a shard.
+// Package group implements the group coordinator. It manages the committed offsets of all groups and the membership of
+// classic groups (KIP-62, KIP-345, KIP-394, KIP-559, KIP-814), consumer groups (KIP-848) and share groups (KIP-932).
 //
-// Invariants. The log, in Kafka's own record formats, is the only source of the replicated
-// state: which groups exist, the last stored generation with its members and assignments, all of
-// a group with the consumer protocol, and the committed offsets. Only replay changes that state: live, on load and after a restart.
-// Waiting requests, timers and members without an assignment are soft state, which is built on
-// load, dropped on unload and never written. A group without soft state has no members. A
-// refused append changes nothing for any member. Every request has a time limit; for a join
-// and a sync it is the group's time-out.
+// The leader of a partition of __consumer_offsets coordinates the groups whose IDs hash to that partition, using one
+// shard per partition.
 //
-// Concurrency. The methods of Coordinator block and may be called from any number of
-// goroutines. Everything about a partition runs on the loop of its shard, one decision at a
-// time, so groups need no locks. The Coordinator's mutex only guards the map of partitions.
+// The package performs no authorization and no I/O of its own. Classic groups are assigned by their leader, not by the
+// coordinator. The delivery state of share groups is stored by package share. Streams groups are not supported, and
+// their records are skipped on load.
 //
-// Offsets committed in a transaction are pending until its marker arrives. Of two records for
-// the same partition the later one in the log wins (pending_offsets.go).
+// # Invariants
 //
-// It does not authorise, read the clock, open files or send requests. For classic groups it does
-// not run assignors, because their leaders do. What became of the records of share groups is kept in
-// the room share. Streams groups are not supported yet: their records are skipped on load.
+//   - The log, in Kafka's record formats, is the only source of replicated state: the set of groups, the last stored
+//     generation of each classic group, the full state of each consumer and share group, and the committed offsets.
+//   - Only replay modifies replicated state, both during normal operation and on load.
+//   - Pending requests, timers and classic members without an assignment are soft state, which is built on load,
+//     dropped on unload and never written. A classic group without soft state has no members.
+//   - A rejected append has no effect on any member.
+//   - Every request has a time limit. For JoinGroup and SyncGroup it is the group's rebalance timeout.
+//   - Offsets committed in a transaction are pending until its marker arrives. Of two records for the same partition,
+//     the later one in the log wins (see pending_offsets.go).
+//
+// # Concurrency
+//
+// Coordinator's request methods block and are safe for concurrent use. All work for a partition runs on its shard's
+// loop, one decision at a time, so groups need no locks. Target assignments are computed on separate goroutines and
+// submitted back to the loop.
 package group

@@ -2,22 +2,22 @@ package group
 
 import "github.com/brolga-io/brolga/internal/shard"
 
-// sweepGroups and sweepRecords limit one step of the search for expired offsets: the groups
-// that it checks and the records that it writes. Other requests run between two steps.
+// sweepGroups and sweepRecords limit the groups checked and the records written in one step of offset expiration. Other
+// requests run between steps.
 const (
 	sweepGroups  = 1_000
 	sweepRecords = 1_000
 )
 
-// expiryKey is the timer key of the search for expired offsets.
+// expiryKey is the timer key for offset expiration.
 type expiryKey struct{}
 
-// expirySweep is a search for expired offsets in progress, with the groups still to visit.
+// expirySweep is an offset expiration pass in progress, with the groups still to check.
 type expirySweep struct {
 	left []string
 }
 
-// scheduleExpiry schedules the next search.
+// scheduleExpiry schedules the next offset expiration pass.
 func (m *machine) scheduleExpiry() {
 	m.Shard.Schedule(expiryKey{}, m.config.OffsetsRetentionCheckIntervalMs, m.Decision(nil, func(t *shard.Turn) {
 		for id := range m.state.groups {
@@ -29,7 +29,7 @@ func (m *machine) scheduleExpiry() {
 
 // sweep visits some of the remaining groups and schedules the rest.
 func (m *machine) sweep(t *shard.Turn) {
-	batch := tombstones{t: t, bytes: batchOverheadBytes, most: m.maxBytes()}
+	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
 	for visited := 0; len(m.expiry.left) > 0 && visited < sweepGroups && !batch.full; visited++ {
 		id := m.expiry.left[0]
@@ -39,7 +39,7 @@ func (m *machine) sweep(t *shard.Turn) {
 		}
 	}
 	if n := batch.offsets; n > 0 {
-		m.log.Info("offsets have expired", "count", n)
+		m.log.Info("Removing expired offsets", "count", n)
 		t.Then(func(err error) {
 			if err == nil {
 				m.metrics.ExpiredGroups.Add(int64(n))
@@ -80,8 +80,8 @@ func (m *machine) expireGroup(id string, nowMs int64, batch *tombstones) {
 	}
 }
 
-// expired reports whether an offset's retention is over. An expiry time sent by an old client
-// overrides when it began.
+// expired reports whether an offset has exceeded its retention. An explicit expiry time, which old clients can set,
+// takes precedence.
 func (m *machine) expired(g kind, c *committedOffset, nowMs int64) bool {
 	since, counts := g.retainedSince(c)
 	switch {
@@ -97,7 +97,7 @@ func (m *machine) expired(g kind, c *committedOffset, nowMs int64) bool {
 type tombstones struct {
 	t       *shard.Turn
 	bytes   int
-	most    int
+	limit   int
 	offsets int
 	full    bool
 }
@@ -111,13 +111,13 @@ func (b *tombstones) offset(groupID, topic string, partition int32) bool {
 	return true
 }
 
-// add adds the tombstones of one thing, unless the batch is full.
+// add adds the records, either all or none, and reports whether they fit into the batch.
 func (b *tombstones) add(records ...shard.Record) bool {
 	size := 0
 	for _, r := range records {
 		size += recordBytes(r)
 	}
-	if n := len(b.t.Records); n > 0 && (b.bytes+size > b.most || n >= sweepRecords) {
+	if n := len(b.t.Records); n > 0 && (b.bytes+size > b.limit || n >= sweepRecords) {
 		b.full = true
 		return false
 	}

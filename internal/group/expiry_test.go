@@ -16,7 +16,7 @@ func oneHour(o *Options) {
 }
 
 func TestSimpleOffsetsExpireOneByOne(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.advance(30 * time.Minute)
 		w.commit("g", "t", 1, 2).code()
@@ -38,8 +38,8 @@ func TestSimpleOffsetsExpireOneByOne(t *testing.T) {
 }
 
 // For a group with members, the retention starts when the last member has left.
-func TestOffsetsOfAGroupExpireAfterItGotEmpty(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+func TestOffsetsExpireAfterGroupBecomesEmpty(t *testing.T) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		c.commit("t", 0, 1)
 		for range 600 {
@@ -65,7 +65,7 @@ func TestOffsetsOfAGroupExpireAfterItGotEmpty(t *testing.T) {
 
 // An active consumer group keeps the offsets of topics that it subscribes to, but no others.
 func TestOffsetsOfUnsubscribedTopicsExpire(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		c.commit("t", 0, 1)
 		c.commit("u", 0, 2)
@@ -80,8 +80,8 @@ func TestOffsetsOfUnsubscribedTopicsExpire(t *testing.T) {
 }
 
 // For other protocols, the broker does not know which offsets the members need.
-func TestOffsetsOfALivingConnectClusterStay(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+func TestOffsetsOfActiveConnectGroupDoNotExpire(t *testing.T) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.kind = "connect"
 		w.runUntilIdle(c)
@@ -98,7 +98,7 @@ func TestOffsetsOfALivingConnectClusterStay(t *testing.T) {
 
 // Clients of versions 2 to 4 can set a retention for each commit.
 func TestRetentionOfTheClient(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		for i, retentionMs := range []int64{60_000, 3 * 3_600_000, 1<<63 - 1} {
 			req := commitOf("g", "t", int32(i), 1)
 			req.RetentionTimeMs = retentionMs
@@ -116,9 +116,9 @@ func TestRetentionOfTheClient(t *testing.T) {
 	})
 }
 
-// With very many groups, the search runs in several steps with small batches.
-func TestExpiryOfVeryMany(t *testing.T) {
-	inWorld(t, func(o *Options) { oneHour(o); o.MaxMessageBytes = func() int { return 10_000 } }, func(w *world) {
+// With many groups, expiration runs in several steps with small batches.
+func TestExpiryOfManyGroups(t *testing.T) {
+	withEnv(t, func(o *Options) { oneHour(o); o.MaxMessageBytes = func() int { return 10_000 } }, func(w *testEnv) {
 		const groups = 2_500
 		for i := range groups {
 			w.c.OffsetCommit(9, commitOf(fmt.Sprint("g", i), "t", 0, 1))
@@ -147,8 +147,8 @@ func TestExpiryOfVeryMany(t *testing.T) {
 	})
 }
 
-func TestExpiryThatIsRefusedIsTriedAgain(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+func TestFailedExpiryIsRetried(t *testing.T) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.log.FailAppends(shard.ErrStorage)
 		w.advance(70 * time.Minute)
@@ -165,7 +165,7 @@ func TestExpiryThatIsRefusedIsTriedAgain(t *testing.T) {
 
 // The group is kept, because a member id was assigned and its member is about to join.
 func TestGroupWithAPendingMemberIsNotExpired(t *testing.T) {
-	inWorld(t, func(o *Options) { oneHour(o); o.Config.OffsetsRetentionCheckIntervalMs = 1000 }, func(w *world) {
+	withEnv(t, func(o *Options) { oneHour(o); o.Config.OffsetsRetentionCheckIntervalMs = 1000 }, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.advance(time.Hour - 5*time.Second)
 		c := w.newClient("g", "c")

@@ -15,7 +15,7 @@ import (
 
 var discard = slog.New(slog.DiscardHandler)
 
-// reviveAnything restores the state from an arbitrary record.
+// reviveAnything restores a group from an arbitrary record.
 func reviveAnything(t *testing.T, id string, meta *wire.GroupMetadataValue) {
 	o := Options{
 		Runtime: shard.NewRuntime(nil), Config: defaultConfig(), Topics: func() Topics {
@@ -24,7 +24,7 @@ func reviveAnything(t *testing.T, id string, meta *wire.GroupMetadataValue) {
 		Partitions: func() int32 { return 1 }, MaxMessageBytes: func() int { return 1 << 20 }, NewUUID: func() wire.UUID { return wire.UUID{} },
 	}
 	m := newMachine(0, &o)
-	m.Attach(o.Runtime, shard.New(o.Runtime, shard.Options{Log: newWorldLog(), Machine: m}), 1_000)
+	m.Attach(o.Runtime, shard.New(o.Runtime, shard.Options{Log: newTestLog(), Machine: m}), 1_000)
 	m.restoreGroup(id, meta)
 	g := m.groups[id]
 	g.knowsTopics()
@@ -51,7 +51,7 @@ func reviveTurn(m *machine, turn *shard.Turn, id string, meta *wire.GroupMetadat
 // KAFKA-8069: offsets were deleted right after loading. Records in old formats have no
 // timestamp, and -1 was interpreted as a time long ago.
 func TestKAFKA8069OffsetsWithoutTimestampsDoNotExpireAtLoad(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		protocol := "range"
 		now := time.Now().UnixMilli()
 		for _, version := range []int16{0, 1, 2, 3, 4} {
@@ -73,8 +73,8 @@ func TestKAFKA8069OffsetsWithoutTimestampsDoNotExpireAtLoad(t *testing.T) {
 	})
 }
 
-// put writes a record without the coordinator, like another broker did.
-func (w *world) put(key, value []byte) {
+// put writes a record directly to the log, as if another broker had written it.
+func (w *testEnv) put(key, value []byte) {
 	w.t.Helper()
 	if _, err := w.log.Append(w.epoch, []shard.Record{{Key: key, Value: value}}); err != nil {
 		w.t.Fatal(err)
@@ -84,7 +84,7 @@ func (w *world) put(key, value []byte) {
 // KAFKA-5600: after losing a partition and getting it back, the coordinator used its old
 // cache.
 func TestKAFKA5600ReloadSeesWhatOthersWrote(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.stableGroup("members", 1)
 		w.resign()
@@ -105,7 +105,7 @@ func TestKAFKA5600ReloadSeesWhatOthersWrote(t *testing.T) {
 
 // KAFKA-7286: loading hung at a record that was larger than the buffer.
 func TestKAFKA7286BigGroupRecordIsLoaded(t *testing.T) {
-	inWorld(t, func(o *Options) { o.MaxMessageBytes = func() int { return 20 << 20 } }, func(w *world) {
+	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 20 << 20 } }, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.protocols[0].Metadata = append(subscription("t"), make([]byte, 8<<20)...)
 		w.runUntilIdle(c)
@@ -120,9 +120,9 @@ func TestKAFKA7286BigGroupRecordIsLoaded(t *testing.T) {
 
 // KAFKA-4399: a deadlock between expiring and committing offsets of the same groups.
 func TestKAFKA4399ExpiryAndCommitsAtTheSameTime(t *testing.T) {
-	inWorld(t, func(o *Options) {
+	withEnv(t, func(o *Options) {
 		o.Config.OffsetsRetentionMs, o.Config.OffsetsRetentionCheckIntervalMs = 10, 1
-	}, func(w *world) {
+	}, func(w *testEnv) {
 		var running sync.WaitGroup
 		for i := range 8 {
 			running.Go(func() {
@@ -143,7 +143,7 @@ func TestKAFKA4399ExpiryAndCommitsAtTheSameTime(t *testing.T) {
 // KAFKA-7447 and Redpanda #10669: a second notification of the same leadership discarded what
 // had been loaded so far, and offsets went back.
 func TestKAFKA7447LeadershipChangesDuringALoad(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		for i := range 50 {
 			w.commit(fmt.Sprint("g", i%10), "t", 0, int64(i)).code()
 		}
@@ -175,7 +175,7 @@ func TestKAFKA7447LeadershipChangesDuringALoad(t *testing.T) {
 // not send its assignment. The same must not happen if it dies, in any order of events.
 func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 	for _, leaderLives := range []bool{true, false} {
-		inWorld(t, nil, func(w *world) {
+		withEnv(t, nil, func(w *testEnv) {
 			leader, follower := w.joinedGroup("g")
 			sync := follower.sync(nil)
 			for range 30 {
@@ -183,7 +183,7 @@ func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 				if leaderLives {
 					leader.heartbeat()
 				}
-				if sync.answered() {
+				if sync.responded() {
 					break
 				}
 			}
@@ -197,11 +197,11 @@ func TestKAFKA12890CompletingRebalanceEnds(t *testing.T) {
 // KAFKA-9752: a new member with an old version that disappeared before its first generation
 // kept the group rebalancing.
 func TestKAFKA9752NewMemberThatIsGone(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		ghost := w.newClient("g", "ghost")
 		ghost.version = 3
-		ghost.join() // the connection is closed, so nobody gets the response
+		ghost.join() // the connection is closed, so the response is lost
 		c.took(c.join().result())
 		c.sync(nil)
 		for range 3 {
@@ -216,10 +216,10 @@ func TestKAFKA9752NewMemberThatIsGone(t *testing.T) {
 	})
 }
 
-// The same while other members prevent the rebalance from completing: the request of a new
-// member times out after five minutes.
+// In this variant of KAFKA-9752, other members prevent the rebalance from completing. The new member's request must
+// time out after five minutes.
 func TestKAFKA9752NewMemberWhoseJoinNeverEnds(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		c.rebalance = 3_600_000
 		w.runUntilIdle(c)
@@ -239,8 +239,8 @@ func TestKAFKA9752NewMemberWhoseJoinNeverEnds(t *testing.T) {
 
 // KAFKA-9844: group.max.size was not enforced for members that joined at the same time. The
 // group must not wait for rejected members.
-func TestKAFKA9844MaxSizeHoldsWhileTheGroupGathers(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.MaxSize = 3 }, func(w *world) {
+func TestKAFKA9844MaxSizeIsEnforcedDuringJoin(t *testing.T) {
+	withEnv(t, func(o *Options) { o.Config.MaxSize = 3 }, func(w *testEnv) {
 		old := w.stableGroup("g", 2)
 		newcomers := make([]*call[*wire.JoinGroupResponse], 3)
 		for i := range newcomers {
@@ -249,19 +249,19 @@ func TestKAFKA9844MaxSizeHoldsWhileTheGroupGathers(t *testing.T) {
 			newcomers[i] = c.join()
 		}
 		first, second := old[0].join(), old[1].join()
-		refused, in := 0, 0
+		rejected, in := 0, 0
 		for _, j := range append(newcomers, first, second) {
 			switch code := j.result().ErrorCode; code {
 			case wire.None:
 				in++
 			case wire.GroupMaxSizeReached:
-				refused++
+				rejected++
 			default:
 				t.Errorf("join: %s", code.Name())
 			}
 		}
-		if in != 3 || refused != 2 {
-			t.Fatalf("%d are in, %d refused", in, refused)
+		if in != 3 || rejected != 2 {
+			t.Fatalf("%d are in, %d refused", in, rejected)
 		}
 	})
 }
@@ -269,7 +269,7 @@ func TestKAFKA9844MaxSizeHoldsWhileTheGroupGathers(t *testing.T) {
 // Redpanda #6423 and similar bugs: whatever was blocked before, an empty group can be deleted
 // and used again.
 func TestGroupCanBeUsedAgainAfterItsDeletion(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		for range 3 {
 			c := w.stableGroup("g", 2)
 			c[0].commit("t", 0, 1)
@@ -283,10 +283,10 @@ func TestGroupCanBeUsedAgainAfterItsDeletion(t *testing.T) {
 	})
 }
 
-// Commits during coordinator failover: an acknowledged offset never goes back. One without a
-// response may or may not be visible, but never after a newer one.
+// An acknowledged offset must never go back during coordinator failovers. An unacknowledged commit may or may not be
+// visible, but never replaces a newer one.
 func TestOffsetsNeverFallBackOverFailovers(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		var acked atomic.Int64
 		acked.Store(-1)
 		stop := make(chan struct{})

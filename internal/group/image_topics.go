@@ -7,22 +7,22 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Topic is what the coordinator needs to know about a topic.
+// Topic is the topic metadata that the coordinator uses.
 type Topic struct {
 	Name       string
 	ID         wire.UUID
 	Partitions int32
 }
 
-// Topics is one metadata image. It does not change.
+// Topics is an immutable view of the topics in one metadata image.
 type Topics interface {
 	TopicByName(name string) (Topic, bool)
 	TopicByID(id wire.UUID) (Topic, bool)
 	// Names returns the names of all topics.
 	Names() iter.Seq[string]
-	// Racks returns the racks of the replicas of each partition, nil if no broker has one.
+	// Racks returns the racks of each partition's replicas, or nil if no broker has a rack.
 	Racks(topic wire.UUID) [][]string
-	// Version rises with each image.
+	// Version increases with each image.
 	Version() int64
 }
 

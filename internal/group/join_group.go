@@ -5,11 +5,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// JoinGroup adds a member to a group and returns when the join phase ends (versions 0–9; 4:
-// KIP-394 two-step join, 5: static members, 7: protocol type in the response, 9: KIP-814).
+// JoinGroup adds a member to a group and returns when the join phase ends. It supports versions 0–9: version 4 adds the
+// two-step join (KIP-394), 5 static members, 7 the protocol type in the response, and 9 SkipAssignment (KIP-814).
 //
-// Unlike Kafka it refuses metadata that could never be stored, and negative rebalance
-// time-outs, with INVALID_REQUEST before it changes the group.
+// Unlike Kafka, it rejects negative rebalance timeouts and metadata that is too large to store with INVALID_REQUEST,
+// before changing the group.
 func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	if version == 0 {
 		req.RebalanceTimeoutMs = req.SessionTimeoutMs
@@ -27,7 +27,7 @@ func (c *Coordinator) JoinGroup(client Client, version int16, req *wire.JoinGrou
 	return resp
 }
 
-// checkJoin checks what does not depend on the group.
+// checkJoin performs the validation that does not depend on the group.
 func (c *Coordinator) checkJoin(req *wire.JoinGroupRequest) wire.ErrorCode {
 	switch {
 	case req.GroupId == "":

@@ -13,7 +13,7 @@ import (
 )
 
 func TestJoinTakesTwoStepsFromVersion4(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "app")
 		first := c.join().result()
 		wantCode(t, "join", first.ErrorCode, wire.MemberIdRequired)
@@ -38,7 +38,7 @@ func TestJoinTakesTwoStepsFromVersion4(t *testing.T) {
 }
 
 func TestJoinTakesOneStepBeforeVersion4(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "old")
 		c.version = 3
 		if resp := c.took(c.join().result()); !strings.HasPrefix(resp.MemberId, "old-") {
@@ -48,7 +48,7 @@ func TestJoinTakesOneStepBeforeVersion4(t *testing.T) {
 }
 
 func TestPendingMemberIsForgotten(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.memberID = c.join().result().MemberId
 		w.advance(10 * time.Second)
@@ -59,8 +59,8 @@ func TestPendingMemberIsForgotten(t *testing.T) {
 	})
 }
 
-func TestPendingMemberHoldsUpTheJoinPhase(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestPendingMemberDelaysJoinPhase(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		old := w.stableGroup("g", 1)[0]
 		late := w.newClient("g", "late")
 		late.memberID = late.join().result().MemberId
@@ -73,7 +73,7 @@ func TestPendingMemberHoldsUpTheJoinPhase(t *testing.T) {
 	})
 }
 
-func TestJoinRefusals(t *testing.T) {
+func TestJoinErrors(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		change func(c *client)
@@ -96,7 +96,7 @@ func TestJoinRefusals(t *testing.T) {
 		{"50 MB of metadata", func(c *client) { c.protocols[0].Metadata = make([]byte, 50<<20) }, wire.InvalidRequest},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			inWorld(t, nil, func(w *world) {
+			withEnv(t, nil, func(w *testEnv) {
 				c := w.newClient("g", "c")
 				tt.change(c)
 				resp := c.join().result()
@@ -120,7 +120,7 @@ func TestJoinRefusals(t *testing.T) {
 }
 
 func TestVersion0HasTheSessionTimeoutForRebalances(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.version, c.rebalance = 0, -1
 		c.took(c.join().result())
@@ -131,7 +131,7 @@ func TestVersion0HasTheSessionTimeoutForRebalances(t *testing.T) {
 }
 
 func TestGroupMustAgreeOnAProtocol(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("g", 1)
 		other := w.newClient("g", "connect")
 		other.kind = "connect"
@@ -149,7 +149,7 @@ func TestMembersVoteForTheProtocol(t *testing.T) {
 		}
 		return list
 	}
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *testEnv) {
 		var joins []*call[*wire.JoinGroupResponse]
 		var clients []*client
 		for i, p := range [][]wire.JoinGroupRequestProtocol{
@@ -180,7 +180,7 @@ func TestMembersVoteForTheProtocol(t *testing.T) {
 // The first rebalance waits for the initial delay. The delay starts again whenever a member
 // joins, up to the rebalance timeout.
 func TestInitialRebalanceDelay(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 3_000 }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 3_000 }, func(w *testEnv) {
 		a, b := w.newClient("g", "a"), w.newClient("g", "b")
 		ja := a.enter()
 		w.advance(2 * time.Second)
@@ -197,7 +197,7 @@ func TestInitialRebalanceDelay(t *testing.T) {
 }
 
 func TestInitialRebalanceEndsAtTheRebalanceTimeout(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 3_000 }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 3_000 }, func(w *testEnv) {
 		first := w.newClient("g", "first")
 		first.rebalance = 7_000
 		join := first.enter()
@@ -215,7 +215,7 @@ func TestInitialRebalanceEndsAtTheRebalanceTimeout(t *testing.T) {
 }
 
 func TestNewMemberMakesTheOthersRejoin(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		third := w.newClient("g", "third")
 		join := third.enter()
@@ -235,8 +235,8 @@ func TestNewMemberMakesTheOthersRejoin(t *testing.T) {
 	})
 }
 
-func TestWhoDoesNotRejoinInTimeIsOut(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestMemberThatDoesNotRejoinIsRemoved(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 3)
 		for _, c := range clients {
 			c.rebalance = 20_000
@@ -257,8 +257,8 @@ func TestWhoDoesNotRejoinInTimeIsOut(t *testing.T) {
 	})
 }
 
-func TestLeaderThatStaysAwayIsReplaced(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestAbsentLeaderIsReplaced(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		clients[1].protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("t", "u")}}
 		join := clients[1].join()
@@ -272,7 +272,7 @@ func TestLeaderThatStaysAwayIsReplaced(t *testing.T) {
 }
 
 func TestRejoinWithoutChange(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		generation := clients[0].generation
 		t.Run("a follower of a stable group is told where it is", func(t *testing.T) {
@@ -300,7 +300,7 @@ func TestRejoinWithoutChange(t *testing.T) {
 }
 
 func TestChangedMetadataBeforeTheAssignmentStartsOver(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		join := clients[0].join()
 		clients[1].took(clients[1].join().result())
@@ -314,7 +314,7 @@ func TestChangedMetadataBeforeTheAssignmentStartsOver(t *testing.T) {
 }
 
 func TestSecondJoinOfAMemberReplacesTheFirst(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		first := clients[0].join()
 		second := clients[0].join()
@@ -327,7 +327,7 @@ func TestSecondJoinOfAMemberReplacesTheFirst(t *testing.T) {
 
 func TestGroupMaxSize(t *testing.T) {
 	small := func(o *Options) { o.Config.MaxSize = 2 }
-	inWorld(t, small, func(w *world) {
+	withEnv(t, small, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		third := w.newClient("g", "third")
 		resp := third.join().result()
@@ -341,9 +341,9 @@ func TestGroupMaxSize(t *testing.T) {
 	})
 }
 
-// A static member that comes back is already one of the members.
+// A returning static member does not count as an additional member.
 func TestStaticMemberReturnsToAFullGroup(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.MaxSize = 2 }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Config.MaxSize = 2 }, func(w *testEnv) {
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 		w.runUntilIdle(a, b)
 		again := w.newClient("g", "b").static("ib")
@@ -351,24 +351,24 @@ func TestStaticMemberReturnsToAFullGroup(t *testing.T) {
 	})
 }
 
-// Many members with little metadata are as bad as a few with much.
+// The size limit applies to the total metadata of all members.
 func TestMetadataOfAllMembersIsBounded(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *world) {
-		refused := 0
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *testEnv) {
+		rejected := 0
 		var joins []*call[*wire.JoinGroupResponse]
 		for i := range 8 {
 			c := w.newClient("g", fmt.Sprint(i))
 			c.protocols[0].Metadata = make([]byte, 200_000)
 			j := c.enter()
-			if j.answered() {
+			if j.responded() {
 				wantCode(t, "join", j.result().ErrorCode, wire.InvalidRequest)
-				refused++
+				rejected++
 			} else {
 				joins = append(joins, j)
 			}
 		}
-		if refused != 3 {
-			t.Fatalf("%d refused, want 3: five times 200 kB fit", refused)
+		if rejected != 3 {
+			t.Fatalf("%d refused, want 3: five times 200 kB fit", rejected)
 		}
 		w.advance(100 * time.Second)
 		for _, j := range joins {
@@ -377,36 +377,36 @@ func TestMetadataOfAllMembersIsBounded(t *testing.T) {
 	})
 }
 
-// The record has room for one protocol per member, but all of them use memory.
+// The record stores one protocol per member, but all protocols use memory.
 func TestMetadataOfAllProtocolsIsBounded(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *world) {
-		refused := 0
+	withEnv(t, func(o *Options) { o.Config.InitialRebalanceDelayMs = 1000 }, func(w *testEnv) {
+		rejected := 0
 		for i := range maxMetadataFactor + 4 {
 			c := w.newClient("g", fmt.Sprint(i))
 			c.protocols = append(c.protocols, wire.JoinGroupRequestProtocol{Name: "huge", Metadata: make([]byte, 1_000_000)})
-			if j := c.enter(); j.answered() {
+			if j := c.enter(); j.responded() {
 				wantCode(t, "join", j.result().ErrorCode, wire.InvalidRequest)
-				refused++
+				rejected++
 			}
 		}
-		if refused != 4 {
-			t.Errorf("%d refused, want 4", refused)
+		if rejected != 4 {
+			t.Errorf("%d refused, want 4", rejected)
 		}
 		w.advance(100 * time.Second)
 	})
 }
 
 func TestIdsThatAreNeverUsedAreBounded(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
-		refused := 0
+	withEnv(t, nil, func(w *testEnv) {
+		rejected := 0
 		for range maxPendingJoins + 10 {
 			resp := w.c.JoinGroup(Client{ID: "c"}, 9, w.newClient("g", "c").joinRequest())
 			if resp.ErrorCode == wire.GroupMaxSizeReached {
-				refused++
+				rejected++
 			}
 		}
-		if refused != 10 {
-			t.Errorf("%d refused, want 10", refused)
+		if rejected != 10 {
+			t.Errorf("%d refused, want 10", rejected)
 		}
 		for i := range maxPendingJoinsTotal - maxPendingJoins {
 			w.c.JoinGroup(Client{ID: "c"}, 9, w.newClient(fmt.Sprint(i), "c").joinRequest())

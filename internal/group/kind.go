@@ -2,54 +2,53 @@ package group
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// kind is a group as the APIs for all groups see it: lists, deletions, offsets and their expiry.
-// What differs between the protocols of the members is behind it.
+// kind is the interface common to all group types. It is used for listing, deletion, offset commits and offset
+// expiration.
 type kind interface {
-	// status describes the group for lists.
+	// status returns the group's type and state.
 	status() groupStatus
-	// idle reports whether the group has no members and waits for none, so that it may expire.
+	// idle reports whether the group has no current or pending members and may therefore expire.
 	idle() bool
 	// checkCommit checks whether the client may commit, partition by partition. A member's commit
 	// renews its session.
-	checkCommit(r *commitRequest) commitVerdict
-	// subscribesTo reports whether the group may subscribe to the topic.
+	checkCommit(r *commitRequest) commitResult
+	// subscribesTo reports whether the group is, or might be, subscribed to the topic.
 	subscribesTo(topic string) bool
-	// retainedSince returns the time from which the retention of an offset counts, and false while
-	// the offset is kept in any case.
+	// retainedSince returns the start of an offset's retention period, or false if the offset cannot expire at present.
 	retainedSince(c *committedOffset) (sinceMs int64, counts bool)
-	// tombstones deletes the records of the group itself, unless the batch is full.
+	// tombstones adds the tombstones for the group itself and reports whether they fit into the batch.
 	tombstones(b *tombstones) bool
 }
 
-// groupStatus is what ListGroups and the checks before a deletion need to know.
+// groupStatus summarizes a group for ListGroups and the deletion checks.
 type groupStatus struct {
 	groupType    string
 	protocolType string
 	state        string
 	empty        bool
-	// opaque is set if the group has members whose subscriptions cannot be read.
+	// opaque is set if the group has members whose subscriptions cannot be parsed.
 	opaque bool
 }
 
-// commitVerdict says which partitions of a commit may be stored.
-type commitVerdict struct {
-	code wire.ErrorCode // of all partitions
-	// codes holds the results of the single partitions; nil if all have the same one.
+// commitResult determines which partitions of an offset commit may be stored.
+type commitResult struct {
+	code wire.ErrorCode // applies to all partitions
+	// codes holds the per-partition results. It is nil if all partitions have the same result.
 	codes []wire.ErrorCode
 }
 
-// all is the verdict for a commit whose partitions have the same result.
-func all(code wire.ErrorCode) commitVerdict { return commitVerdict{code: code} }
+// all returns a commitResult with the same code for all partitions.
+func all(code wire.ErrorCode) commitResult { return commitResult{code: code} }
 
 // of returns the result of one partition.
-func (v *commitVerdict) of(i int) wire.ErrorCode {
+func (v *commitResult) of(i int) wire.ErrorCode {
 	if v.code == wire.None && v.codes != nil {
 		return v.codes[i]
 	}
 	return v.code
 }
 
-// kind returns the group, nil if it does not exist.
+// kind returns the group, or nil if it does not exist.
 func (m *machine) kind(id string) kind {
 	if g := m.modernGroup(id); g != nil {
 		if g.share != nil {

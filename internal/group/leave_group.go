@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// LeaveGroup removes members from a group (versions 0–5; 3: several members, by instance id
-// too, 5: reasons). Before version 3 one member leaves, and its error is that of the response.
+// LeaveGroup removes members from a group. It supports versions 0–5: version 3 adds multiple members and instance IDs,
+// and version 5 a reason. Before version 3, the single member's error is the top-level error.
 func (c *Coordinator) LeaveGroup(version int16, req *wire.LeaveGroupRequest) *wire.LeaveGroupResponse {
 	if req.GroupId == "" {
 		return &wire.LeaveGroupResponse{ErrorCode: wire.InvalidGroupId}

@@ -5,10 +5,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// canStore reports whether the group can still be stored with the member as the request describes
-// it. Its record must fit into a batch of __consumer_offsets even before assignments, and the
-// metadata of all protocols must not exceed the group's memory limit. The member may be new or
-// already in the group.
+// canStore reports whether the group can still be stored after the join request is applied to mem, which may be a new
+// or existing member. The group's record, without assignments, must fit into a batch of __consumer_offsets, and the
+// metadata of all protocols must not exceed the group's memory limit.
 func (g *classicGroup) canStore(mem *member, j *joinRequest) bool {
 	after := member{id: mem.id, instanceID: mem.instanceID, clientID: mem.clientID, clientHost: mem.clientHost}
 	after.protocols = make([]protocol, len(j.Protocols))
@@ -33,10 +32,10 @@ func (g *classicGroup) recordBytes(memberBytes int) int {
 // batchFits reports whether records of that size fit into one batch.
 func (m *machine) batchFits(bytes int) bool { return batchOverheadBytes+bytes <= m.maxBytes() }
 
-// decisionFits reports whether records of that size, of a decision that must not be split, may be written.
+// decisionFits reports whether records of this total size can be written atomically, as one oversized batch.
 func decisionFits(bytes int) bool { return batchOverheadBytes+bytes <= shard.MaxBatchBytes }
 
-// uniqueProtocols removes duplicate protocols; the first one counts.
+// uniqueProtocols removes duplicate protocols, keeping the first of each name.
 func uniqueProtocols(list []wire.JoinGroupRequestProtocol) []wire.JoinGroupRequestProtocol {
 	unique := list[:0]
 	for i := range list {

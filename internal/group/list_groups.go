@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ListGroups lists the groups that this broker coordinates, by id (versions 0–5; 4: filter by
-// state, 5: by type, both case-insensitive). While a partition is loading it returns
+// ListGroups lists the groups that this broker coordinates, sorted by ID. It supports versions 0–5: version 4 adds a
+// state filter and version 5 a type filter, both case-insensitive. While a partition is loading it returns
 // COORDINATOR_LOAD_IN_PROGRESS instead of an incomplete list.
 func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsResponse {
 	filter := listFilter{states: lowered(req.StatesFilter), types: lowered(req.TypesFilter)}

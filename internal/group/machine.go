@@ -19,7 +19,7 @@ type machine struct {
 	topics    func() Topics
 	// groupConfig returns the settings of a group with the consumer protocol.
 	groupConfig func(id string) ConsumerGroupConfig
-	// shareConfig returns those of a share group.
+	// shareConfig returns the settings of a share group.
 	shareConfig func(id string) ConsumerGroupConfig
 	shareStates ShareStates
 	newUUID     func() wire.UUID
@@ -28,27 +28,26 @@ type machine struct {
 	log         *slog.Logger
 	deleted     deletedTopics
 
-	// state is replicated; everything below it is soft.
+	// state is the replicated state. All following fields are soft state.
 	state state
-	// groups are the groups with soft state: members, or pending joins. All others have no
-	// members.
+	// groups holds the classic groups that have members or pending joins.
 	groups map[string]*classicGroup
-	// sessions are the members of groups with the consumer protocol.
+	// sessions holds the sessions of consumer group and share group members.
 	sessions map[sessionKey]*consumerSession
-	// assigning has the groups whose targets are being computed.
+	// assigning is the set of groups whose target assignment is being computed.
 	assigning map[string]bool
-	// rushes has the groups whose targets wait for more members.
-	rushes map[string]rush
-	// initializing has the share groups whose partitions wait for their state.
+	// bursts holds the groups whose target assignment is postponed because many members are joining.
+	bursts map[string]joinBurst
+	// initializing is the set of share groups whose share partitions are being initialized.
 	initializing map[string]bool
-	// told counts the members that were told to wait, see interval.
-	told uint32
-	// topicsVersion is the image with the newest topics.
+	// staggered is a counter used to spread heartbeats over time; see change.interval.
+	staggered uint32
+	// topicsVersion is the version of the last image in which topics changed.
 	topicsVersion int64
 	// pendingJoins counts the pending joins of all groups.
 	pendingJoins int
 	expiry       expirySweep
-	// guards are the producers that have begun a transaction here, or are allowed to.
+	// guards holds the transaction verification state of each producer, by producer ID.
 	guards map[int64]offsetGuard
 }
 
@@ -66,8 +65,8 @@ func newMachine(partition int32, o *Options) *machine {
 func (m *machine) reset() {
 	m.state = *newState()
 	m.groups = map[string]*classicGroup{}
-	m.sessions, m.assigning, m.rushes, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{},
-		map[string]rush{}, map[string]bool{}
+	m.sessions, m.assigning, m.bursts, m.initializing = map[sessionKey]*consumerSession{}, map[string]bool{},
+		map[string]joinBurst{}, map[string]bool{}
 	m.ForgetTurns()
 	m.pendingJoins, m.expiry, m.guards = 0, expirySweep{}, map[int64]offsetGuard{}
 }
@@ -88,7 +87,7 @@ func (m *machine) Replay(offset int64, r shard.Record) error {
 // Loaded implements shard.Machine: members from the log get a fresh session.
 func (m *machine) Loaded(int64) {
 	members := 0
-	var active []string // in an order that does not depend on chance
+	var active []string // sorted below, for determinism
 	for id, gs := range m.state.groups {
 		if gs.consumer != nil || gs.exists && gs.meta != nil && len(gs.meta.Members) > 0 {
 			active = append(active, id)
@@ -114,7 +113,7 @@ func (m *machine) Loaded(int64) {
 	if len(m.state.groups) > 0 {
 		level = slog.LevelInfo
 	}
-	m.log.Log(context.Background(), level, "loaded the groups", "groups", len(m.state.groups), "members", members)
+	m.log.Log(context.Background(), level, "Finished loading groups", "groups", len(m.state.groups), "members", members)
 }
 
 // Unloaded implements shard.Machine.
@@ -125,8 +124,7 @@ func (m *machine) Unloaded(err error) {
 	m.reset()
 }
 
-// group returns the classic group, nil if it does not exist. A caller that changes it has to register
-// it with keep.
+// group returns the classic group, or nil if it does not exist. A caller that modifies it must register it with keep.
 func (m *machine) group(id string) *classicGroup {
 	if g := m.groups[id]; g != nil {
 		return g
@@ -147,7 +145,7 @@ func (m *machine) forget(id string) {
 		m.pendingJoins -= len(g.pendingJoins)
 		code := wire.UnknownMemberId
 		if g.upgrading {
-			code = wire.RebalanceInProgress // they join again, and find the new protocol
+			code = wire.RebalanceInProgress // the members rejoin the upgraded group
 		}
 		g.abandon(code)
 		delete(m.groups, id)
@@ -160,7 +158,7 @@ func (m *machine) forgetIfIdle(g *classicGroup) {
 		return
 	}
 	if gs := m.state.group(g.id); gs != nil && gs.meta != nil && len(gs.meta.Members) > 0 {
-		return // the record that makes it empty was refused
+		return // the append of the empty group's record failed
 	}
 	delete(m.groups, g.id)
 }

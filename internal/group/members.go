@@ -9,8 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// protocol is a protocol that a member supports. A member's protocols are in its order of
-// preference.
+// protocol is a protocol that a member supports. A member lists its protocols in order of preference.
 type protocol struct {
 	name     string
 	metadata []byte
@@ -25,13 +24,13 @@ type member struct {
 	sessionTimeoutMs     int32
 	rebalanceTimeoutMs   int32
 	protocols            []protocol
-	// assignment belongs to the last generation that got one.
+	// assignment is from the last generation that completed its sync phase.
 	assignment []byte
-	// join and sync are the waiting requests of the member.
+	// join and sync are the member's pending requests.
 	join *shard.Reply[*wire.JoinGroupResponse]
 	sync *shard.Reply[*wire.SyncGroupResponse]
-	// isNew is set until the member learns its generation. Until then it cannot send heartbeats,
-	// and nobody would notice if it were gone.
+	// isNew is set until the member receives its first generation. Until then it cannot send heartbeats, so its failure
+	// cannot be detected.
 	isNew        bool
 	awaitingSync bool
 	// expire is the decision that the session timer runs.
@@ -48,7 +47,7 @@ func (g *classicGroup) newMember(id string) *member {
 // touch restarts the member's session.
 func (m *member) touch() { m.touchFor(int64(m.sessionTimeoutMs)) }
 
-// touchFor restarts the member's session with that time-out.
+// touchFor restarts the member's session with the given timeout.
 func (m *member) touchFor(timeoutMs int64) {
 	m.group.m.Shard.Schedule(m, timeoutMs, m.expire)
 }
@@ -72,7 +71,7 @@ func (m *member) matches(requested []wire.JoinGroupRequestProtocol) bool {
 	})
 }
 
-// metadataBytes is the memory that the member's protocols use.
+// metadataBytes returns the memory used by the member's protocols.
 func (m *member) metadataBytes() int {
 	n := 0
 	for i := range m.protocols {
@@ -81,8 +80,8 @@ func (m *member) metadataBytes() int {
 	return n
 }
 
-// leastRecordBytes is the minimum size of the member in a group record: with its shortest
-// protocol metadata and no assignment.
+// leastRecordBytes returns the minimum size of the member in a group record, assuming its shortest protocol metadata
+// and no assignment.
 func (m *member) leastRecordBytes() int {
 	shortest := 0
 	for i := range m.protocols {
@@ -115,9 +114,9 @@ func ownProtocols(requested []wire.JoinGroupRequestProtocol) []protocol {
 type roster struct {
 	list   []*member
 	byID   map[string]*member
-	static map[string]*member // by instance id
-	counts map[string]int     // members by supported protocol
-	bytes  int                // metadata of all protocols of all members
+	static map[string]*member // by instance ID
+	counts map[string]int     // number of members that support each protocol
+	bytes  int                // total size of all members' protocol metadata
 	least  int                // minimum size of the members in a record
 }
 
@@ -184,9 +183,8 @@ func (r *roster) count(m *member, by int) {
 // common reports whether every member supports the protocol.
 func (r *roster) common(name string) bool { return r.counts[name] == len(r.list) }
 
-// vote returns the protocol that most members prefer among those that all support, nil if
-// there is none. Earlier members break a tie, so the same members always choose the same
-// protocol.
+// vote returns the protocol that most members prefer among those that all support, or nil if there is none. Ties are
+// broken in join order, so the result is deterministic.
 func (r *roster) vote() *string {
 	votes := map[string]int{}
 	var order []string

@@ -18,7 +18,7 @@ type commitRequest struct {
 	generation  int32
 	retentionMs int64
 	items       []commitItem
-	txn         shard.Txn // of a TxnOffsetCommit
+	txn         shard.Txn // set for a TxnOffsetCommit
 }
 
 type commitItem struct {
@@ -29,10 +29,10 @@ type commitItem struct {
 	code      *wire.ErrorCode
 }
 
-// OffsetCommit stores offsets (versions 2–10; 2–4: a retention of their own, 6: leader epochs,
-// 7: static members, 9: GROUP_ID_NOT_FOUND, 10: topic ids). Each partition has its own result.
+// OffsetCommit stores offsets and returns a result for each partition. It supports versions 2–10: versions 2–4 carry a
+// retention time, and version 6 adds leader epochs, 7 static members, 9 GROUP_ID_NOT_FOUND, and 10 topic IDs.
 //
-// Unlike Kafka it splits a request that does not fit into one batch.
+// Unlike Kafka, it splits a request that does not fit into one batch.
 func (c *Coordinator) OffsetCommit(version int16, req *wire.OffsetCommitRequest) *wire.OffsetCommitResponse {
 	resp := &wire.OffsetCommitResponse{Topics: make([]wire.OffsetCommitResponseTopic, len(req.Topics))}
 	r := commitRequest{
@@ -58,32 +58,32 @@ func (c *Coordinator) resolveCommit(
 ) []commitItem {
 	resp.Name, resp.TopicId = req.Name, req.TopicId
 	resp.Partitions = make([]wire.OffsetCommitResponsePartition, len(req.Partitions))
-	answers := make([]*wire.ErrorCode, len(req.Partitions))
+	codes := make([]*wire.ErrorCode, len(req.Partitions))
 	for i := range req.Partitions {
 		resp.Partitions[i].PartitionIndex = req.Partitions[i].PartitionIndex
-		answers[i] = &resp.Partitions[i].ErrorCode
+		codes[i] = &resp.Partitions[i].ErrorCode
 	}
-	return c.resolvePartitions(version >= 10, req, answers, items)
+	return c.resolvePartitions(version >= 10, req, codes, items)
 }
 
 // resolvePartitions adds the existing partitions to the items and sets the error of the
 // others.
 func (c *Coordinator) resolvePartitions(
-	byID bool, req *wire.OffsetCommitRequestTopic, answers []*wire.ErrorCode, items []commitItem,
+	byID bool, req *wire.OffsetCommitRequestTopic, codes []*wire.ErrorCode, items []commitItem,
 ) []commitItem {
 	topic, missing := c.lookupTopic(byID, req.Name, req.TopicId)
 	for i := range req.Partitions {
 		p := &req.Partitions[i]
 		switch {
 		case missing != wire.None:
-			*answers[i] = missing
+			*codes[i] = missing
 		case p.PartitionIndex < 0 || p.PartitionIndex >= topic.Partitions:
-			*answers[i] = wire.UnknownTopicOrPartition
+			*codes[i] = wire.UnknownTopicOrPartition
 		case p.CommittedMetadata != nil && tooLong(*p.CommittedMetadata, c.opts.Config.OffsetMetadataMaxBytes):
-			*answers[i] = wire.OffsetMetadataTooLarge
-		default: // negative offsets too, as in Kafka: kafkajs commits -1 to reset a group
+			*codes[i] = wire.OffsetMetadataTooLarge
+		default: // negative offsets are allowed, as in Kafka; kafkajs commits -1 to reset a group
 			items = append(items, commitItem{
-				topic: topic.Name, topicID: topic.ID, partition: p.PartitionIndex, committed: p, code: answers[i],
+				topic: topic.Name, topicID: topic.ID, partition: p.PartitionIndex, committed: p, code: codes[i],
 			})
 		}
 	}
@@ -131,27 +131,27 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 	return len(items)
 }
 
-// commitBatch stores the items and sets their results. If an earlier batch was refused as a whole,
-// this one has the same result. It returns the code for the next one.
+// commitBatch stores the items and sets their results. earlier is the error of the previous batch; if it is set, this
+// batch fails with it too. commitBatch returns the error to pass to the next batch.
 func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
-	verdict := all(earlier)
+	result := all(earlier)
 	if earlier == wire.None {
-		decided, code := shard.Ask(c.partitions, r.groupID, func(m *machine, t *shard.Turn) commitVerdict { return m.commit(t, r) })
-		if verdict = decided; code != wire.None {
-			verdict = all(code)
+		decided, code := shard.Ask(c.partitions, r.groupID, func(m *machine, t *shard.Turn) commitResult { return m.commit(t, r) })
+		if result = decided; code != wire.None {
+			result = all(code)
 		}
 	}
 	for i := range r.items {
-		*r.items[i].code = verdict.of(i)
+		*r.items[i].code = result.of(i)
 	}
-	return verdict.code
+	return result.code
 }
 
 // commit handles the items of an OffsetCommit and stores those that may be committed.
-func (m *machine) commit(t *shard.Turn, r *commitRequest) commitVerdict {
-	verdict := m.checkCommit(r)
-	if verdict.code != wire.None {
-		return verdict
+func (m *machine) commit(t *shard.Turn, r *commitRequest) commitResult {
+	result := m.checkCommit(r)
+	if result.code != wire.None {
+		return result
 	}
 	inTxn := r.txn.Kind == shard.InTransaction
 	if inTxn && !m.guarded(&r.txn, false) {
@@ -160,7 +160,7 @@ func (m *machine) commit(t *shard.Turn, r *commitRequest) commitVerdict {
 	expireMs := expireTimestampMs(t.NowMs, r.retentionMs)
 	size := 0
 	for i := range r.items {
-		if verdict.of(i) != wire.None {
+		if result.of(i) != wire.None {
 			continue
 		}
 		item := &r.items[i]
@@ -186,7 +186,7 @@ func (m *machine) commit(t *shard.Turn, r *commitRequest) commitVerdict {
 			m.metrics.OffsetCommits.Add(count)
 		}
 	})
-	return verdict
+	return result
 }
 
 // expireTimestampMs is the expiry time of an offset whose client sent a retention time.
@@ -203,7 +203,7 @@ func expireTimestampMs(nowMs, retentionMs int64) int64 {
 }
 
 // checkCommit checks whether the client may commit for the group.
-func (m *machine) checkCommit(r *commitRequest) commitVerdict {
+func (m *machine) checkCommit(r *commitRequest) commitResult {
 	g := m.kind(r.groupID)
 	simple := r.generation < 0
 	// Old transactional clients send neither a member id nor a generation.

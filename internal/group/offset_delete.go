@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// OffsetDelete deletes committed offsets (version 0). Offsets of topics to which the group
-// subscribes are kept: GROUP_SUBSCRIBED_TO_TOPIC.
+// OffsetDelete deletes committed offsets (version 0). Offsets of topics to which the group is subscribed are not
+// deleted and get GROUP_SUBSCRIBED_TO_TOPIC.
 func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDeleteResponse {
 	if req.GroupId == "" {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.InvalidGroupId}
@@ -18,16 +18,16 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 	}
 	for first := true; first || len(items) > 0; first = false {
 		n := c.tombstonesPerBatch(req.GroupId, items)
-		verdict, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *deleteResult {
+		result, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *deleteResult {
 			return m.deleteOffsets(t, req.GroupId, items[:n])
 		})
 		if code == wire.None {
-			code = verdict.code
+			code = result.code
 		}
 		if code != wire.None {
 			return &wire.OffsetDeleteResponse{ErrorCode: code}
 		}
-		for i, c := range verdict.codes {
+		for i, c := range result.codes {
 			*items[i].code = c
 		}
 		items = items[n:]
@@ -44,7 +44,7 @@ type deleteItem struct {
 
 // deleteResult holds the results of the items.
 type deleteResult struct {
-	code  wire.ErrorCode // of the whole request
+	code  wire.ErrorCode // applies to the whole request
 	codes []wire.ErrorCode
 }
 

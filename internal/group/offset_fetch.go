@@ -8,12 +8,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// OffsetFetch returns committed offsets (versions 1–10; 2: all topics and a top-level error,
-// 5: leader epochs, 7: require stable, 8: many groups, 9: member and epoch, which classic
-// groups ignore, 10: topic ids).
+// OffsetFetch returns committed offsets. It supports versions 1–10: version 2 adds all-topics requests and a top-level
+// error, 5 leader epochs, 7 RequireStable, 8 multiple groups, 9 the member ID and epoch (ignored for classic groups),
+// and 10 topic IDs.
 //
-// An unknown group is no error: all its offsets are -1. If a client requires stable offsets
-// (KIP-447), a partition with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT.
+// An unknown group is not an error; all its offsets are -1. If a client requires stable offsets (KIP-447), a partition
+// with an offset in an open transaction gets UNSTABLE_OFFSET_COMMIT.
 func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
 	if version < 8 {
 		return c.fetchOne(version, req)
@@ -29,7 +29,7 @@ func (c *Coordinator) OffsetFetch(version int16, req *wire.OffsetFetchRequest) *
 	return resp
 }
 
-// fetchOne serves the versions with a single group, which have structs of their own.
+// fetchOne serves versions before 8, which have a single group and use different structs.
 func (c *Coordinator) fetchOne(version int16, req *wire.OffsetFetchRequest) *wire.OffsetFetchResponse {
 	one := wire.OffsetFetchRequestGroup{GroupId: req.GroupId, MemberEpoch: -1}
 	if req.Topics != nil {
@@ -71,8 +71,7 @@ func (c *Coordinator) startFetch(
 	})
 }
 
-// checkFetch refuses a member of a group with the consumer protocol that is not up to date: it might
-// begin where another one has been since.
+// checkFetch rejects a consumer group member with a stale epoch, because the partitions may have been reassigned since.
 func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	g := m.consumerGroup(req.GroupId)
 	if g == nil || lengthOf(req.MemberId) == 0 && req.MemberEpoch < 0 { // an administrator, or an older client
@@ -85,25 +84,24 @@ func (m *machine) checkFetch(req *wire.OffsetFetchRequestGroup) wire.ErrorCode {
 	switch {
 	case mem == nil:
 		return wire.UnknownMemberId
-	case mem.speaksClassic() || req.MemberEpoch == mem.current.epoch:
+	case mem.usesClassic() || req.MemberEpoch == mem.current.epoch:
 		return wire.None
 	}
 	return wire.StaleMemberEpoch
 }
 
-// resolveTopics fills in the names or ids that the request lacks. Without the id, an offset of
-// a deleted topic of the same name would count for the new one, and a consumer would skip
-// records.
+// resolveTopics fills in the topic names or IDs that the request lacks. Without the ID, an offset of a deleted topic
+// would apply to a new topic with the same name, and the consumer would skip records.
 func (c *Coordinator) resolveTopics(version int16, topics []wire.OffsetFetchRequestTopics) {
 	for i := range topics {
-		asked := &topics[i]
+		requested := &topics[i]
 		if version >= 10 {
-			topic, _ := c.lookupTopic(true, "", asked.TopicId)
-			asked.Name = topic.Name
+			topic, _ := c.lookupTopic(true, "", requested.TopicId)
+			requested.Name = topic.Name
 			continue
 		}
-		topic, _ := c.lookupTopic(false, asked.Name, wire.UUID{})
-		asked.TopicId = topic.ID
+		topic, _ := c.lookupTopic(false, requested.Name, wire.UUID{})
+		requested.TopicId = topic.ID
 	}
 }
 
@@ -120,8 +118,7 @@ func (c *Coordinator) endFetch(
 	return resp
 }
 
-// addTopicIDs adds the topic ids to a response with all topics. A deleted topic has no id any
-// more and is left out.
+// addTopicIDs adds topic IDs to an all-topics response. Deleted topics are omitted.
 func (c *Coordinator) addTopicIDs(resp *wire.OffsetFetchResponseGroup) {
 	known, topics := resp.Topics[:0], c.opts.Topics()
 	for i := range resp.Topics {
@@ -158,7 +155,7 @@ func fetchedTopic(req *wire.OffsetFetchRequestTopics) wire.OffsetFetchResponseTo
 	}
 }
 
-// noOffset is a partition without a committed offset. metadata points to "".
+// noOffset returns the response for a partition without a committed offset. metadata must point to "".
 func noOffset(partition int32, code wire.ErrorCode, metadata *string) wire.OffsetFetchResponsePartitions {
 	return wire.OffsetFetchResponsePartitions{
 		PartitionIndex: partition, CommittedOffset: -1, CommittedLeaderEpoch: -1, Metadata: metadata, ErrorCode: code,
@@ -172,7 +169,7 @@ func fetchedOffset(partition int32, c committedOffset) wire.OffsetFetchResponseP
 	}
 }
 
-// committed returns the group's offsets, nil if it does not exist.
+// committed returns the group's offsets, or nil if the group does not exist.
 func (m *machine) committed(groupID string) offsets {
 	if gs := m.state.group(groupID); gs != nil {
 		return gs.offsets
@@ -186,23 +183,23 @@ func (m *machine) unstable(groupID, topic string, partition int32) bool {
 	return gs != nil && gs.pending.has(topic, partition)
 }
 
-// fetch looks up the partitions that the request names.
+// fetch returns the offsets of the requested partitions.
 func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable bool) *wire.OffsetFetchResponseGroup {
 	committed, none := m.committed(req.GroupId), new(string)
 	resp := &wire.OffsetFetchResponseGroup{
 		GroupId: req.GroupId, Topics: make([]wire.OffsetFetchResponseTopics, len(req.Topics)),
 	}
 	for i := range req.Topics {
-		asked := &req.Topics[i]
-		topic, code := fetchedTopic(asked), wire.None
-		if version >= 10 && asked.Name == "" {
+		requested := &req.Topics[i]
+		topic, code := fetchedTopic(requested), wire.None
+		if version >= 10 && requested.Name == "" {
 			code = wire.UnknownTopicId
 		}
-		for k, partition := range asked.PartitionIndexes {
-			offset, ok := committed.find(asked.Name, partition)
-			if stable && code == wire.None && m.unstable(req.GroupId, asked.Name, partition) {
+		for k, partition := range requested.PartitionIndexes {
+			offset, ok := committed.find(requested.Name, partition)
+			if stable && code == wire.None && m.unstable(req.GroupId, requested.Name, partition) {
 				topic.Partitions[k] = noOffset(partition, wire.UnstableOffsetCommit, none)
-			} else if ok && code == wire.None && sameTopic(offset.topicID, asked.TopicId) {
+			} else if ok && code == wire.None && sameTopic(offset.topicID, requested.TopicId) {
 				topic.Partitions[k] = fetchedOffset(partition, offset)
 			} else {
 				topic.Partitions[k] = noOffset(partition, code, none)
@@ -215,8 +212,8 @@ func (m *machine) fetch(version int16, req *wire.OffsetFetchRequestGroup, stable
 
 // sameTopic reports whether a committed offset belongs to the requested topic and not to
 // another of the same name. If either id is unknown, it assumes the same topic.
-func sameTopic(committed, asked wire.UUID) bool {
-	return committed == asked || committed.IsZero() || asked.IsZero()
+func sameTopic(committed, requested wire.UUID) bool {
+	return committed == requested || committed.IsZero() || requested.IsZero()
 }
 
 // fetchAll returns all offsets of the group, by topic and partition.

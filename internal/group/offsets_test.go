@@ -11,7 +11,7 @@ import (
 )
 
 func TestCommitAndFetchRoundTrip(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		wantCode(t, "commit", w.commit("g", "t", 1, 42).code(), wire.None)
 		for range 2 {
 			resp := w.fetchGroup(9, wire.OffsetFetchRequestGroup{GroupId: "g", Topics: []wire.OffsetFetchRequestTopics{
@@ -32,7 +32,7 @@ func TestCommitAndFetchRoundTrip(t *testing.T) {
 }
 
 func TestNullMetadataIsReadBackAsEmpty(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		req := commitOf("g", "t", 0, 1)
 		req.Topics[0].Partitions[0].CommittedMetadata = nil
 		wantCode(t, "commit", w.commitRequest(9, req).code(), wire.None)
@@ -44,7 +44,7 @@ func TestNullMetadataIsReadBackAsEmpty(t *testing.T) {
 }
 
 func TestFetchOfAGroupThatNeverExisted(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		if got := w.committed("nobody", "t", 0); got != -1 {
 			t.Errorf("offset %d", got)
 		}
@@ -58,7 +58,7 @@ func TestFetchOfAGroupThatNeverExisted(t *testing.T) {
 }
 
 func TestFetchOfAllTopics(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "u", 3, 3).code()
 		w.commit("g", "t", 2, 2).code()
 		w.commit("g", "t", 0, 1).code()
@@ -69,7 +69,7 @@ func TestFetchOfAllTopics(t *testing.T) {
 }
 
 func TestFetchOfManyGroups(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("a", "t", 0, 1).code()
 		w.commit("b", "t", 0, 2).code()
 		req := &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{
@@ -88,7 +88,7 @@ func TestFetchOfManyGroups(t *testing.T) {
 }
 
 func TestFetchBeforeVersion8(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 1, 5).code()
 		fetch := func(version int16, topics []wire.OffsetFetchRequestTopic) *wire.OffsetFetchResponse {
 			req := &wire.OffsetFetchRequest{GroupId: "g", Topics: topics}
@@ -116,7 +116,7 @@ func TestFetchBeforeVersion8(t *testing.T) {
 }
 
 func TestTopicIDs(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		topic, _ := w.topics.TopicByName("t")
 		unknown := wire.UUID{9}
 		req := commitOf("g", "", 0, 8)
@@ -152,7 +152,7 @@ func TestTopicIDs(t *testing.T) {
 
 // The offsets of a topic do not apply to another one with the same name.
 func TestOffsetOfATopicThatWasCreatedAgain(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
 		again := w.topics.put("t", 77, 4)
 		got := w.fetchGroup(10, wire.OffsetFetchRequestGroup{GroupId: "g", Topics: []wire.OffsetFetchRequestTopics{
@@ -164,8 +164,8 @@ func TestOffsetOfATopicThatWasCreatedAgain(t *testing.T) {
 	})
 }
 
-func TestCommitRefusals(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestCommitErrors(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		long, euros := strings.Repeat("x", 4097), strings.Repeat("€", 4096)
 		for _, tt := range []struct {
@@ -205,7 +205,7 @@ func TestCommitRefusals(t *testing.T) {
 }
 
 func TestOneBadPartitionDoesNotHarmTheOthers(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		req := commitOf("g", "t", 0, 5)
 		bad, other := req.Topics[0].Partitions[0], commitOf("g", "u", 1, 6).Topics[0]
 		bad.PartitionIndex = 99
@@ -228,7 +228,7 @@ func TestOneBadPartitionDoesNotHarmTheOthers(t *testing.T) {
 }
 
 func TestCommitsOfMembers(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		c := clients[0]
 		wantCode(t, "commit", c.commit("t", 0, 1), wire.None)
@@ -250,9 +250,9 @@ func TestCommitsOfMembers(t *testing.T) {
 	})
 }
 
-// Many partitions fit in one batch, and even more lead to several.
+// Many partitions are committed in one batch, and a larger commit is split into several.
 func TestCommitOfManyPartitions(t *testing.T) {
-	inWorld(t, func(o *Options) { o.MaxMessageBytes = func() int { return 20_000 } }, func(w *world) {
+	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 20_000 } }, func(w *testEnv) {
 		w.topics.put("big", 3, 1000)
 		request := func(n int) *wire.OffsetCommitRequest {
 			req := commitOf("g", "big", 0, 0)
@@ -282,7 +282,7 @@ func TestCommitOfManyPartitions(t *testing.T) {
 }
 
 func TestCommitThatFitsNoBatch(t *testing.T) {
-	inWorld(t, func(o *Options) { o.MaxMessageBytes = func() int { return 100 } }, func(w *world) {
+	withEnv(t, func(o *Options) { o.MaxMessageBytes = func() int { return 100 } }, func(w *testEnv) {
 		wantCode(t, "commit", w.commit("g", "t", 0, 1).code(), wire.InvalidCommitOffsetSize)
 		if w.log.End() != 0 {
 			t.Fatal("something was recorded")
@@ -290,8 +290,8 @@ func TestCommitThatFitsNoBatch(t *testing.T) {
 	})
 }
 
-func TestRefusedCommitChangesNothing(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestFailedCommitChangesNothing(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.log.FailAppends(shard.ErrStorage)
 		wantCode(t, "commit", w.commit("g", "t", 0, 2).code(), wire.NotCoordinator)
@@ -302,9 +302,9 @@ func TestRefusedCommitChangesNothing(t *testing.T) {
 	})
 }
 
-// Neither a commit nor a fetch is answered before the offsets are committed to the log.
+// Neither a commit nor a fetch gets a response before the offsets are committed to the log.
 func TestOffsetsAreSeenWhenTheyAreCommitted(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.log.Hold()
 		commit := w.commit("g", "t", 0, 2)
@@ -324,8 +324,8 @@ func TestOffsetsAreSeenWhenTheyAreCommitted(t *testing.T) {
 	})
 }
 
-func TestAnswersThatWaitTooLong(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestCommitTimeout(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		w.log.Hold()
 		commit := w.commit("h", "t", 0, 2)

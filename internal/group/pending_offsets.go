@@ -7,10 +7,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Offsets that a transaction commits count when the transaction does (KIP-98). Until its
-// marker comes they are pending. Of two offsets for one partition the one whose record is
-// later in the log counts, whichever was decided later: that record is the one which
-// compaction keeps.
+// Offsets committed in a transaction are pending until the transaction's marker arrives, and take effect only if it
+// commits (KIP-98). Of two offsets for one partition, the one whose record is later in the log wins, regardless of
+// which took effect later, because that is the record that compaction retains.
 
 // pendingOffset is an offset of an open transaction.
 type pendingOffset struct {

@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// checkInvariants fails the test if the state that is only in memory is inconsistent. It runs
-// on the loop. A shard that is not the leader has no state.
-func (w *world) checkInvariants() {
+// checkInvariants fails the test if the soft state is inconsistent. It runs on the loop, and does nothing if the shard
+// is not the leader.
+func (w *testEnv) checkInvariants() {
 	w.t.Helper()
 	found := make(chan string, 1)
 	p := w.partition()
@@ -118,7 +118,7 @@ func name(instanceID *string, memberID string) string {
 }
 
 // move is a step of a random run: a client, an action and its parameter.
-type move struct{ who, what, detail int }
+type move struct{ identity, what, detail int }
 
 // moves returns a random run.
 func moves(t *rapid.T) []move {
@@ -129,7 +129,7 @@ func moves(t *rapid.T) []move {
 }
 
 // step performs one action and processes the responses that have arrived.
-func (a *actor) step(w *world, mv move) {
+func (a *actor) step(w *testEnv, mv move) {
 	a.collect()
 	switch mv.what {
 	case 0: // the process restarts
@@ -153,7 +153,7 @@ func (a *actor) step(w *world, mv move) {
 }
 
 // progress sends the next request of a client.
-func (a *actor) progress(w *world) {
+func (a *actor) progress(w *testEnv) {
 	switch {
 	case a.joinCall != nil || a.syncCall != nil:
 	case a.memberID == "" || a.generation < 0:
@@ -171,7 +171,7 @@ func (a *actor) progress(w *world) {
 				GroupId: a.group, MemberId: a.memberID, GroupInstanceId: a.instanceID, GenerationId: a.generation,
 			})
 		})
-		if hb.answered() {
+		if hb.responded() {
 			a.react(hb.result().ErrorCode)
 		}
 	}
@@ -189,11 +189,11 @@ func (a *actor) react(code wire.ErrorCode) {
 
 // collect processes the responses that have arrived.
 func (a *actor) collect() {
-	if a.joinCall != nil && a.joinCall.answered() {
+	if a.joinCall != nil && a.joinCall.responded() {
 		a.joined(a.joinCall.result())
 		a.joinCall = nil
 	}
-	if a.syncCall != nil && a.syncCall.answered() {
+	if a.syncCall != nil && a.syncCall.responded() {
 		resp := a.syncCall.result()
 		if resp.ErrorCode == wire.None {
 			if got := string(resp.Assignment); got != "" && got != a.syncedAs {
@@ -222,8 +222,8 @@ func (a *actor) joined(resp *wire.JoinGroupResponse) {
 	}
 }
 
-// disturb causes a problem for the coordinator.
-func (w *world) disturb(mv move) {
+// disturb injects a coordinator fault.
+func (w *testEnv) disturb(mv move) {
 	switch mv.what % 10 {
 	case 0:
 		w.log.Hold()
@@ -279,7 +279,7 @@ type run struct {
 
 // play executes the run in the current bubble.
 func (r *run) play(tb *bubbleTB) {
-	w := newWorld(tb, func(o *Options) {
+	w := newTestEnv(tb, func(o *Options) {
 		o.Config.InitialRebalanceDelayMs, o.Config.MaxSize = r.delayMs, r.maxSize
 		o.Config.OffsetsRetentionMs, o.Config.OffsetsRetentionCheckIntervalMs = 20_000, 5_000
 	})
@@ -303,9 +303,9 @@ func (r *run) play(tb *bubbleTB) {
 	}
 	for _, mv := range r.moves {
 		switch {
-		case mv.who < len(actors):
-			actors[mv.who].step(w, mv)
-		case mv.who == len(actors):
+		case mv.identity < len(actors):
+			actors[mv.identity].step(w, mv)
+		case mv.identity == len(actors):
 			w.disturb(mv)
 		default: // most often: one second passes, and every client continues
 			w.advance(time.Second)
@@ -319,9 +319,8 @@ func (r *run) play(tb *bubbleTB) {
 	w.finish(actors)
 }
 
-// finish ends all disturbances and lets all sessions expire. Every request must have a
-// response.
-func (w *world) finish(actors []*actor) {
+// finish stops injecting faults and lets all sessions expire. Every request must then have a response.
+func (w *testEnv) finish(actors []*actor) {
 	w.log.FailAppends(nil)
 	w.log.Release()
 	for range 10 {
@@ -342,9 +341,8 @@ func (w *world) finish(actors []*actor) {
 	w.checkReplay()
 }
 
-// Whatever clients, disks and leaders do, the state in memory is consistent, the replicated
-// state equals the replayed log, no member gets the assignment of another one, and in the end
-// every request has a response.
+// Under random client, disk and leader failures, the soft state stays consistent, the replicated state equals the
+// replayed log, no member gets another member's assignment, and every request eventually gets a response.
 func TestRandomRuns(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := run{

@@ -1,20 +1,20 @@
 package group
 
-// reconcile moves a member one step towards its target assignment and returns the result. It
-// depends on the member's state:
+// reconcile moves a member one step toward its target assignment and returns the result. The step depends on the
+// member's state:
 //
-//	memberStable  if the target has a newer epoch: unrevoked if the member has to give up
-//	              partitions, otherwise the new epoch with the partitions that are free
-//	unrevoked     unchanged until the member no longer reports the partitions to give up
-//	unreleased    adds the partitions that other members have given up
+//	memberStable  if the target has a newer epoch: becomes unrevoked if partitions must be revoked,
+//	              otherwise moves to the new epoch and gains the free partitions
+//	unrevoked     unchanged until the member no longer reports the partitions to revoke
+//	unreleased    gains the partitions that other members have revoked
 //
-// reported are the partitions that the member says it owns; said is false if it did not say.
-// free reports whether no other member may still read a partition.
+// reported holds the partitions that the member owns according to its heartbeat; hasReported is false if the heartbeat
+// omitted them. free reports whether no other member owns a partition.
 func reconcile(
-	has memberAssignment, targetEpoch int32, target, reported assignment, said bool, free func(p topicPartition) bool,
+	has memberAssignment, targetEpoch int32, target, reported assignment, hasReported bool, free func(p topicPartition) bool,
 ) memberAssignment {
 	owns := func(list assignment) bool {
-		if !said {
+		if !hasReported {
 			return len(list) > 0
 		}
 		for _, p := range list {

@@ -17,8 +17,8 @@ const (
 const (
 	// batchOverheadBytes is the size of a record batch without records.
 	batchOverheadBytes = 61
-	// recordOverheadBytes limits the size of a record without key and value: its length,
-	// attributes, both deltas, two lengths and the number of headers.
+	// recordOverheadBytes is an upper bound on the size of a record, excluding its key and value: the length,
+	// attributes, both deltas, the key and value lengths, and the header count.
 	recordOverheadBytes = 5 + 1 + 10 + 5 + 5 + 5 + 1
 )
 
@@ -78,8 +78,8 @@ func groupMetadataBytes(v *wire.GroupMetadataValue) int {
 	return n
 }
 
-// memberOverheadBytes is the size of a member's record without its strings: four string
-// lengths, two time-outs and the lengths of subscription and assignment.
+// memberOverheadBytes is the fixed size of a member in a group record: four string lengths, two timeouts, and the
+// lengths of the subscription and the assignment.
 const memberOverheadBytes = 4*2 + 2*4 + 2*4
 
 func lengthOf(s *string) int {

@@ -78,7 +78,7 @@ var golden = []struct {
 	},
 }
 
-func TestRecordsAreKafkas(t *testing.T) {
+func TestRecordsMatchKafka(t *testing.T) {
 	for _, tt := range golden {
 		t.Run(tt.name, func(t *testing.T) {
 			r := tt.record()
@@ -135,7 +135,7 @@ func TestOlderRecordVersions(t *testing.T) {
 		for version := int16(0); version <= 4; version++ {
 			v := &wire.OffsetCommitValue{Offset: 5, LeaderEpoch: 3, Metadata: "m", CommitTimestamp: 9, ExpireTimestamp: 11}
 			key := offsetCommitKey("g", "t", 1)
-			key[1] = byte(version % 2) // both record types contain the same
+			key[1] = byte(version % 2) // both key types have the same fields
 			got, ok := replayed(t, shard.Record{Key: key, Value: value(version, v)}).group("g").offsets.find("t", 1)
 			want := committedOffset{offset: 5, leaderEpoch: -1, metadata: "m", commitMs: 9, expireMs: -1}
 			if version >= 3 {
@@ -197,7 +197,7 @@ func TestUnreadableRecords(t *testing.T) {
 	}
 }
 
-// Remains of a deleted group are invisible until the group exists again.
+// Leftover offsets of a deleted group are not visible until the group is created again.
 func TestOffsetsOfADeletedGroup(t *testing.T) {
 	commit := func(partition int32) shard.Record {
 		return offsetCommitRecord("g", "t", partition, &committedOffset{offset: 1, expireMs: noExpiry})
@@ -215,7 +215,7 @@ func TestOffsetsOfADeletedGroup(t *testing.T) {
 	}
 }
 
-// Arbitrary bytes cause no panic, and what is accepted once is accepted again.
+// FuzzReplay checks that arbitrary bytes cause no panic, and that an accepted record is accepted again.
 func FuzzReplay(f *testing.F) {
 	for _, tt := range golden {
 		r := tt.record()
@@ -243,14 +243,14 @@ func FuzzReplay(f *testing.F) {
 	})
 }
 
-// FuzzSubscription: member metadata comes from clients.
+// FuzzSubscription fuzzes the parser for client-supplied member metadata.
 func FuzzSubscription(f *testing.F) {
 	f.Add(subscription("a", "b"))
 	f.Fuzz(func(t *testing.T, b []byte) { parseSubscription(b) })
 }
 
-// The bytes of a record are only borrowed: when loading, the next records overwrite them.
-func TestReplayKeepsNothingOfTheRecord(t *testing.T) {
+// Replay must not retain a record's bytes, because the loader reuses the buffer.
+func TestReplayDoesNotRetainRecordBytes(t *testing.T) {
 	for _, tt := range golden {
 		r := tt.record()
 		s, want := replayed(t), replayed(t, r)

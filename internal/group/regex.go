@@ -7,12 +7,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// regexPauseMs is the least time between two resolutions of a regular expression when topics are
-// created.
+// regexPauseMs is the minimum interval between two resolutions of a regular expression when topics are created.
 const regexPauseMs = 10_000
 
-// resolveRegex returns the topics whose whole names match and which the client may see. The syntax
-// is that of RE2, as in Kafka.
+// resolveRegex returns the topics whose full names match and that the client is authorized to describe. The syntax is
+// RE2, as in Kafka.
 func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bool) (*wire.ConsumerGroupRegularExpressionValue, error) {
 	re, err := pattern.Compile(regex)
 	if err != nil {
@@ -29,8 +28,8 @@ func resolveRegex(topics Topics, regex string, mayDescribe func(topic string) bo
 	return v, nil
 }
 
-// unresolved returns the regular expression of the member if its topics have to be looked up before
-// the heartbeat can be answered, else "". g may be nil.
+// unresolved returns the member's regular expression if it must be resolved before the heartbeat can be handled, and ""
+// otherwise. g may be nil.
 func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 	if h.resolved != nil {
 		return ""
@@ -45,7 +44,7 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 	if g != nil {
 		if v := g.regexes[*regex]; v != nil {
 			ageMs := m.Runtime.SteadyMs() - v.Timestamp
-			// A negative age is that of a coordinator whose clock was ahead.
+			// The age is negative if the previous coordinator's clock was ahead.
 			if ageMs >= 0 && (ageMs < regexPauseMs || ageMs < m.config.ConsumerRegexRefreshMs && v.Version >= m.topicsVersion) {
 				return ""
 			}
@@ -54,7 +53,7 @@ func (m *machine) unresolved(g *consumerGroup, h *consumerHeartbeat) string {
 	return *regex
 }
 
-// resolved stores the topics of a regular expression and reports whether they are others than before.
+// resolved stores the topics that match a regular expression and reports whether they have changed.
 func (c *change) resolved(regex string, v *wire.ConsumerGroupRegularExpressionValue) bool {
 	old := c.consumerGroup.regexes[regex]
 	v.Timestamp = c.m.Runtime.SteadyMs()

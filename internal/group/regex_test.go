@@ -7,10 +7,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The clock of the last coordinator may have been ahead. New topics still reach a regular expression
-// that it resolved.
+// A regular expression must match new topics even if it was last resolved by a coordinator whose clock was ahead.
 func TestRegexFromACoordinatorWhoseClockWasAhead(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a := w.newConsumer("g", "a")
 		regex := "[tn].*"
 		a.regex = &regex
@@ -35,9 +34,9 @@ func TestRegexFromACoordinatorWhoseClockWasAhead(t *testing.T) {
 	})
 }
 
-// A regular expression stands only for topics that its consumer may see.
-func TestRegexStandsForWhatIsSeen(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// A regular expression only matches topics that the consumer is authorized to describe.
+func TestRegexMatchesOnlyAuthorizedTopics(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		c, regex := w.newConsumer("g", "a"), "t|u"
 		c.topics, c.regex, c.hidden = nil, &regex, "u"
 		wantCode(t, "join", c.heartbeat(), wire.None)
@@ -47,10 +46,10 @@ func TestRegexStandsForWhatIsSeen(t *testing.T) {
 	})
 }
 
-// Topics that a consumer names do not wait for those that its regular expression adds, also when the
-// group had the expression before: librdkafka's test resubscribe_with_regex wants two assignments.
+// Named topics are assigned before those matched by a regular expression, even if the group has used the expression
+// before. librdkafka's test resubscribe_with_regex expects two assignments.
 func TestNamesComeBeforeARegex(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		regex := "t"
 		for range 2 {
 			a := w.newConsumer("g", "a", "u")
@@ -68,9 +67,9 @@ func TestNamesComeBeforeARegex(t *testing.T) {
 	})
 }
 
-// A topic that another consumer names already is new for a regular expression.
+// A regular expression must pick up a topic that another consumer already subscribes to by name.
 func TestRegexFindsATopicThatIsNamed(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newConsumer("g", "a", "new"), w.newConsumer("g", "b")
 		regex := "n.*"
 		b.regex = &regex

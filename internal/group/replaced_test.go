@@ -7,11 +7,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// If a topic is deleted and created again while the coordinator is down, the new topic does
-// not inherit the offsets, because its consumers would skip records. Clients before version 10
-// ask by topic name.
-func TestTopicMadeAnewWithoutItsCoordinator(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// If a topic is deleted and recreated while the coordinator is down, the new topic must not inherit the offsets,
+// because its consumers would skip records. Clients before version 10 fetch offsets by topic name.
+func TestTopicRecreatedWhileCoordinatorIsDown(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
 		w.commit("g", "u", 0, 3).code()
 		w.resign()
@@ -36,7 +35,7 @@ func TestTopicMadeAnewWithoutItsCoordinator(t *testing.T) {
 
 // An offset without a topic id is kept.
 func TestOffsetWithoutTopicIDOutlivesAReplacedTopic(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 8).code()
 		w.topics.put("t", 77, 4)
 		req := commitOf("g", "t", 1, 4)
@@ -52,17 +51,17 @@ func TestOffsetWithoutTopicIDOutlivesAReplacedTopic(t *testing.T) {
 // Offsets do not expire when the wall clock jumps ahead.
 func TestOffsetsSurviveAJumpOfTheClock(t *testing.T) {
 	clock := &jumpingClock{}
-	inWorld(t, func(o *Options) {
+	withEnv(t, func(o *Options) {
 		oneHour(o)
 		o.Runtime = clock.runtime()
-	}, func(w *world) {
+	}, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		c.commit("t", 0, 1)
 		wantCode(t, "leave", c.leave(), wire.None)
 		w.commit("simple", "t", 0, 7).code()
 		clock.ahead.Store(int64(365 * 24 * time.Hour))
 		w.advance(30 * time.Minute)
-		w.restart() // even with another coordinator of the same age
+		w.restart() // also after a reload in the same process
 		w.advance(20 * time.Minute)
 		if got := w.offsetsOf("g") + w.offsetsOf("simple"); got != "t-0=1 t-0=7 " {
 			t.Fatalf("offsets %s after a jump", got)

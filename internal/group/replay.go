@@ -9,9 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Record types of __consumer_offsets: offsets, classic groups, and from the first to the last
-// consumer one, with the regular expressions, groups with the consumer protocol, from the first to the last
-// share one share groups. Others belong to streams groups.
+// Record types of __consumer_offsets. Consumer groups use firstConsumerType to lastConsumerType and consumerRegexType,
+// and share groups use firstShareType to lastShareType. Other types belong to streams groups.
 const (
 	legacyOffsetCommitType = 0
 	offsetCommitType       = 1
@@ -24,16 +23,16 @@ const (
 )
 
 // errBadRecord is returned for a record that does not match its type's format.
-var errBadRecord = errors.New("unreadable record")
+var errBadRecord = errors.New("malformed record")
 
-// apply applies one record to the state and keeps none of its slices. If the record deletes a
-// group, it returns the group's id.
+// apply applies one record to the state without retaining its slices. If the record deletes a classic group, it returns
+// the group's ID.
 func (s *state) apply(offset int64, record shard.Record) (deleted string, err error) {
 	key, value := record.Key, record.Value
 	r := wire.NewReader(key)
 	recordType := r.Int16()
 	if r.Err() != nil {
-		return "", fmt.Errorf("%w: a key of %d bytes", errBadRecord, len(key))
+		return "", fmt.Errorf("%w: key is only %d bytes long", errBadRecord, len(key))
 	}
 	switch recordType {
 	case legacyOffsetCommitType, offsetCommitType:
@@ -158,7 +157,7 @@ func decodeValue(record wire.Record, value []byte) error {
 	version := r.Int16()
 	lowest, highest := record.RecordVersions()
 	if r.Err() == nil && (version < lowest || version > highest) {
-		return fmt.Errorf("%w: version %d, known are %d to %d", errBadRecord, version, lowest, highest)
+		return fmt.Errorf("%w: unsupported version %d (supported: %d to %d)", errBadRecord, version, lowest, highest)
 	}
 	if record.Decode(r, version); r.Err() != nil {
 		return fmt.Errorf("%w: %w", errBadRecord, r.Err())

@@ -11,7 +11,7 @@ import (
 
 // Members, generation and assignments survive. The members' sessions start again.
 func TestGroupSurvivesARestart(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 3)
 		w.advance(9 * time.Second)
 		w.restart()
@@ -39,7 +39,7 @@ func TestGroupSurvivesARestart(t *testing.T) {
 }
 
 func TestLoadedMembersThatAreGoneExpire(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("g", 2)
 		w.restart()
 		w.advance(time.Minute)
@@ -50,7 +50,7 @@ func TestLoadedMembersThatAreGoneExpire(t *testing.T) {
 }
 
 func TestGroupThatIsTooLargeAfterARestartRebalances(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 3)
 		w.opts.Config.MaxSize = 2
 		w.restart()
@@ -70,7 +70,7 @@ func TestGroupThatIsTooLargeAfterARestartRebalances(t *testing.T) {
 }
 
 func TestWhileLoading(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		w.commit("h", "t", 0, 1).code()
 		w.resign()
@@ -106,7 +106,7 @@ func TestWhileLoading(t *testing.T) {
 }
 
 func TestNotTheCoordinator(t *testing.T) {
-	inWorld(t, func(o *Options) { o.Partitions = func() int32 { return 2 } }, func(w *world) {
+	withEnv(t, func(o *Options) { o.Partitions = func() int32 { return 2 } }, func(w *testEnv) {
 		var elsewhere string
 		for _, id := range []string{"a", "b", "c"} {
 			if w.c.PartitionFor(id) == 1 {
@@ -128,7 +128,7 @@ func TestNotTheCoordinator(t *testing.T) {
 }
 
 func TestClosedCoordinator(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 2)[0]
 		join := c.join()
 		join.waiting()
@@ -143,7 +143,7 @@ func TestClosedCoordinator(t *testing.T) {
 }
 
 func TestLogThatCannotBeRead(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.resign()
 		w.log.HookReads(func(int64) error { return errors.New("a bad disk") })
@@ -159,11 +159,11 @@ func TestLogThatCannotBeRead(t *testing.T) {
 
 // A partition has a new log object after its replica was moved away and back.
 func TestElectedWithAnotherLog(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.resign()
 		old := w.log
-		other := newWorld(t, nil)
+		other := newTestEnv(t, nil)
 		defer other.close()
 		w.log = other.log
 		w.elect()
@@ -182,7 +182,7 @@ func TestElectedWithAnotherLog(t *testing.T) {
 // Every change of the partition is reported as an election, possibly with another wrapper for
 // the same log. In the same epoch that has no effect.
 func TestElectedAgainInTheSameEpoch(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		join := clients[0].join()
 		join.waiting()
@@ -196,7 +196,7 @@ func TestElectedAgainInTheSameEpoch(t *testing.T) {
 
 // After a resignation the coordinator may lead in the same epoch again.
 func TestElectedAgainAfterAResignation(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		w.c.Resigned(0)
 		wantCode(t, "commit", w.commit("g", "t", 0, 2).code(), wire.NotCoordinator)

@@ -24,7 +24,7 @@ func TestScenarios(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			inWorld(t, nil, func(w *world) {
+			withEnv(t, nil, func(w *testEnv) {
 				s := &scenario{w: w, members: map[string]*scenarioMember{}}
 				datadriven.RunTest(t, file, s.command)
 			})
@@ -32,12 +32,11 @@ func TestScenarios(t *testing.T) {
 	}
 }
 
-// scenario is a coordinator with one group. Its members have names. Responses to them are
-// written down as soon as they arrive.
+// scenario is a coordinator with one group of named members. Responses are written to the output as they arrive.
 type scenario struct {
-	w       *world
+	w       *testEnv
 	members map[string]*scenarioMember
-	told    strings.Builder
+	output  strings.Builder
 }
 
 type scenarioMember struct {
@@ -45,7 +44,7 @@ type scenarioMember struct {
 	joining *call[*wire.JoinGroupResponse]
 	syncing *call[*wire.SyncGroupResponse]
 	silent  bool
-	rejoin  bool // was told to
+	rejoin  bool // a heartbeat response requested a rejoin
 }
 
 // command executes a line of a scenario and returns the responses since the previous line.
@@ -61,7 +60,7 @@ type scenarioMember struct {
 //	committed                 the group's committed offset of partition 0
 func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	t.Helper()
-	s.told.Reset()
+	s.output.Reset()
 	name := ""
 	if len(d.CmdArgs) > 0 {
 		name = d.CmdArgs[0].Key
@@ -86,9 +85,9 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 		if _, err := fmt.Sscan(d.CmdArgs[1].Key, &offset); err != nil {
 			t.Fatal(err)
 		}
-		s.tell(name, "commit: "+outcome(m.commit("t", 0, offset)))
+		s.record(name, "commit: "+outcome(m.commit("t", 0, offset)))
 	case "leave":
-		s.tell(name, "leave: "+outcome(m.leave()))
+		s.record(name, "leave: "+outcome(m.leave()))
 		delete(s.members, name)
 	case "crash":
 		m.silent = true
@@ -108,8 +107,8 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	default:
 		d.Fatalf(t, "there is no command %s", d.Cmd)
 	}
-	s.answers()
-	return s.told.String()
+	s.recordResponses()
+	return s.output.String()
 }
 
 // assignment returns the leader's assignment, by member id.
@@ -121,11 +120,11 @@ func (s *scenario) assignment(args []datadriven.CmdArg) map[string]string {
 	return assign
 }
 
-// wait lets time pass. Members that are able to send heartbeats do so.
+// wait advances the clock. Members that are able to send heartbeats do so.
 func (s *scenario) wait(pause time.Duration) {
 	for range int(pause / time.Second) {
 		s.w.advance(time.Second)
-		s.answers()
+		s.recordResponses()
 		for _, name := range s.names() {
 			m := s.members[name]
 			if m.silent || m.rejoin || m.generation < 0 || m.joining != nil || m.syncing != nil {
@@ -133,26 +132,26 @@ func (s *scenario) wait(pause time.Duration) {
 			}
 			if code := m.heartbeat(); code != wire.None {
 				m.rejoin = true
-				s.tell(name, "heartbeat: "+code.Name())
+				s.record(name, "heartbeat: "+code.Name())
 			}
 		}
 	}
 }
 
-// answers writes down the responses that have arrived.
-func (s *scenario) answers() {
+// recordResponses writes the responses that have arrived to the output.
+func (s *scenario) recordResponses() {
 	for _, name := range s.names() {
 		m := s.members[name]
-		if m.joining != nil && m.joining.answered() {
+		if m.joining != nil && m.joining.responded() {
 			s.joined(name, m, m.joining.result())
 			m.joining = nil
 		}
-		if m.syncing != nil && m.syncing.answered() {
+		if m.syncing != nil && m.syncing.responded() {
 			resp := m.syncing.result()
 			if resp.ErrorCode != wire.None {
-				s.tell(name, "sync: "+resp.ErrorCode.Name())
+				s.record(name, "sync: "+resp.ErrorCode.Name())
 			} else {
-				s.tell(name, fmt.Sprintf("has partitions %q", resp.Assignment))
+				s.record(name, fmt.Sprintf("has partitions %q", resp.Assignment))
 			}
 			m.syncing = nil
 		}
@@ -161,7 +160,7 @@ func (s *scenario) answers() {
 
 func (s *scenario) joined(name string, m *scenarioMember, resp *wire.JoinGroupResponse) {
 	if resp.ErrorCode != wire.None {
-		s.tell(name, "join: "+resp.ErrorCode.Name())
+		s.record(name, "join: "+resp.ErrorCode.Name())
 		return
 	}
 	m.took(resp)
@@ -169,10 +168,10 @@ func (s *scenario) joined(name string, m *scenarioMember, resp *wire.JoinGroupRe
 	if resp.Leader == resp.MemberId {
 		text += fmt.Sprintf(", as the leader of %d", len(resp.Members))
 	}
-	s.tell(name, text)
+	s.record(name, text)
 }
 
-func (s *scenario) tell(name, what string) { fmt.Fprintf(&s.told, "%s %s\n", name, what) }
+func (s *scenario) record(name, what string) { fmt.Fprintf(&s.output, "%s %s\n", name, what) }
 
 func outcome(code wire.ErrorCode) string {
 	if code == wire.None {

@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestHeartbeatRefusals(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestHeartbeatErrors(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		nobody := "nobody"
 		for _, tt := range []struct {
@@ -35,7 +35,7 @@ func TestHeartbeatRefusals(t *testing.T) {
 }
 
 func TestHeartbeatsKeepTheSessionAlive(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		for range 10 {
 			w.advance(9 * time.Second)
@@ -52,7 +52,7 @@ func TestHeartbeatsKeepTheSessionAlive(t *testing.T) {
 }
 
 func TestCommitsKeepTheSessionAlive(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		for i := range 5 {
 			w.advance(9 * time.Second)
@@ -64,8 +64,8 @@ func TestCommitsKeepTheSessionAlive(t *testing.T) {
 }
 
 // When the last member's session expires, the group is empty, in the log too.
-func TestGroupOfTheDeadIsEmpty(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestGroupIsEmptyAfterAllSessionsExpire(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.stableGroup("g", 2)
 		w.advance(time.Minute)
 		if got := w.state("g"); got != "Empty" {
@@ -81,9 +81,9 @@ func TestGroupOfTheDeadIsEmpty(t *testing.T) {
 	})
 }
 
-// The generation number of a group continues after its last one.
-func TestGenerationGoesOnAfterEmptiness(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// An empty group keeps its generation, and the next one continues from it.
+func TestGenerationContinuesAfterEmptyState(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		last := c.generation
 		wantCode(t, "leave", c.leave(), wire.None)
@@ -96,7 +96,7 @@ func TestGenerationGoesOnAfterEmptiness(t *testing.T) {
 }
 
 func TestLeaveStartsARebalance(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 3)
 		reason := "the consumer is being closed"
 		clients[1].reason = &reason
@@ -111,7 +111,7 @@ func TestLeaveStartsARebalance(t *testing.T) {
 }
 
 func TestLeaveWhileOthersWaitEndsTheJoinPhase(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		j := clients[0].join()
 		j.waiting()
@@ -120,8 +120,8 @@ func TestLeaveWhileOthersWaitEndsTheJoinPhase(t *testing.T) {
 	})
 }
 
-func TestLeaveOfOneThatWaits(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestLeaveWithPendingRequest(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		clients := w.stableGroup("g", 2)
 		j := clients[1]
 		j.protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("u")}}
@@ -133,7 +133,7 @@ func TestLeaveOfOneThatWaits(t *testing.T) {
 }
 
 func TestLeaveOfAPendingMember(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.newClient("g", "c")
 		c.memberID = c.join().result().MemberId
 		wantCode(t, "leave", c.leave(), wire.None)
@@ -142,7 +142,7 @@ func TestLeaveOfAPendingMember(t *testing.T) {
 }
 
 func TestLeaveInABatch(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b, c := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib"), w.newClient("g", "c")
 		w.runUntilIdle(a, b, c)
 		name := func(s string) *string { return &s }
@@ -170,7 +170,7 @@ func TestLeaveInABatch(t *testing.T) {
 }
 
 func TestLeaveBeforeVersion3(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		leave := func(group, id string) *wire.LeaveGroupResponse {
 			return begin(w, "leave", func() *wire.LeaveGroupResponse {

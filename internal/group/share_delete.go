@@ -8,12 +8,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A group's state with the share coordinators is deleted in three steps: a record says which topics,
-// the share coordinators forget them, another record says that it is done. If the coordinator changes
-// in between, the next one goes on.
+// Share partition state is deleted in three steps: the group coordinator records the topics being deleted, the share
+// coordinators delete their state, and the group coordinator records the completion. If the coordinator changes in
+// between, the new one resumes the deletion.
 
-// forgetTopics records that the state of topics is about to be deleted, and returns the request for the
-// share coordinators, nil if there is nothing to delete.
+// forgetTopics marks the topics as being deleted and returns the request for the share coordinators, or nil if there is
+// nothing to delete.
 func (g *shareGroup) forgetTopics(t *shard.Turn, ids []wire.UUID) *wire.DeleteShareGroupStateRequest {
 	next, req := g.share.clone(), &wire.DeleteShareGroupStateRequest{GroupId: g.id}
 	for _, id := range ids {
@@ -24,7 +24,7 @@ func (g *shareGroup) forgetTopics(t *shard.Turn, ids []wire.UUID) *wire.DeleteSh
 		}
 		if topic, ok := g.m.topics().TopicByID(id); ok {
 			name = topic.Name
-			for p := range topic.Partitions { // more than the record has, if the deletion goes on after a load
+			for p := range topic.Partitions { // a deletion that resumes after a load has no recorded partitions
 				partitions = append(partitions, p)
 			}
 		}
@@ -45,7 +45,7 @@ func (g *shareGroup) forgetTopics(t *shard.Turn, ids []wire.UUID) *wire.DeleteSh
 	return req
 }
 
-// all returns the topics of which there is or may be a state.
+// all returns the IDs of all topics that have or may have share partition state.
 func (s *sharedTopics) all() []wire.UUID {
 	ids := slices.Concat(slices.Collect(maps.Keys(s.initialized)), slices.Collect(maps.Keys(s.initializing)),
 		slices.Collect(maps.Keys(s.deleting)))
@@ -53,8 +53,7 @@ func (s *sharedTopics) all() []wire.UUID {
 	return slices.Compact(ids)
 }
 
-// topicsForgotten records which topics have no state any more, and returns the first error of each of the
-// others.
+// topicsForgotten records the topics whose state was deleted, and returns the first error for each topic that failed.
 func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStateResponse, group string) map[wire.UUID]wire.ErrorCode {
 	failed := map[wire.UUID]wire.ErrorCode{}
 	for _, topic := range resp.Results {
@@ -79,8 +78,8 @@ func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStat
 		return failed
 	}
 	t.Append(sharedTopicsRecord(g.id, next))
-	// A state that begins again has a later epoch, so that a leader which has not heard of it notices.
-	// Members that have joined meanwhile want it.
+	// Bump the epoch, so that reinitialized state gets a higher state epoch and fences partition leaders with the old
+	// state. Members that have joined in the meantime need the state to be reinitialized.
 	g.change(t).newEpoch()
 	t.Then(func(err error) {
 		if err == nil {
@@ -94,8 +93,8 @@ func (m *machine) topicsForgotten(t *shard.Turn, resp *wire.DeleteShareGroupStat
 	return failed
 }
 
-// goOnDeleting finishes what an earlier coordinator has begun.
-func (g *shareGroup) goOnDeleting(t *shard.Turn) {
+// resumeDeletion finishes a deletion that a previous coordinator started.
+func (g *shareGroup) resumeDeletion(t *shard.Turn) {
 	req := g.forgetTopics(t, slices.SortedFunc(maps.Keys(g.share.deleting), compareIDs))
 	if req == nil {
 		return
@@ -112,7 +111,7 @@ func (g *shareGroup) goOnDeleting(t *shard.Turn) {
 	})
 }
 
-// deleteShareStates asks the share coordinators to delete a group's state, and records it.
+// deleteShareStates sends the deletion request to the share coordinators and records the result.
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
 	return shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) map[wire.UUID]wire.ErrorCode {

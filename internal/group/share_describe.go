@@ -5,9 +5,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ShareGroupDescribe returns the state, the members and the assignments of share groups (version 1). A
-// group of another type gets the same error as a missing one, GROUP_ID_NOT_FOUND, with another
-// message. The caller fills in the authorised operations.
+// ShareGroupDescribe returns the state, members and assignments of share groups (version 1). A group of another type
+// gets GROUP_ID_NOT_FOUND, like a missing group, but with a different message. The caller fills in the authorized
+// operations.
 func (c *Coordinator) ShareGroupDescribe(req *wire.ShareGroupDescribeRequest) *wire.ShareGroupDescribeResponse {
 	type row = wire.ShareGroupDescribeResponseDescribedGroup
 	waits := make([]*shard.Reply[*row], len(req.GroupIds))
@@ -54,7 +54,7 @@ func (m *machine) describeShareGroup(id string) *wire.ShareGroupDescribeResponse
 	}
 	d.GroupState, d.GroupEpoch, d.AssignmentEpoch, d.AssignorName = g.status().state, g.epoch, g.targetEpoch, "simple"
 	if len(g.members) == 0 {
-		d.AssignmentEpoch = g.epoch // nobody has anything, in every epoch
+		d.AssignmentEpoch = g.epoch // an empty group's assignment is always up to date
 	}
 	topics := m.topics()
 	for _, mem := range g.sortedMembers() {

@@ -5,11 +5,11 @@ import "github.com/brolga-io/brolga/internal/wire"
 // shareType is the type of share groups, and their protocol type.
 const shareType = "share"
 
-// shareGroup is a share group (KIP-932) as one turn sees it. It has members, epochs and targets like a
-// group with the consumer protocol, but no committed offsets: share coordinators keep where it is.
+// shareGroup is a view of a share group (KIP-932) for the duration of one turn. Like a consumer group, it has members,
+// epochs and a target assignment. It has no committed offsets, because the share coordinators store its progress.
 type shareGroup struct{ *consumerGroup }
 
-// shareGroup returns the group if it is a share group, else nil.
+// shareGroup returns the group if it is a share group, or nil.
 func (m *machine) shareGroup(id string) *shareGroup {
 	if g := m.modernGroup(id); g != nil && g.share != nil {
 		return &shareGroup{g}
@@ -26,11 +26,11 @@ func (g *shareGroup) status() groupStatus {
 	return s
 }
 
-// idle implements kind. Where the group is has to be remembered, so that it never expires.
+// idle implements kind. A share group never expires, because its progress must be preserved.
 func (g *shareGroup) idle() bool { return false }
 
 // checkCommit implements kind.
-func (g *shareGroup) checkCommit(*commitRequest) commitVerdict { return all(wire.GroupIdNotFound) }
+func (g *shareGroup) checkCommit(*commitRequest) commitResult { return all(wire.GroupIdNotFound) }
 
 // tombstones implements kind.
 func (g *shareGroup) tombstones(b *tombstones) bool {

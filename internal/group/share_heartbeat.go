@@ -15,23 +15,23 @@ type shareHeartbeat struct {
 	client Client
 }
 
-// ShareGroupHeartbeat adds a member to a share group, renews its session, tells it which partitions it
-// has, and removes it (KIP-932; version 1).
+// ShareGroupHeartbeat joins or leaves a share group, renews the member's session, and returns its assignment (KIP-932,
+// version 1).
 func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
 	if problem := checkShareHeartbeat(req); problem != "" {
-		return refuseShare(wire.InvalidRequest, "%s", problem)
+		return rejectShare(wire.InvalidRequest, "%s", problem)
 	}
 	h := &shareHeartbeat{req, client}
 	resp, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse {
 		return m.shareHeartbeat(t, h)
 	})
 	if code != wire.None {
-		return refuseShare(code, "")
+		return rejectShare(code, "")
 	}
 	return resp
 }
 
-func refuseShare(code wire.ErrorCode, format string, args ...any) *wire.ShareGroupHeartbeatResponse {
+func rejectShare(code wire.ErrorCode, format string, args ...any) *wire.ShareGroupHeartbeatResponse {
 	resp := &wire.ShareGroupHeartbeatResponse{ErrorCode: code}
 	if format != "" {
 		message := fmt.Sprintf(format, args...)
@@ -40,7 +40,8 @@ func refuseShare(code wire.ErrorCode, format string, args ...any) *wire.ShareGro
 	return resp
 }
 
-// checkShareHeartbeat checks what does not depend on the group. It returns "" if all is well.
+// checkShareHeartbeat performs the validation that does not depend on the group. It returns an error message, or "" if
+// the request is valid.
 func checkShareHeartbeat(req *wire.ShareGroupHeartbeatRequest) string {
 	blank := func(s string) bool { return strings.TrimSpace(s) == "" }
 	switch {
@@ -64,12 +65,12 @@ func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGr
 	if g == nil {
 		switch {
 		case m.kind(h.GroupId) != nil:
-			return refuseShare(wire.GroupIdNotFound, "Group %s is not a share group.", h.GroupId)
+			return rejectShare(wire.GroupIdNotFound, "Group %s is not a share group.", h.GroupId)
 		case h.MemberEpoch < joinEpoch:
-			return refuseShare(wire.GroupIdNotFound, "Group %s not found.", h.GroupId)
+			return rejectShare(wire.GroupIdNotFound, "Group %s not found.", h.GroupId)
 		case h.MemberEpoch != joinEpoch:
-			// Not GROUP_ID_NOT_FOUND, which ends a consumer that comes back after a long sleep.
-			return refuseShare(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
+			// Avoid GROUP_ID_NOT_FOUND, which is fatal to a consumer that resumes after a long pause.
+			return rejectShare(wire.UnknownMemberId, "Group %s has no member %s.", h.GroupId, h.MemberId)
 		}
 		c := newShareState(strings.Clone(h.GroupId), m.state.topics)
 		c.epoch, c.targetEpoch = 1, 1
@@ -78,20 +79,20 @@ func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGr
 	mem := g.members[h.MemberId]
 	switch {
 	case mem == nil && h.MemberEpoch != joinEpoch:
-		return refuseShare(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, g.id)
+		return rejectShare(wire.UnknownMemberId, "Member %s is not a member of group %s.", h.MemberId, g.id)
 	case h.MemberEpoch == leaveEpoch:
-		m.log.Info("a member leaves", "group", g.id, "member", mem.id)
+		m.log.Info("Member left the group", "group", g.id, "member", mem.id)
 		g.change(t).leave(mem)
 		return &wire.ShareGroupHeartbeatResponse{MemberId: &h.MemberId, MemberEpoch: leaveEpoch}
 	case mem == nil && len(g.members) >= m.config.ShareMaxSize:
-		return refuseShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
+		return rejectShare(wire.GroupMaxSizeReached, "The share group has reached its maximum capacity of %d members.", m.config.ShareMaxSize)
 	case mem == nil:
 	case h.MemberEpoch > mem.current.epoch:
-		return refuseShare(wire.FencedMemberEpoch,
+		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a greater member epoch (%d) than the one known by the group coordinator (%d). "+
 				"The member must abandon all its partitions and rejoin.", h.MemberEpoch, mem.current.epoch)
 	case h.MemberEpoch != joinEpoch && h.MemberEpoch != mem.current.epoch && h.MemberEpoch != mem.current.previousEpoch:
-		return refuseShare(wire.FencedMemberEpoch,
+		return rejectShare(wire.FencedMemberEpoch,
 			"The share group member has a smaller member epoch (%d) than the one known by the group coordinator (%d), and it does not match the "+
 				"previous member epoch (%d). The member must abandon all its partitions and rejoin.", h.MemberEpoch,
 			mem.current.epoch, mem.current.previousEpoch)
@@ -99,20 +100,20 @@ func (m *machine) shareHeartbeat(t *shard.Turn, h *shareHeartbeat) *wire.ShareGr
 	return g.heartbeat(t, h, mem)
 }
 
-// heartbeat handles the heartbeat of a member or of one that joins, for which before is nil.
+// heartbeat handles the heartbeat of an existing or joining member. before is nil for a joining member.
 func (g *shareGroup) heartbeat(t *shard.Turn, h *shareHeartbeat, before *consumerMember) *wire.ShareGroupHeartbeatResponse {
 	c := g.change(t)
 	mem := consumerMember{id: strings.Clone(h.MemberId)}
-	was := new(wire.ConsumerGroupMemberMetadataValue)
+	old := new(wire.ConsumerGroupMemberMetadataValue)
 	if before != nil {
-		mem, was = *before, before.meta
+		mem, old = *before, before.meta
 	}
-	mem.meta = h.merge(was)
+	mem.meta = h.merge(old)
 	c.members[mem.id] = &mem
-	if before == nil || mem.meta != was {
+	if before == nil || mem.meta != old {
 		t.Append(shareMemberRecord(c.id, mem.id, mem.meta))
 	}
-	if before == nil || !sameSubscription(was, mem.meta) {
+	if before == nil || !sameSubscription(old, mem.meta) {
 		c.newEpoch()
 	}
 	c.initialize(false)
@@ -135,18 +136,19 @@ func (g *shareGroup) heartbeat(t *shard.Turn, h *shareHeartbeat, before *consume
 	return resp
 }
 
-// merge returns the member's metadata with what the heartbeat says, or was if it says nothing new.
-func (h *shareHeartbeat) merge(was *wire.ConsumerGroupMemberMetadataValue) *wire.ConsumerGroupMemberMetadataValue {
-	is := *was
-	is.ClientId, is.ClientHost = h.client.ID, javaHost(h.client.Host)
+// merge returns the member's metadata updated with the heartbeat's fields. It returns old itself if nothing has
+// changed.
+func (h *shareHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *wire.ConsumerGroupMemberMetadataValue {
+	updated := *old
+	updated.ClientId, updated.ClientHost = h.client.ID, javaHost(h.client.Host)
 	if h.RackId != nil {
-		is.RackId = h.RackId
+		updated.RackId = h.RackId
 	}
 	if h.SubscribedTopicNames != nil {
-		is.SubscribedTopicNames = sortedNames(h.SubscribedTopicNames)
+		updated.SubscribedTopicNames = sortedNames(h.SubscribedTopicNames)
 	}
-	if reflect.DeepEqual(&is, was) {
-		return was
+	if reflect.DeepEqual(&updated, old) {
+		return old
 	}
-	return &is
+	return &updated
 }

@@ -8,29 +8,29 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ShareStates asks the share coordinators, which keep what became of the records of share groups. Its
-// methods block. COORDINATOR_NOT_AVAILABLE means that it is unknown whether a request was processed.
+// ShareStates is the client for the share coordinators, which store the delivery state of share groups. Its methods
+// block. COORDINATOR_NOT_AVAILABLE means that the outcome of a request is unknown.
 type ShareStates interface {
 	Initialize(*wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse
 	Delete(*wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse
 	ReadSummary(*wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse
 }
 
-// Where the state of a share partition begins.
+// Start offsets for initializing a share partition.
 const (
-	// undecidedStart leaves it to share.auto.offset.reset.
+	// undecidedStart defers the choice to share.auto.offset.reset.
 	undecidedStart = -1
-	// firstStart is that of a partition which was added to a topic that the group reads already: none
-	// of its records may be missed.
+	// firstStart is used for a partition that was added to a topic that the group already consumes, so that no records
+	// are skipped.
 	firstStart = 0
 )
 
-// initializing reports whether partitions of the group wait for their state.
+// initializing reports whether share partitions of the group are being initialized.
 func (c *change) initializing() bool { return c.m.initializing[c.id] }
 
-// initialize has share coordinators begin the state of partitions that the group has newly subscribed to. The
-// intent is recorded first: if the coordinator changes, the next one goes on. again says that they have only
-// just refused the group's earlier epoch.
+// initialize requests initialization of the share partitions to which the group has newly subscribed. The intent is
+// recorded first, so that a new coordinator can resume. again is set if this is an immediate retry after
+// FENCED_STATE_EPOCH.
 func (c *change) initialize(again bool) {
 	if c.share == nil || c.initializing() {
 		return
@@ -74,15 +74,15 @@ func (c *change) initialize(again bool) {
 		}
 		req.Topics = append(req.Topics, row)
 	}
-	m, initializing := c.m, c.m.initializing // that of this leadership
+	m, initializing := c.m, c.m.initializing // capture the map, which is replaced when leadership changes
 	initializing[c.id] = true
 	c.t.Then(func(err error) {
 		if err != nil {
 			delete(initializing, req.GroupId)
-			return // its members come again
+			return // retried on the next heartbeat
 		}
 		m.Runtime.Go(func() {
-			begun := beginStates(m.shareStates, req)
+			begun := initializeStates(m.shareStates, req)
 			begun.again = again
 			m.Submit(nil, func(t *shard.Turn) {
 				delete(initializing, req.GroupId)
@@ -92,18 +92,18 @@ func (c *change) initialize(again bool) {
 	})
 }
 
-// begunStates is what became of a request to begin states.
-type begunStates struct {
+// initResult is the result of an InitializeShareGroupState request.
+type initResult struct {
 	*wire.InitializeShareGroupStateResponse
-	// laterEpoch, if not 0, is the highest epoch of a state that was left by an earlier group of the same
-	// name. The group has to go beyond it.
+	// laterEpoch, if not 0, is the highest state epoch left by an earlier group with the same name. The group epoch
+	// must be raised above it.
 	laterEpoch int32
-	// again says that this was the second request in a row.
+	// again is set if the request was an immediate retry.
 	again bool
 }
 
-func beginStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) begunStates {
-	begun, query := begunStates{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
+func initializeStates(states ShareStates, req *wire.InitializeShareGroupStateRequest) initResult {
+	begun, query := initResult{InitializeShareGroupStateResponse: states.Initialize(req)}, &wire.ReadShareGroupStateSummaryRequest{
 		GroupId: req.GroupId,
 	}
 	for _, t := range begun.Results {
@@ -127,9 +127,9 @@ func beginStates(states ShareStates, req *wire.InitializeShareGroupStateRequest)
 	return begun
 }
 
-// initialized records which topics have their state. A topic counts when all of its partitions do, so
-// that it stays known which of them were there from the beginning.
-func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupStateRequest, resp *begunStates) {
+// initialized records the topics whose initialization succeeded. A topic is only recorded once all its requested
+// partitions have succeeded, so that original partitions are not mistaken for added ones.
+func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupStateRequest, resp *initResult) {
 	g := m.shareGroup(req.GroupId)
 	if g == nil {
 		return
@@ -142,7 +142,7 @@ func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupState
 			}
 		}
 	}
-	// One more request in a later epoch is enough, unless something else is wrong.
+	// A single retry with a higher epoch should succeed.
 	again := resp.laterEpoch > 0 && !resp.again
 	next, done := g.share.clone(), false
 	for _, topic := range req.Topics {
@@ -150,7 +150,7 @@ func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupState
 		if code := failed[topic.TopicId]; code == wire.FencedStateEpoch && again {
 			continue
 		} else if code != wire.None {
-			m.log.Warn("the state of a share group's topic cannot begin yet", "group", g.id, "of", waiting.name, "err", code)
+			m.log.Warn("Failed to initialize share partition state; retrying", "group", g.id, "subscribedTopic", waiting.name, "err", code)
 			continue
 		}
 		if !ok {
@@ -181,7 +181,8 @@ func (m *machine) initialized(t *shard.Turn, req *wire.InitializeShareGroupState
 	}
 }
 
-// pauseInitializing has heartbeats wait before they ask again, and asks without them after a longer pause.
+// pauseInitializing backs off after a failed initialization. After a short delay a heartbeat may trigger a retry, and
+// after ShareInitializeRetryMs a timer does.
 func (m *machine) pauseInitializing(id string) {
 	pauseMs := min(retryMs, m.config.ShareInitializeRetryMs)
 	m.initializing[id] = true
@@ -191,10 +192,10 @@ func (m *machine) pauseInitializing(id string) {
 	}))
 }
 
-// initializeKey is the timer key of a group whose partitions have no state yet.
+// initializeKey is the timer key for retrying a group's share partition initialization.
 type initializeKey string
 
-// initializeIn tries again after a pause.
+// initializeIn retries the initialization after pauseMs.
 func (m *machine) initializeIn(id string, pauseMs int64) {
 	m.Shard.Schedule(initializeKey(id), pauseMs, m.Decision(nil, func(t *shard.Turn) {
 		if g := m.shareGroup(id); g != nil {

@@ -7,12 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The offsets of a share group are where its share partitions start: before them, everything is done
-// with. Share coordinators have them.
+// A share group's offsets are the start offsets of its share partitions, below which all records have completed
+// delivery. They are stored by the share coordinators.
 
-// DescribeShareGroupOffsets returns where share groups are (versions 0–1; 1: the lag, without the
-// records behind the start that are done with). Without topics it returns those that the group has a
-// state for.
+// DescribeShareGroupOffsets returns the start offsets of share groups. It supports versions 0–1; version 1 adds the
+// lag, which excludes records that have completed delivery. If no topics are given, it returns all topics for which the
+// group has state.
 func (c *Coordinator) DescribeShareGroupOffsets(req *wire.DescribeShareGroupOffsetsRequest) *wire.DescribeShareGroupOffsetsResponse {
 	resp := &wire.DescribeShareGroupOffsetsResponse{Groups: make([]wire.DescribeShareGroupOffsetsResponseGroup, len(req.Groups))}
 	for i := range req.Groups {
@@ -23,8 +23,8 @@ func (c *Coordinator) DescribeShareGroupOffsets(req *wire.DescribeShareGroupOffs
 
 func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRequestGroup) wire.DescribeShareGroupOffsetsResponseGroup {
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
-	asked := req.Topics
-	if asked == nil {
+	requested := req.Topics
+	if requested == nil {
 		known, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, _ *shard.Turn) []wire.DescribeShareGroupOffsetsRequestTopic {
 			return m.sharedTopics(req.GroupId)
 		})
@@ -33,18 +33,18 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 			out.ErrorCode, out.ErrorMessage = code, &message
 			return out
 		}
-		asked = known
+		requested = known
 	}
 	topics, query := c.opts.Topics(), &wire.ReadShareGroupStateSummaryRequest{GroupId: req.GroupId}
 	names, rows, seen := map[wire.UUID]string{}, map[wire.UUID]int{}, map[topicPartition]bool{}
-	for _, t := range asked {
+	for _, t := range requested {
 		topic, _ := topics.TopicByName(t.TopicName)
 		row := wire.DescribeShareGroupOffsetsResponseTopic{TopicName: t.TopicName, TopicId: topic.ID}
 		read := wire.ReadShareGroupStateSummaryRequestReadStateSummaryData{TopicId: topic.ID}
 		for _, p := range t.Partitions {
 			switch at := (topicPartition{topic.ID, p}); {
 			case p >= topic.Partitions:
-				// As in Kafka, what is missing has no offset, like a partition from which nobody has read.
+				// As in Kafka, an unknown partition is reported like one that has never been consumed.
 				row.Partitions = append(row.Partitions, shareOffset(p, noStart, 0))
 			case !seen[at]:
 				seen[at] = true
@@ -83,7 +83,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	return out
 }
 
-// noStart is the start of a share partition that nobody has read from, and its lag.
+// noStart is the start offset and lag of a share partition that has never been consumed.
 const noStart = -1
 
 func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeShareGroupOffsetsResponsePartition {
@@ -92,13 +92,13 @@ func shareOffset(partition int32, start int64, leaderEpoch int32) wire.DescribeS
 	}
 }
 
-// end is the end of a partition, or why it is not known.
+// end is the end offset of a partition, or the error from looking it up.
 type end struct {
 	offset int64
 	code   wire.ErrorCode
 }
 
-// endsOf asks the leaders for the ends of the partitions whose lag can be told.
+// endsOf fetches the end offsets of the partitions whose lag can be computed.
 func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, names map[wire.UUID]string) map[topicPartition]end {
 	req, ids := &wire.ListOffsetsRequest{ReplicaId: -1}, map[string]wire.UUID{}
 	for _, t := range found.Results {
@@ -127,8 +127,7 @@ func (c *Coordinator) endsOf(found *wire.ReadShareGroupStateSummaryResponse, nam
 	return ends
 }
 
-// sharedTopics returns the topics for which a share group has a state. As in Kafka, a group that does
-// not exist has none.
+// sharedTopics returns the topics for which a share group has state. As in Kafka, an unknown group has none.
 func (m *machine) sharedTopics(id string) []wire.DescribeShareGroupOffsetsRequestTopic {
 	g := m.shareGroup(id)
 	if g == nil {
@@ -143,14 +142,14 @@ func (m *machine) sharedTopics(id string) []wire.DescribeShareGroupOffsetsReques
 	return topics
 }
 
-// AlterShareGroupOffsets moves the start of share partitions (version 0). The group must be empty, and
-// is created if it does not exist.
+// AlterShareGroupOffsets sets the start offsets of share partitions (version 0). The group must be empty, and is
+// created if it does not exist.
 func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsRequest) *wire.AlterShareGroupOffsetsResponse {
-	refuse := func(code wire.ErrorCode, message string) *wire.AlterShareGroupOffsetsResponse {
+	reject := func(code wire.ErrorCode, message string) *wire.AlterShareGroupOffsetsResponse {
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: code, ErrorMessage: &message}
 	}
 	if req.GroupId == "" {
-		return refuse(wire.InvalidGroupId, wire.InvalidGroupId.Error())
+		return reject(wire.InvalidGroupId, wire.InvalidGroupId.Error())
 	}
 	resp, query := &wire.AlterShareGroupOffsetsResponse{}, &wire.InitializeShareGroupStateRequest{GroupId: req.GroupId}
 	topics, places := c.opts.Topics(), map[topicPartition]*wire.AlterShareGroupOffsetsResponsePartition{}
@@ -182,9 +181,9 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 		altered, code := c.moveStates(query)
 		switch {
 		case code == wire.GroupIdNotFound:
-			return refuse(code, fmt.Sprintf("Group %s is not a share group.", req.GroupId))
+			return reject(code, fmt.Sprintf("Group %s is not a share group.", req.GroupId))
 		case code != wire.None:
-			return refuse(code, code.Error())
+			return reject(code, code.Error())
 		}
 		for _, t := range altered.Results {
 			for _, p := range t.Partitions {
@@ -200,22 +199,22 @@ func (c *Coordinator) AlterShareGroupOffsets(req *wire.AlterShareGroupOffsetsReq
 	return resp
 }
 
-// alterTries is how often states are moved in a later epoch, because an earlier group of that name or somebody
-// else who moves them had the same.
+// alterTries is the maximum number of attempts to alter offsets. An attempt is fenced if an earlier group with the same
+// name, or a concurrent request, has used its epoch.
 const alterTries = 5
 
-// moveStates begins the states of an empty group's partitions anew.
-func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*begunStates, wire.ErrorCode) {
-	verdict, code := shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
+// moveStates reinitializes the share partitions of an empty group.
+func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
+	result, code := shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
 		return m.alterShareOffsets(t, query)
 	})
 	if code == wire.None {
-		code = verdict
+		code = result
 	}
 	if code != wire.None || len(query.Topics) == 0 {
-		return &begunStates{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
+		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
-	begun := beginStates(c.opts.ShareStates, query)
+	begun := initializeStates(c.opts.ShareStates, query)
 	_, code = shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) struct{} {
 		m.initialized(t, query, &begun)
 		return struct{}{}
@@ -223,7 +222,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 	return &begun, code
 }
 
-// alterShareOffsets records that the states of partitions are about to begin anew, and sets the epochs in the request.
+// alterShareOffsets marks the partitions as initializing and sets the state epochs in the request.
 func (m *machine) alterShareOffsets(t *shard.Turn, query *wire.InitializeShareGroupStateRequest) wire.ErrorCode {
 	g := m.shareGroup(query.GroupId)
 	switch {
@@ -260,10 +259,10 @@ func (m *machine) alterShareOffsets(t *shard.Turn, query *wire.InitializeShareGr
 	return wire.None
 }
 
-// DeleteShareGroupOffsets forgets where a share group is in topics (version 0). The group must be empty.
+// DeleteShareGroupOffsets deletes a share group's state for the given topics (version 0). The group must be empty.
 func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsRequest) *wire.DeleteShareGroupOffsetsResponse {
 	missing := "not found."
-	refuse := func(code wire.ErrorCode) *wire.DeleteShareGroupOffsetsResponse {
+	reject := func(code wire.ErrorCode) *wire.DeleteShareGroupOffsetsResponse {
 		message := code.Error()
 		if code == wire.GroupIdNotFound {
 			message = "Group " + req.GroupId + " " + missing
@@ -271,11 +270,11 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: code, ErrorMessage: &message}
 	}
 	if req.GroupId == "" {
-		return refuse(wire.InvalidGroupId)
+		return reject(wire.InvalidGroupId)
 	}
 	type step struct {
 		code   wire.ErrorCode
-		other  bool // the group is of another kind
+		other  bool // the group exists but is not a share group
 		rows   []wire.DeleteShareGroupOffsetsResponseTopic
 		states *wire.DeleteShareGroupStateRequest
 	}
@@ -288,9 +287,9 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 			return step{code: wire.NonEmptyGroup}
 		}
 		s, ids, topics := step{}, []wire.UUID(nil), m.topics()
-		for _, asked := range req.Topics {
-			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: asked.TopicName}
-			topic, ok := topics.TopicByName(asked.TopicName)
+		for _, requested := range req.Topics {
+			row := wire.DeleteShareGroupOffsetsResponseTopic{TopicName: requested.TopicName}
+			topic, ok := topics.TopicByName(requested.TopicName)
 			message := ""
 			switch row.TopicId = topic.ID; {
 			case !ok:
@@ -315,7 +314,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		missing = "is not a share group."
 	}
 	if code != wire.None {
-		return refuse(code)
+		return reject(code)
 	}
 	resp := &wire.DeleteShareGroupOffsetsResponse{Responses: begun.rows}
 	if begun.states == nil {
@@ -323,7 +322,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 	}
 	failed, code := c.deleteShareStates(begun.states)
 	if code != wire.None {
-		return refuse(code)
+		return reject(code)
 	}
 	for i := range resp.Responses {
 		if code := failed[resp.Responses[i].TopicId]; code != wire.None && resp.Responses[i].ErrorCode == wire.None {

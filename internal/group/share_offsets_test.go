@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (w *world) alterShare(group, topic string, partition int32, offset int64) wire.ErrorCode {
+func (w *testEnv) alterShare(group, topic string, partition int32, offset int64) wire.ErrorCode {
 	w.t.Helper()
 	resp := begin(w, "altering offsets", func() *wire.AlterShareGroupOffsetsResponse {
 		return w.c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: group, Topics: []wire.AlterShareGroupOffsetsRequestTopic{
@@ -21,7 +21,7 @@ func (w *world) alterShare(group, topic string, partition int32, offset int64) w
 	return resp.Responses[0].Partitions[0].ErrorCode
 }
 
-func (w *world) deleteShareOffsets(group, topic string) wire.ErrorCode {
+func (w *testEnv) deleteShareOffsets(group, topic string) wire.ErrorCode {
 	w.t.Helper()
 	resp := begin(w, "deleting offsets", func() *wire.DeleteShareGroupOffsetsResponse {
 		return w.c.DeleteShareGroupOffsets(&wire.DeleteShareGroupOffsetsRequest{
@@ -34,15 +34,15 @@ func (w *world) deleteShareOffsets(group, topic string) wire.ErrorCode {
 	return resp.Responses[0].ErrorCode
 }
 
-func (w *world) deleteGroup(id string) wire.ErrorCode {
+func (w *testEnv) deleteGroup(id string) wire.ErrorCode {
 	w.t.Helper()
 	return begin(w, "deleting "+id, func() *wire.DeleteGroupsResponse {
 		return w.c.DeleteGroups(&wire.DeleteGroupsRequest{GroupsNames: []string{id}})
 	}).result().Results[0].ErrorCode
 }
 
-// shareOffsets shows all offsets of a group as the tools would: topic, partition, start, lag.
-func (w *world) shareOffsets(group string) string {
+// shareOffsets formats the topic, partition, start offset and lag of all share partitions of a group.
+func (w *testEnv) shareOffsets(group string) string {
 	w.t.Helper()
 	resp := begin(w, "describing offsets", func() *wire.DescribeShareGroupOffsetsResponse {
 		return w.c.DescribeShareGroupOffsets(&wire.DescribeShareGroupOffsetsRequest{
@@ -62,7 +62,7 @@ func (w *world) shareOffsets(group string) string {
 }
 
 func TestShareGroupOffsets(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		expect := func(what string, got, want any) {
 			t.Helper()
 			if got != want {
@@ -79,7 +79,7 @@ func TestShareGroupOffsets(t *testing.T) {
 			return w.c.ShareGroupDescribe(&wire.ShareGroupDescribeRequest{GroupIds: []string{"g"}})
 		}).result().Groups[0]
 		expect("the epoch of the empty group's assignment", described.AssignmentEpoch, described.GroupEpoch)
-		// What is named twice is told once, and what does not exist has no offset, as in Kafka.
+		// As in Kafka, a duplicate partition is reported once, and an unknown partition has no offset.
 		named := begin(w, "describing offsets", func() *wire.DescribeShareGroupOffsetsResponse {
 			return w.c.DescribeShareGroupOffsets(&wire.DescribeShareGroupOffsetsRequest{Groups: []wire.DescribeShareGroupOffsetsRequestGroup{
 				{GroupId: "g", Topics: []wire.DescribeShareGroupOffsetsRequestTopic{
@@ -95,7 +95,7 @@ func TestShareGroupOffsets(t *testing.T) {
 		}
 		expect("named partitions", text, "t9@-1+-1 NONE t1@7+93 NONE no0@-1+-1 NONE ")
 
-		a := w.newSharer("g", "a", "t")
+		a := w.newShareMember("g", "a", "t")
 		w.beat(2*time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		expect("altering with a member", w.alterShare("g", "t", 1, 8), wire.NonEmptyGroup)
@@ -109,10 +109,10 @@ func TestShareGroupOffsets(t *testing.T) {
 		expect("altering again", w.alterShare("g", "t", 1, 3), wire.None)
 		expect("the offsets", w.shareOffsets("g"), "t0@0+100 t1@3+97 t2@0+100 t3@0+100 ")
 
-		w.shares.refuse(wire.CoordinatorNotAvailable)
+		w.shares.fail(wire.CoordinatorNotAvailable)
 		expect("deleting without share coordinators", w.deleteShareOffsets("g", "t"), wire.CoordinatorNotAvailable)
-		w.shares.refuse(wire.None)
-		w.restart() // the next coordinator goes on
+		w.shares.fail(wire.None)
+		w.restart() // the next coordinator resumes the deletion
 		w.advance(time.Second)
 		expect("the states after that", w.shares.starts("g"), "")
 		expect("deleting what is gone", w.deleteShareOffsets("g", "t"), wire.UnknownTopicOrPartition)
@@ -124,10 +124,10 @@ func TestShareGroupOffsets(t *testing.T) {
 	})
 }
 
-// A topic that is deleted is forgotten, also if it is created again while nobody coordinates.
+// The state of a deleted topic is dropped, even if the topic is recreated while the group has no coordinator.
 func TestShareGroupForgetsTopics(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
-		a := w.newSharer("g", "a", "t", "u")
+	withEnv(t, nil, func(w *testEnv) {
+		a := w.newShareMember("g", "a", "t", "u")
 		w.beat(2*time.Second, a)
 		w.expectShares("t:0,1,2,3 u:0,1,2,3", a)
 		gone := w.topics.remove("u")

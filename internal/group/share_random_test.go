@@ -11,17 +11,17 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// randomSharer is a member of a share group whose requests may take long, fail or lose their answers.
-type randomSharer struct {
-	*sharer
+// randomShareMember is a share group member whose requests may be delayed, fail or lose their responses.
+type randomShareMember struct {
+	*shareMember
 	beating *call[*wire.ShareGroupHeartbeatResponse]
 	nextMs  int64
 	lives   int
 }
 
-func (s *randomSharer) step(mv move) {
+func (s *randomShareMember) step(mv move) {
 	switch mv.what {
-	case 0, 1: // the process restarts, with or without a word
+	case 0, 1: // the process restarts, with or without leaving the group
 		if mv.what == 1 && s.beating == nil && s.epoch > 0 {
 			s.send(&wire.ShareGroupHeartbeatRequest{GroupId: s.group, MemberId: s.id, MemberEpoch: leaveEpoch})
 		}
@@ -31,12 +31,12 @@ func (s *randomSharer) step(mv move) {
 		clear(s.owned)
 	case 2: // the subscription changes
 		s.topics, s.full = [][]string{{"t"}, {"u"}, {"t", "u"}}[mv.detail%3], true
-	case 3: // an answer is lost
+	case 3: // a response is lost
 		if s.beating != nil {
 			s.beating, s.full = nil, true
 		}
 	default:
-		if s.beating != nil && s.beating.answered() {
+		if s.beating != nil && s.beating.responded() {
 			if code := s.follow(s.beating.result()); code != wire.None {
 				s.full = true
 			}
@@ -49,9 +49,9 @@ func (s *randomSharer) step(mv move) {
 	}
 }
 
-// playSharers executes a random run and then lets the group come to rest.
-func playSharers(tb *bubbleTB, moves []move) {
-	w := newWorld(tb, nil)
+// playShareMembers executes a random run and then lets the group stabilize.
+func playShareMembers(tb *bubbleTB, moves []move) {
+	w := newTestEnv(tb, nil)
 	defer w.close()
 	defer func() {
 		if p := recover(); p != nil && p != (stopped{}) {
@@ -60,18 +60,18 @@ func playSharers(tb *bubbleTB, moves []move) {
 		w.log.Release()
 	}()
 	w.elect()
-	members := make([]*randomSharer, 6)
+	members := make([]*randomShareMember, 6)
 	for i := range members {
-		members[i] = &randomSharer{sharer: w.newSharer("g", fmt.Sprint("s", i), "t")}
+		members[i] = &randomShareMember{shareMember: w.newShareMember("g", fmt.Sprint("s", i), "t")}
 	}
 	partitions := int32(4)
 	for _, mv := range moves {
 		switch {
-		case mv.who < len(members):
-			members[mv.who].step(mv)
-		case mv.who == len(members):
+		case mv.identity < len(members):
+			members[mv.identity].step(mv)
+		case mv.identity == len(members):
 			w.disturb(mv)
-		case mv.who == len(members)+1:
+		case mv.identity == len(members)+1:
 			w.disturbShares(mv, &partitions)
 		default:
 			w.advance(time.Second)
@@ -91,28 +91,28 @@ func playSharers(tb *bubbleTB, moves []move) {
 			}
 		}
 	}
-	w.shares.refuse(wire.None)
-	rest(60) // until the sessions of those that are gone are over
-	w.shares.refuse(wire.CoordinatorNotAvailable)
+	w.shares.fail(wire.None)
+	rest(60) // until the sessions of dead members have expired
+	w.shares.fail(wire.CoordinatorNotAvailable)
 	w.disturbShares(move{what: 0}, &partitions)
 	rest(10)
-	w.shares.refuse(wire.None)
+	w.shares.fail(wire.None)
 	rest(50)
 	w.checkShared(members)
 	w.checkReplay()
 }
 
-// disturbShares lets an administrator, the topics or the share coordinators interfere.
-func (w *world) disturbShares(mv move, partitions *int32) {
+// disturbShares injects an administrative action, a topic change or a share coordinator failure.
+func (w *testEnv) disturbShares(mv move, partitions *int32) {
 	switch mv.what {
 	case 0:
 		*partitions++
 		w.topics.put("t", 1, *partitions)
 		w.c.topicsChanged(w.topics.Version(), []string{"t"})
 	case 1, 2:
-		w.shares.refuse(wire.CoordinatorNotAvailable)
+		w.shares.fail(wire.CoordinatorNotAvailable)
 	case 3, 4, 5:
-		w.shares.refuse(wire.None)
+		w.shares.fail(wire.None)
 	case 6, 7:
 		begin(w, "alter", func() *wire.AlterShareGroupOffsetsResponse {
 			return w.c.AlterShareGroupOffsets(&wire.AlterShareGroupOffsetsRequest{GroupId: "g", Topics: []wire.AlterShareGroupOffsetsRequestTopic{
@@ -132,9 +132,9 @@ func (w *world) disturbShares(mv move, partitions *int32) {
 	}
 }
 
-// checkShared: everybody has its target in the newest epoch, each partition has a state and a member,
-// and each member a partition.
-func (w *world) checkShared(members []*randomSharer) {
+// checkShared verifies that every member has a non-empty target assignment in the latest epoch, and that each partition
+// is initialized and assigned.
+func (w *testEnv) checkShared(members []*randomShareMember) {
 	w.t.Helper()
 	g := w.c.ShareGroupDescribe(&wire.ShareGroupDescribeRequest{GroupIds: []string{"g"}}).Groups[0]
 	if g.GroupState != "Stable" || g.GroupEpoch != g.AssignmentEpoch || len(g.Members) != len(members) {
@@ -167,16 +167,15 @@ func (w *world) checkShared(members []*randomSharer) {
 	}
 }
 
-// Whatever clients, disks, leaders, administrators and share coordinators do, in the end the group comes
-// to rest with every partition.
-func TestRandomSharers(t *testing.T) {
+// Under random failures and administrative actions, the group must eventually stabilize with every partition assigned.
+func TestRandomShareMembers(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		moves := moves(rt)
 		moves = moves[:len(moves)/4]
 		tb := &bubbleTB{}
 		synctest.Test(t, func(t *testing.T) {
 			tb.TB = t
-			playSharers(tb, moves)
+			playShareMembers(tb, moves)
 		})
 		if tb.failure != "" {
 			rt.Fatal(tb.failure)
@@ -184,8 +183,8 @@ func TestRandomSharers(t *testing.T) {
 	})
 }
 
-// TestSimpleAssignor: every partition has a member, every member a partition, and nobody much more than
-// others; the next assignment changes nothing.
+// TestSimpleAssignor verifies that every partition has a member, every member has a partition, and the assignment is
+// balanced and stable.
 func TestSimpleAssignor(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		in := &assignorInput{topics: map[wire.UUID]assignorTopic{}}
@@ -220,7 +219,7 @@ func TestSimpleAssignor(t *testing.T) {
 			t.Fatalf("partitions have %d to %d members", fewest, highest)
 		}
 		for i := range in.members {
-			in.members[i].had = before[in.members[i].id]
+			in.members[i].previous = before[in.members[i].id]
 		}
 		for id, target := range (simpleAssignor{}).assign(in) {
 			if !target.same(before[id]) {
@@ -230,7 +229,7 @@ func TestSimpleAssignor(t *testing.T) {
 	})
 }
 
-// FuzzShareGroupHeartbeat: no request makes the coordinator fail, and what it stores can be read again.
+// FuzzShareGroupHeartbeat checks that no request crashes the coordinator and that all stored records can be replayed.
 func FuzzShareGroupHeartbeat(f *testing.F) {
 	for _, req := range []wire.ShareGroupHeartbeatRequest{
 		{GroupId: "g", MemberId: "a", SubscribedTopicNames: []string{"t"}},
@@ -246,8 +245,8 @@ func FuzzShareGroupHeartbeat(f *testing.F) {
 		if req.Decode(r, 1); r.Err() != nil {
 			return
 		}
-		inWorld(t, nil, func(w *world) {
-			a := w.newSharer("g", "a", "t")
+		withEnv(t, nil, func(w *testEnv) {
+			a := w.newShareMember("g", "a", "t")
 			wantCode(t, "join", a.heartbeat(), wire.None)
 			for range 2 {
 				a.send(&req).result()

@@ -27,7 +27,8 @@ func (shareRecords) target(group, member string, target assignment) shard.Record
 	return consumerRecord(&wire.ShareGroupTargetAssignmentMemberKey{GroupId: group, MemberId: member}, v)
 }
 
-// memberTombstones deletes a member. Its metadata come last, because the member is gone with them.
+// memberTombstones returns the tombstones for a member. The metadata tombstone comes last, because replaying it removes
+// the member.
 func (shareRecords) memberTombstones(group, member string) []shard.Record {
 	return []shard.Record{
 		consumerTombstone(&wire.ShareGroupCurrentMemberAssignmentKey{GroupId: group, MemberId: member}),
@@ -56,7 +57,7 @@ func sharedTopicsRecord(group string, s *sharedTopics) shard.Record {
 	return consumerRecord(&wire.ShareGroupStatePartitionMetadataKey{GroupId: group}, s.value())
 }
 
-// shareGroupTombstones deletes a group, with the members that it may have left.
+// shareGroupTombstones returns the tombstones for a group and any remaining members.
 func shareGroupTombstones(group string, c *consumerState) []shard.Record {
 	var records []shard.Record
 	for id := range c.members {

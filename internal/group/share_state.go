@@ -9,24 +9,24 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// sharedTopics is what a share group knows of the state that share coordinators keep for it. Replay
-// replaces it.
+// sharedTopics tracks which of a share group's partitions have state in the share coordinators. Replay replaces it as a
+// whole.
 type sharedTopics struct {
-	// initialized have a state. Only they are assigned.
+	// initialized holds the partitions that have state. Only these are assigned to members.
 	initialized map[wire.UUID]sharedTopic
-	// initializing are those whose state is about to begin.
+	// initializing holds the partitions whose state is being initialized.
 	initializing map[wire.UUID]sharedTopic
-	// deleting are topics whose state is about to be deleted.
+	// deleting holds the names of the topics whose state is being deleted.
 	deleting map[wire.UUID]string
 }
 
-// sharedTopic are partitions of a topic, sorted.
+// sharedTopic is a topic name and a sorted list of partitions.
 type sharedTopic struct {
 	name       string
 	partitions []int32
 }
 
-// with returns the topic with more partitions.
+// with returns a copy of t with the partitions added.
 func (t sharedTopic) with(more []int32) sharedTopic {
 	all := slices.Concat(t.partitions, more)
 	slices.Sort(all)
@@ -41,7 +41,8 @@ func (s *sharedTopics) clone() *sharedTopics {
 	return &sharedTopics{maps.Clone(s.initialized), maps.Clone(s.initializing), maps.Clone(s.deleting)}
 }
 
-// ready returns how many partitions of the topic may be assigned: those from the first on that have a state.
+// ready returns the number of assignable partitions of the topic: the consecutive initialized partitions, starting at
+// 0.
 func (s *sharedTopics) ready(topic wire.UUID) int32 {
 	n := int32(0)
 	for _, p := range s.initialized[topic].partitions {
@@ -53,12 +54,12 @@ func (s *sharedTopics) ready(topic wire.UUID) int32 {
 	return n
 }
 
-// has reports whether there is or may be a state of the topic.
+// has reports whether the topic has or may have state.
 func (s *sharedTopics) has(topic wire.UUID) bool {
 	return len(s.initialized[topic].partitions)+len(s.initializing[topic].partitions)+len(s.deleting[topic]) > 0
 }
 
-// without returns the state without deleted topics, and whether it had any.
+// without returns the state without the deleted topics, and whether it contained any of them.
 func (s *sharedTopics) without(topics []deletedTopic) (next *sharedTopics, changed bool) {
 	next = s
 	for i := range topics {
@@ -89,7 +90,7 @@ func sharedTopicsOf(v *wire.ShareGroupStatePartitionMetadataValue) *sharedTopics
 	return s
 }
 
-// value returns the stored form.
+// value returns the record value for the state.
 func (s *sharedTopics) value() *wire.ShareGroupStatePartitionMetadataValue {
 	rows := func(of map[wire.UUID]sharedTopic) []wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo {
 		var list []wire.ShareGroupStatePartitionMetadataValueTopicPartitionsInfo
@@ -107,8 +108,8 @@ func (s *sharedTopics) value() *wire.ShareGroupStatePartitionMetadataValue {
 	return v
 }
 
-// applyShareGroup applies a record of a share group. Like those of a consumer group, each has to make
-// sense without the others.
+// applyShareGroup applies a share group record. Compaction can leave any subset of a group's records, so each must be
+// valid on its own.
 func (s *state) applyShareGroup(key, value []byte) error {
 	decoded, err := wire.DecodeGroupRecordKey(key)
 	if err != nil {
@@ -176,7 +177,7 @@ func (s *state) applyShareGroup(key, value []byte) error {
 	return nil
 }
 
-// shareGroup returns the share group, nil if there is none and create is false.
+// shareGroup returns the share group, creating it if create is set. Otherwise it returns nil for a missing group.
 func (s *state) shareGroup(id string, create bool) *consumerState {
 	gs := s.groups[id]
 	switch {
@@ -196,7 +197,7 @@ func newShareState(id string, index topicIndex) *consumerState {
 	return c
 }
 
-// applyShareEpoch applies the record that a share group has as long as it exists.
+// applyShareEpoch applies a ShareGroupMetadata record, whose tombstone deletes the group.
 func (s *state) applyShareEpoch(id string, v wire.Record) {
 	if v, ok := v.(*wire.ShareGroupMetadataValue); ok {
 		c := s.shareGroup(id, true)

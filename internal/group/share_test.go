@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// beat lets the members send heartbeats for a while, each when it was told to.
-func (w *world) beat(d time.Duration, members ...*sharer) {
+// beat makes the members send heartbeats at their requested intervals for duration d.
+func (w *testEnv) beat(d time.Duration, members ...*shareMember) {
 	w.t.Helper()
 	next := make([]int64, len(members))
 	for end := nowMs() + d.Milliseconds(); nowMs() < end; w.advance(100 * time.Millisecond) {
@@ -23,7 +23,7 @@ func (w *world) beat(d time.Duration, members ...*sharer) {
 	}
 }
 
-func (w *world) expectShares(want string, s *sharer) {
+func (w *testEnv) expectShares(want string, s *shareMember) {
 	w.t.Helper()
 	if got := s.has(); got != want {
 		w.t.Errorf("%s has %s, want %s", s.id, got, want)
@@ -31,8 +31,8 @@ func (w *world) expectShares(want string, s *sharer) {
 }
 
 func TestShareGroupGetsPartitions(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
-		a, b := w.newSharer("g", "a", "t"), w.newSharer("g", "b", "t")
+	withEnv(t, nil, func(w *testEnv) {
+		a, b := w.newShareMember("g", "a", "t"), w.newShareMember("g", "b", "t")
 		w.beat(time.Second, a)
 		w.expectShares("t:0,1,2,3", a)
 		if got := w.shares.starts("g"); got != "1:0@-1 1:1@-1 1:2@-1 1:3@-1" {
@@ -58,18 +58,18 @@ func TestShareGroupGetsPartitions(t *testing.T) {
 	})
 }
 
-// A group that was deleted and is used again has its partitions at once, however the epochs of both compare.
-func TestShareGroupBeginsAgain(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// A recreated group gets its partitions immediately, regardless of the epoch that the deleted group had reached.
+func TestRecreatedShareGroupIsInitialized(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		for life := range 4 {
-			a := w.newSharer("g", fmt.Sprint("a", life), "t")
+			a := w.newShareMember("g", fmt.Sprint("a", life), "t")
 			if life == 2 {
 				a.topics = []string{"t", "u"} // one of them has no earlier state
 			}
-			before := w.shares.begun
+			before := w.shares.initCalls
 			w.beat(6*time.Second, a)
-			if w.expectShares(map[bool]string{false: "t:0,1,2,3", true: "t:0,1,2,3 u:0,1,2,3"}[life == 2], a); w.shares.begun-before > 2 {
-				t.Errorf("life %d: %d requests to begin the states", life, w.shares.begun-before)
+			if w.expectShares(map[bool]string{false: "t:0,1,2,3", true: "t:0,1,2,3 u:0,1,2,3"}[life == 2], a); w.shares.initCalls-before > 2 {
+				t.Errorf("life %d: %d requests to begin the states", life, w.shares.initCalls-before)
 			}
 			if code := a.leave(); code != wire.None {
 				t.Fatal(code)
@@ -81,15 +81,15 @@ func TestShareGroupBeginsAgain(t *testing.T) {
 	})
 }
 
-// Share coordinators that refuse every epoch are asked twice a second at most.
-func TestShareGroupThatCannotBegin(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// If the share coordinators reject every epoch, initialization is retried at most twice per second.
+func TestShareInitializationBacksOff(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		topic, _ := w.topics.TopicByName("t")
 		for p := range topic.Partitions {
 			w.shares.ended[shareKey("g", topic.ID, p)] = math.MaxInt32
 		}
-		w.beat(time.Minute, w.newSharer("g", "a", "t"))
-		if n := w.shares.begun; n < 2 || n > 2*60 {
+		w.beat(time.Minute, w.newShareMember("g", "a", "t"))
+		if n := w.shares.initCalls; n < 2 || n > 2*60 {
 			t.Errorf("%d requests to begin the states in a minute", n)
 		}
 		if code := w.alterShare("h", "t", 1, 7); code != wire.None {

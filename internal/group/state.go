@@ -7,9 +7,9 @@ type state struct {
 	groups map[string]*groupState
 	// offsets counts the committed offsets of all groups.
 	offsets int
-	// topics has the groups with the consumer protocol that subscribe to a topic.
+	// topics maps each topic to the consumer groups and share groups that subscribe to it.
 	topics topicIndex
-	// transactions are the groups for which open transactions have offsets, by producer id.
+	// transactions maps the producer ID of each open transaction to the groups in which it has pending offsets.
 	transactions map[int64]map[string]struct{}
 }
 
@@ -19,13 +19,13 @@ func newState() *state {
 
 // groupState is the replicated state of one group.
 type groupState struct {
-	// exists is false if the group was deleted but offsets remain, which only another writer's log
-	// can contain. Such offsets are invisible.
+	// exists is false if the group was deleted but offsets remain, which can only happen in a log that brolga did not
+	// write. Such offsets are not visible.
 	exists bool
 	// meta is the last GroupMetadata record of a classic group, nil for a group that only commits
 	// offsets (a "simple" group).
 	meta *wire.GroupMetadataValue
-	// consumer is set if the group has the consumer protocol. Then meta is nil.
+	// consumer is set for a consumer group or share group, in which case meta is nil.
 	consumer *consumerState
 	offsets  offsets
 	pending  pendingOffsets
@@ -47,7 +47,7 @@ type committedOffset struct {
 // noExpiry is the expire timestamp of an offset that expires with its group.
 const noExpiry = -1
 
-// group returns the group if it exists, else nil.
+// group returns the group, or nil if it does not exist.
 func (s *state) group(id string) *groupState {
 	if gs := s.groups[id]; gs != nil && gs.exists {
 		return gs

@@ -9,7 +9,7 @@ import (
 )
 
 // staticPair returns two static members of a stable group; a is the leader.
-func (w *world) staticPair() (a, b *client) {
+func (w *testEnv) staticPair() (a, b *client) {
 	w.t.Helper()
 	a, b = w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 	w.runUntilIdle(a, b)
@@ -24,7 +24,7 @@ func (c *client) again() *client {
 }
 
 func TestStaticMemberComesBackWithoutARebalance(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		next := b.again()
 		resp := next.took(next.join().result())
@@ -54,7 +54,7 @@ func TestStaticMemberComesBackWithoutARebalance(t *testing.T) {
 // KIP-814: a leader that comes back must be told that it is the leader, but must not assign
 // partitions.
 func TestStaticLeaderComesBack(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
 		next := a.again()
 		resp := next.took(next.join().result())
@@ -66,7 +66,7 @@ func TestStaticLeaderComesBack(t *testing.T) {
 
 // Before version 9 it would assign partitions, so it must not be told.
 func TestStaticLeaderOfAnOldVersionComesBack(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, _ := w.staticPair()
 		next := a.again()
 		next.version = 8
@@ -78,7 +78,7 @@ func TestStaticLeaderOfAnOldVersionComesBack(t *testing.T) {
 }
 
 func TestStaticMemberOutlivesItsProcess(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		w.advance(9 * time.Second)
 		a.heartbeat()
@@ -91,7 +91,7 @@ func TestStaticMemberOutlivesItsProcess(t *testing.T) {
 }
 
 func TestStaticMemberWithOtherProtocolsStartsARebalance(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		both := []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("t")}, {Name: "sticky", Metadata: subscription("t")}}
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 		a.protocols, b.protocols = both, both
@@ -110,7 +110,7 @@ func TestStaticMemberWithOtherProtocolsStartsARebalance(t *testing.T) {
 }
 
 func TestStaticMemberReplacedWhileItJoins(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		b.protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("u")}}
 		first := b.join()
@@ -125,7 +125,7 @@ func TestStaticMemberReplacedWhileItJoins(t *testing.T) {
 }
 
 func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		ja := a.join()
 		b.took(b.join().result())
@@ -143,7 +143,7 @@ func TestStaticMemberReplacedWhileItSyncs(t *testing.T) {
 
 // For the old member nothing changes until the log contains the new one.
 func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
 		next := b.again()
 		w.log.Hold()
@@ -161,8 +161,8 @@ func TestStaticReplacementWaitsForTheCommit(t *testing.T) {
 	})
 }
 
-func TestStaticReplacementThatIsRefused(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestStaticReplacementAppendFails(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
 		w.log.FailAppends(shard.ErrStorage)
 		wantCode(t, "join", b.again().join().result().ErrorCode, wire.NotCoordinator)
@@ -175,7 +175,7 @@ func TestStaticReplacementThatIsRefused(t *testing.T) {
 
 // If two processes use the same instance id, the later one stays.
 func TestTwoStaticReplacementsAtOnce(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
 		one, two := b.again(), b.again()
 		w.log.Hold()
@@ -190,7 +190,7 @@ func TestTwoStaticReplacementsAtOnce(t *testing.T) {
 
 // The group rebalances while a replacement is being written to the log.
 func TestStaticReplacementOvertakenByARebalance(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		next := b.again()
 		w.log.Hold()
@@ -206,7 +206,7 @@ func TestStaticReplacementOvertakenByARebalance(t *testing.T) {
 }
 
 func TestStaticReplacementThatIsNotCommittedInTime(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		_, b := w.staticPair()
 		lost := b.again()
 		w.log.Hold()
@@ -221,7 +221,7 @@ func TestStaticReplacementThatIsNotCommittedInTime(t *testing.T) {
 }
 
 func TestStaticMembersThatDoNotRejoinStayUntilTheirSessionEnds(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.staticPair()
 		a.rebalance, b.rebalance = 6_000, 6_000
 		w.runUntilIdle(a, b)
@@ -237,8 +237,8 @@ func TestStaticMembersThatDoNotRejoinStayUntilTheirSessionEnds(t *testing.T) {
 
 // Static members stay even if none of them rejoins, but there is no generation without any
 // joined member.
-func TestNoGenerationWithoutAnybody(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestNoGenerationWithoutJoinedMembers(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		a, b := w.newClient("g", "a").static("ia"), w.newClient("g", "b").static("ib")
 		third := w.newClient("g", "third")
 		for _, c := range []*client{a, b, third} {

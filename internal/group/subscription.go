@@ -22,8 +22,8 @@ func (g *classicGroup) knowsTopics() bool {
 	return g.topics.known
 }
 
-// subscribesTo reports whether the group may subscribe to the topic. If its topics are not
-// known, the answer is yes, to be safe.
+// subscribesTo reports whether the group is subscribed to the topic. If the subscriptions of a group of consumers are
+// unknown, it conservatively returns true.
 func (g *classicGroup) subscribesTo(topic string) bool {
 	if !g.knowsTopics() {
 		return g.usesConsumerProtocol()
@@ -43,7 +43,7 @@ func (g *classicGroup) collectTopics() (map[string]struct{}, bool) {
 	for _, mem := range g.members.list {
 		topics, ok := parseSubscription(mem.metadataOf(g.protocol))
 		if !ok {
-			g.m.log.Warn("cannot read a member's subscription", "group", g.id, "member", mem.id)
+			g.m.log.Warn("Failed to parse a member's subscription", "group", g.id, "member", mem.id)
 			return nil, false
 		}
 		for _, topic := range topics {

@@ -5,11 +5,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// SyncGroup stores the leader's assignments and returns the member's own once they are
-// committed (versions 0–5; 3: static members, 5: KIP-559 checks of protocol type and name).
+// SyncGroup stores the leader's assignments and returns the member's assignment once they are committed. It supports
+// versions 0–5: version 3 adds static members, and version 5 checks the protocol type and name (KIP-559).
 //
-// Unlike Kafka it refuses assignments that cannot be stored with INVALID_REQUEST; the
-// generation keeps waiting.
+// Unlike Kafka, it rejects assignments that are too large to store with INVALID_REQUEST, and the group stays in
+// CompletingRebalance.
 func (c *Coordinator) SyncGroup(version int16, req *wire.SyncGroupRequest) *wire.SyncGroupResponse {
 	if version >= 5 && (lengthOf(req.ProtocolType) == 0 || lengthOf(req.ProtocolName) == 0) {
 		return syncError(wire.InconsistentGroupProtocol)

@@ -9,7 +9,7 @@ import (
 )
 
 // joinedGroup returns two members in CompletingRebalance; the first one is the leader.
-func (w *world) joinedGroup(group string) (leader, follower *client) {
+func (w *testEnv) joinedGroup(group string) (leader, follower *client) {
 	w.t.Helper()
 	clients := w.stableGroup(group, 2)
 	j0 := clients[0].join()
@@ -19,7 +19,7 @@ func (w *world) joinedGroup(group string) (leader, follower *client) {
 }
 
 func TestFollowersWaitForTheLeadersAssignment(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		fs.waiting()
@@ -38,8 +38,8 @@ func TestFollowersWaitForTheLeadersAssignment(t *testing.T) {
 }
 
 // A member that the leader has omitted gets an empty assignment, not the previous one.
-func TestForgottenMemberGetsNothing(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestOmittedMemberGetsEmptyAssignment(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		wantCode(t, "sync", leader.sync(map[string]string{leader.memberID: "L"}).result().ErrorCode, wire.None)
@@ -49,8 +49,8 @@ func TestForgottenMemberGetsNothing(t *testing.T) {
 	})
 }
 
-func TestSyncRefusals(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestSyncErrors(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		kind, other := "consumer", "connect"
 		sync := func(version int16, change func(r *wire.SyncGroupRequest)) wire.ErrorCode {
@@ -86,8 +86,8 @@ func TestSyncRefusals(t *testing.T) {
 	})
 }
 
-func TestWhoDoesNotSyncInTimeIsOut(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestMemberThatDoesNotSyncIsRemoved(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		for range 12 { // the leader is alive but sends no assignment
@@ -100,8 +100,8 @@ func TestWhoDoesNotSyncInTimeIsOut(t *testing.T) {
 	})
 }
 
-func TestMemberOfAStableGroupThatNeverSyncsIsOut(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestUnsyncedMemberOfStableGroupIsRemoved(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		leader.sync(map[string]string{}).result()
 		for range 12 {
@@ -116,8 +116,8 @@ func TestMemberOfAStableGroupThatNeverSyncsIsOut(t *testing.T) {
 
 // Assignments that do not fit in a record are rejected before anything is stored, and the
 // generation continues.
-func TestTooLargeAssignmentHarmsNobody(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestOversizedAssignmentIsRejected(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		end := w.log.End()
@@ -137,7 +137,7 @@ func TestTooLargeAssignmentHarmsNobody(t *testing.T) {
 
 // Members get their assignments only after these are committed.
 func TestAssignmentWaitsForTheCommit(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		w.log.Hold()
@@ -153,7 +153,7 @@ func TestAssignmentWaitsForTheCommit(t *testing.T) {
 }
 
 func TestAssignmentThatIsNotCommittedInTime(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		w.log.Hold()
@@ -178,8 +178,8 @@ func TestAssignmentThatIsNotCommittedInTime(t *testing.T) {
 }
 
 // A rejected append changes nothing, and the members can still sync in this generation.
-func TestRefusedAssignmentCanBeSentAgain(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+func TestFailedAssignmentCanBeRetried(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		w.log.FailAppends(shard.ErrStorage)
@@ -196,7 +196,7 @@ func TestRefusedAssignmentCanBeSentAgain(t *testing.T) {
 }
 
 func TestLeadershipLostWhileMembersWait(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		fs := follower.sync(nil)
 		other := w.newClient("h", "h")
@@ -223,9 +223,9 @@ func TestLeadershipLostWhileMembersWait(t *testing.T) {
 	})
 }
 
-// The group does not wait forever for members that do not retry.
-func TestRefusedAssignmentThatIsNotSentAgain(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+// The group must not wait indefinitely for members that do not retry.
+func TestFailedAssignmentWithoutRetryTimesOut(t *testing.T) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, follower := w.joinedGroup("g")
 		follower.sync(nil)
 		w.log.FailAppends(shard.ErrStorage)
@@ -243,7 +243,7 @@ func TestRefusedAssignmentThatIsNotSentAgain(t *testing.T) {
 
 // Assignments from before a failed generation are not shown as current.
 func TestAssignmentsAreForgottenWithTheirGeneration(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		leader, _ := w.joinedGroup("g")
 		leader.protocols = []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("u")}}
 		leader.join().waiting()

@@ -15,14 +15,13 @@ import (
 type deletedTopic struct {
 	name string
 	id   wire.UUID
-	// replaced is set if another topic has the same name now. Offsets without a topic id are kept
-	// then.
+	// replaced is set if a new topic has the same name. In that case, offsets without a topic ID are kept.
 	replaced bool
 }
 
-// TopicDeleted deletes the offsets of a deleted topic in all groups coordinated here. It
-// returns at once. Call it for topics that a committed metadata record has deleted. A
-// partition that is loading does it afterwards.
+// TopicDeleted deletes the offsets of a topic from all groups that this broker coordinates. Call it only after the
+// topic's deletion is committed. It does not block; a partition that is still loading processes the deletion
+// afterwards.
 func (c *Coordinator) TopicDeleted(name string, id wire.UUID) {
 	topic := deletedTopic{name: name, id: id}
 	for _, p := range c.partitions.All() {
@@ -42,7 +41,7 @@ type deletedTopics struct {
 	list []deletedTopic
 }
 
-// maxDeletedTopics limits the list. What does not fit expires with its group.
+// maxDeletedTopics limits the list. Offsets of topics that do not fit are left to expire.
 const maxDeletedTopics = 100_000
 
 func (d *deletedTopics) add(topic deletedTopic) {
@@ -106,13 +105,13 @@ func (m *machine) deleteTopics(t *shard.Turn) {
 	if len(topics) == 0 {
 		return
 	}
-	batch := tombstones{t: t, bytes: batchOverheadBytes, most: m.maxBytes()}
+	batch := tombstones{t: t, bytes: batchOverheadBytes, limit: m.maxBytes()}
 	for id, gs := range m.state.groups {
 		for i := range topics {
 			deleteTopic(id, gs, &topics[i], &batch)
 		}
 		if gs.consumer != nil && gs.consumer.share != nil {
-			// The share coordinators notice by themselves.
+			// The share coordinators clean up deleted topics independently.
 			if next, changed := gs.consumer.share.without(topics); changed {
 				batch.add(sharedTopicsRecord(id, next))
 			}
@@ -151,8 +150,8 @@ func deleteTopic(groupID string, gs *groupState, topic *deletedTopic, batch *tom
 	}
 }
 
-// TopicsChanged tells the groups of a new metadata image. Those that subscribe to topics which
-// were created or deleted or have more partitions share them out again. It returns at once.
+// TopicsChanged notifies the coordinator of a new metadata image. Groups that subscribe to a created, deleted or
+// expanded topic get a new target assignment. It does not block.
 func (c *Coordinator) TopicsChanged(delta *metadata.Delta) {
 	var names []string
 	for _, t := range slices.Concat(delta.CreatedTopics, delta.DeletedTopics) {
@@ -174,9 +173,8 @@ func (c *Coordinator) topicsChanged(version int64, names []string) {
 	}
 }
 
-// topicsChanged raises the epochs of the groups that subscribe to the topics. One turn for each
-// keeps the batches small. The members of groups with regular expressions look up new topics with
-// one of their next heartbeats.
+// topicsChanged bumps the epochs of the groups that subscribe to the topics, using one turn per group to keep batches
+// small. Regular expressions are resolved again on a later heartbeat.
 func (m *machine) topicsChanged(version int64, names []string) {
 	m.topicsVersion = max(m.topicsVersion, version)
 	groups := map[string]struct{}{}

@@ -8,13 +8,12 @@ import (
 // txnOffsetTopicIDs is the first version of TxnOffsetCommit with topic ids (KIP-1319).
 const txnOffsetTopicIDs = 6
 
-// TxnOffsetCommit stores offsets that take effect when the producer's transaction commits
-// (versions 0–6; 2: leader epochs, 3: members, 5: adds the partition to the transaction, 6:
-// topic ids).
+// TxnOffsetCommit stores offsets that take effect when the producer's transaction commits. It supports versions 0–6:
+// version 2 adds leader epochs, 3 member validation, 5 implicit addition of the partition to the transaction, and 6
+// topic IDs.
 //
-// verify asks the transaction coordinator whether the group's partition of __consumer_offsets
-// belongs to the transaction, or adds it. It is called only for the first commit of a
-// transaction and may block.
+// verify checks with the transaction coordinator that the group's partition of __consumer_offsets is part of the
+// transaction, or adds it. It is called only for the first commit of a transaction and may block.
 func (c *Coordinator) TxnOffsetCommit(
 	version int16, req *wire.TxnOffsetCommitRequest, verify func(partition int32) wire.ErrorCode,
 ) *wire.TxnOffsetCommitResponse {
@@ -39,10 +38,10 @@ func (c *Coordinator) TxnOffsetCommit(
 	return resp
 }
 
-// offsetCommitLatest makes the member checks those of the newest OffsetCommit.
+// offsetCommitLatest is the OffsetCommit version whose member validation TxnOffsetCommit uses.
 const offsetCommitLatest = 10
 
-// resolveTxnCommit is resolveCommit for a topic of a transaction.
+// resolveTxnCommit is like resolveCommit, for a TxnOffsetCommit topic.
 func (c *Coordinator) resolveTxnCommit(
 	version int16, req *wire.TxnOffsetCommitRequestTopic, resp *wire.TxnOffsetCommitResponseTopic, items []commitItem,
 ) []commitItem {
@@ -58,23 +57,22 @@ func (c *Coordinator) resolveTxnCommit(
 	}
 	resp.Name, resp.TopicId = req.Name, req.TopicId
 	resp.Partitions = make([]wire.TxnOffsetCommitResponsePartition, len(req.Partitions))
-	answers := make([]*wire.ErrorCode, len(req.Partitions))
+	codes := make([]*wire.ErrorCode, len(req.Partitions))
 	for i := range req.Partitions {
 		resp.Partitions[i].PartitionIndex = req.Partitions[i].PartitionIndex
-		answers[i] = &resp.Partitions[i].ErrorCode
+		codes[i] = &resp.Partitions[i].ErrorCode
 	}
-	return c.resolvePartitions(version >= txnOffsetTopicIDs, &plain, answers, items)
+	return c.resolvePartitions(version >= txnOffsetTopicIDs, &plain, codes, items)
 }
 
-// offsetGuard is a producer that may begin a transaction in this partition.
+// offsetGuard is the verification state of a producer's transaction in this partition (KIP-890).
 type offsetGuard struct {
 	epoch    int16
 	verified bool
 }
 
-// guard has the transaction verified unless it has already begun here. A marker that arrives
-// in the meantime drops the guard: a late offset must not begin a transaction that nobody
-// ends.
+// guard verifies the transaction unless it is already verified for this partition. A marker that arrives during
+// verification drops the guard, so that a late offset commit cannot create a hanging transaction.
 func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.ErrorCode) wire.ErrorCode {
 	open, code := shard.Ask(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool { return m.guarded(&r.txn, true) })
 	if code != wire.None || open {
@@ -92,8 +90,8 @@ func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.
 	return code
 }
 
-// guarded reports whether the transaction has begun in this partition or may begin. With
-// begin, the producer gets a guard that still has to be verified.
+// guarded reports whether the transaction is verified for this partition. If it is not and begin is set, it creates an
+// unverified guard.
 func (m *machine) guarded(t *shard.Txn, begin bool) bool {
 	g, ok := m.guards[t.ProducerID]
 	if ok && g.epoch == t.ProducerEpoch && g.verified {
@@ -105,8 +103,8 @@ func (m *machine) guarded(t *shard.Txn, begin bool) bool {
 	return false
 }
 
-// dropGuard removes the guard of a transaction that the marker ends. A marker that bumped the
-// epoch leaves the next transaction alone.
+// dropGuard removes the guard of the transaction that the marker ends. If the marker bumped the epoch, a guard with the
+// new epoch belongs to the next transaction and is kept.
 func (m *machine) dropGuard(marker *shard.Txn) {
 	g, ok := m.guards[marker.ProducerID]
 	if ok && (g.epoch < marker.ProducerEpoch || g.epoch == marker.ProducerEpoch && !marker.Bumped) {
@@ -134,16 +132,15 @@ func (m *Marker) txn() shard.Txn {
 	return t
 }
 
-// EndTransaction writes the marker that ends a producer's transaction into a partition of
-// __consumer_offsets. done is called when it is committed, also if an earlier request wrote
-// it.
+// EndTransaction writes a transaction marker to a partition of __consumer_offsets. done is called when the marker is
+// committed, even if an earlier request wrote it.
 func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(code wire.ErrorCode)) {
 	p, code := c.partitions.At(partition)
 	if code != wire.None {
 		done(code)
 		return
 	}
-	a := &markerAnswer{done: done}
+	a := &markerReply{done: done}
 	p.Run(a, func(t *shard.Turn) {
 		end := marker.txn()
 		p.Machine.dropGuard(&end)
@@ -152,16 +149,16 @@ func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(c
 	})
 }
 
-// markerAnswer reports a marker's result once. It implements shard.Answer.
-type markerAnswer struct {
+// markerReply reports a marker's result exactly once. It implements shard.Answer.
+type markerReply struct {
 	done func(code wire.ErrorCode)
 }
 
 // Send implements shard.Answer.
-func (a *markerAnswer) Send() { a.Fail(wire.None) }
+func (a *markerReply) Send() { a.Fail(wire.None) }
 
 // Fail implements shard.Failer.
-func (a *markerAnswer) Fail(code wire.ErrorCode) {
+func (a *markerReply) Fail(code wire.ErrorCode) {
 	if done := a.done; done != nil {
 		a.done = nil
 		done(code)

@@ -10,7 +10,7 @@ import (
 func allowed(int32) wire.ErrorCode { return wire.None }
 
 // txnCommit commits an offset in a transaction.
-func (w *world) txnCommit(
+func (w *testEnv) txnCommit(
 	group string, producer int64, epoch int16, partition int32, offset int64, verify func(int32) wire.ErrorCode,
 ) wire.ErrorCode {
 	req := &wire.TxnOffsetCommitRequest{GroupId: group, ProducerId: producer, ProducerEpoch: epoch, GenerationIdOrMemberEpoch: -1}
@@ -20,7 +20,7 @@ func (w *world) txnCommit(
 	return w.c.TxnOffsetCommit(5, req, verify).Topics[0].Partitions[0].ErrorCode
 }
 
-func (w *world) endTxn(producer int64, epoch int16, commit bool) wire.ErrorCode {
+func (w *testEnv) endTxn(producer int64, epoch int16, commit bool) wire.ErrorCode {
 	marker := Marker{ProducerID: producer, ProducerEpoch: epoch, Commit: commit, CoordinatorEpoch: 1, Bumped: true}
 	done := make(chan wire.ErrorCode, 1)
 	w.c.EndTransaction(0, marker, func(code wire.ErrorCode) { done <- code })
@@ -28,7 +28,7 @@ func (w *world) endTxn(producer int64, epoch int16, commit bool) wire.ErrorCode 
 }
 
 // stable returns the offset for a consumer that requires stable offsets.
-func (w *world) stable(group string, partition int32) (int64, wire.ErrorCode) {
+func (w *testEnv) stable(group string, partition int32) (int64, wire.ErrorCode) {
 	resp := w.c.OffsetFetch(9, &wire.OffsetFetchRequest{RequireStable: true, Groups: []wire.OffsetFetchRequestGroup{
 		{GroupId: group, Topics: []wire.OffsetFetchRequestTopics{{Name: "t", PartitionIndexes: []int32{partition}}}},
 	}})
@@ -37,7 +37,7 @@ func (w *world) stable(group string, partition int32) (int64, wire.ErrorCode) {
 }
 
 func TestOffsetsOfTransactions(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.commit("g", "t", 0, 1).code()
 		wantCode(t, "commit", w.txnCommit("g", 7, 0, 0, 5, allowed), wire.None)
 		if _, code := w.stable("g", 0); code != wire.UnstableOffsetCommit {
@@ -47,7 +47,7 @@ func TestOffsetsOfTransactions(t *testing.T) {
 		if p := unstable.Groups[0].Topics[0].Partitions[0]; p.CommittedOffset != 1 {
 			t.Errorf("offset %d of an open transaction", p.CommittedOffset)
 		}
-		w.restart() // pending offsets survive the coordinator
+		w.restart() // pending offsets survive a coordinator restart
 		if _, code := w.stable("g", 0); code != wire.UnstableOffsetCommit {
 			t.Errorf("stable after a restart: %s", code.Name())
 		}
@@ -66,7 +66,7 @@ func TestOffsetsOfTransactions(t *testing.T) {
 // The record with the higher offset in the log wins, not the transaction that ends later,
 // because compaction keeps that record.
 func TestLaterRecordWins(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		w.txnCommit("g", 1, 0, 0, 10, allowed)
 		w.txnCommit("g", 2, 0, 0, 20, allowed)
 		w.endTxn(2, 1, true)
@@ -85,14 +85,14 @@ func TestLaterRecordWins(t *testing.T) {
 
 // An offset that arrives after the end of its transaction must not start a new one.
 func TestLateOffsetOfATransaction(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		late := func(int32) wire.ErrorCode {
-			wantCode(t, "end", w.endTxn(7, 1, false), wire.None) // while the coordinator is being asked
+			wantCode(t, "end", w.endTxn(7, 1, false), wire.None) // during verification with the transaction coordinator
 			return wire.None
 		}
 		wantCode(t, "commit", w.txnCommit("g", 7, 0, 0, 5, late), wire.ConcurrentTransactions)
-		refused := func(int32) wire.ErrorCode { return wire.TransactionAbortable }
-		wantCode(t, "refused", w.txnCommit("g", 7, 1, 0, 5, refused), wire.TransactionAbortable)
+		rejected := func(int32) wire.ErrorCode { return wire.TransactionAbortable }
+		wantCode(t, "refused", w.txnCommit("g", 7, 1, 0, 5, rejected), wire.TransactionAbortable)
 		if _, code := w.stable("g", 0); code != wire.None {
 			t.Errorf("something is open: %s", code.Name())
 		}
@@ -102,7 +102,7 @@ func TestLateOffsetOfATransaction(t *testing.T) {
 // An expired offset is kept while a transaction may replace it, because its tombstone would
 // delete the new one.
 func TestPendingOffsetsDoNotExpire(t *testing.T) {
-	inWorld(t, oneHour, func(w *world) {
+	withEnv(t, oneHour, func(w *testEnv) {
 		w.commit("g", "t", 0, 3).code()
 		w.txnCommit("g", 7, 0, 0, 5, allowed)
 		w.advance(3 * time.Hour)
@@ -114,7 +114,7 @@ func TestPendingOffsetsDoNotExpire(t *testing.T) {
 }
 
 func TestTransactionalCommitRejectsStaleMembers(t *testing.T) {
-	inWorld(t, nil, func(w *world) {
+	withEnv(t, nil, func(w *testEnv) {
 		c := w.stableGroup("g", 1)[0]
 		commit := func(member string, generation int32) wire.ErrorCode {
 			req := &wire.TxnOffsetCommitRequest{GroupId: "g", ProducerId: 7, GenerationIdOrMemberEpoch: generation, MemberId: member}

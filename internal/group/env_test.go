@@ -66,8 +66,8 @@ func defaultConfig() Config {
 	}
 }
 
-// world is a coordinator in a synctest bubble, with one partition and an in-memory log.
-type world struct {
+// testEnv is a coordinator in a synctest bubble, with one partition and an in-memory log.
+type testEnv struct {
 	t      testing.TB
 	opts   Options
 	c      *Coordinator
@@ -80,12 +80,12 @@ type world struct {
 	joinTime time.Duration
 }
 
-// inWorld runs fn in a bubble. At the end it checks that the current state equals the replayed
-// log. change can modify the configuration.
-func inWorld(t *testing.T, change func(o *Options), fn func(w *world)) {
+// withEnv runs fn in a synctest bubble and then checks that the current state equals the replayed log. change can
+// modify the options.
+func withEnv(t *testing.T, change func(o *Options), fn func(w *testEnv)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, change)
+		w := newTestEnv(t, change)
 		defer w.close()
 		w.elect()
 		fn(w)
@@ -93,8 +93,8 @@ func inWorld(t *testing.T, change func(o *Options), fn func(w *world)) {
 	})
 }
 
-func newWorld(t testing.TB, change func(o *Options)) *world {
-	w := &world{
+func newTestEnv(t testing.TB, change func(o *Options)) *testEnv {
+	w := &testEnv{
 		t: t, log: shardtest.NewLog(), topics: newFakeTopics(), shares: newFakeShares(), counts: new(metrics.Group), joinTime: time.Millisecond,
 	}
 	var serial uint64
@@ -131,13 +131,13 @@ func newWorld(t testing.TB, change func(o *Options)) *world {
 	return w
 }
 
-func (w *world) close() {
+func (w *testEnv) close() {
 	w.c.Close()
 	w.opts.Runtime.Close()
 }
 
 // elect makes the coordinator the leader of the partition in the next epoch.
-func (w *world) elect() {
+func (w *testEnv) elect() {
 	w.epoch++
 	w.log.Elect(w.epoch)
 	w.c.Elected(0, w.epoch, w.log)
@@ -145,30 +145,30 @@ func (w *world) elect() {
 }
 
 // resign ends its leadership.
-func (w *world) resign() {
+func (w *testEnv) resign() {
 	w.log.Depose()
 	w.c.Resigned(0)
 	synctest.Wait()
 }
 
 // restart creates a new coordinator, which loads the log.
-func (w *world) restart() {
+func (w *testEnv) restart() {
 	w.c.Close()
 	w.c = New(w.opts)
 	w.elect()
 }
 
-// advance lets time pass and runs everything that is due.
-func (w *world) advance(d time.Duration) {
+// advance advances the clock and runs everything that is due.
+func (w *testEnv) advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
-func (w *world) machine() *machine { return w.partition().Machine }
+func (w *testEnv) machine() *machine { return w.partition().Machine }
 
-func (w *world) partition() *shard.Partition[*machine] { return w.c.partitions.All()[0] }
+func (w *testEnv) partition() *shard.Partition[*machine] { return w.c.partitions.All()[0] }
 
-func (w *world) checkReplay() {
+func (w *testEnv) checkReplay() {
 	w.t.Helper()
 	p := w.partition()
 	shardtest.CheckReplay(w.t, p.Shard, w.log, p.Machine, newMachine(0, &w.c.opts))
@@ -176,21 +176,21 @@ func (w *world) checkReplay() {
 
 // call is a request in progress.
 type call[T any] struct {
-	w    *world
+	w    *testEnv
 	name string
 	ch   chan T
 }
 
 // begin sends a request from its own goroutine.
-func begin[T any](w *world, name string, fn func() T) *call[T] {
+func begin[T any](w *testEnv, name string, fn func() T) *call[T] {
 	c := &call[T]{w, name, make(chan T, 1)}
 	go func() { c.ch <- fn() }()
 	synctest.Wait()
 	return c
 }
 
-// answered reports whether there is a response.
-func (c *call[T]) answered() bool {
+// responded reports whether the response has arrived.
+func (c *call[T]) responded() bool {
 	synctest.Wait()
 	return len(c.ch) > 0
 }
@@ -198,7 +198,7 @@ func (c *call[T]) answered() bool {
 // result returns the response, which must have arrived.
 func (c *call[T]) result() T {
 	c.w.t.Helper()
-	if !c.answered() {
+	if !c.responded() {
 		c.w.t.Fatalf("%s is still waiting", c.name)
 	}
 	return <-c.ch
@@ -207,14 +207,14 @@ func (c *call[T]) result() T {
 // waiting fails the test if there is a response.
 func (c *call[T]) waiting() {
 	c.w.t.Helper()
-	if c.answered() {
+	if c.responded() {
 		c.w.t.Fatalf("%s was answered: %+v", c.name, <-c.ch)
 	}
 }
 
 // client is a member of a group.
 type client struct {
-	w          *world
+	w          *testEnv
 	group      string
 	id         string
 	memberID   string
@@ -230,7 +230,7 @@ type client struct {
 }
 
 // newClient returns a consumer that subscribes to the topic "t".
-func (w *world) newClient(group, id string) *client {
+func (w *testEnv) newClient(group, id string) *client {
 	return &client{
 		w: w, group: group, id: id, version: 9, kind: consumerProtocolType, sessionMs: 10_000, rebalance: 60_000, generation: -1,
 		protocols: []wire.JoinGroupRequestProtocol{{Name: "range", Metadata: subscription("t")}},
@@ -312,7 +312,7 @@ func (c *client) leave() wire.ErrorCode {
 
 // stableGroup returns a stable group with n dynamic members. The first one is the leader. Each
 // member's assignment is its client id.
-func (w *world) stableGroup(group string, n int) []*client {
+func (w *testEnv) stableGroup(group string, n int) []*client {
 	w.t.Helper()
 	clients := make([]*client, n)
 	for i := range clients {
@@ -323,7 +323,7 @@ func (w *world) stableGroup(group string, n int) []*client {
 }
 
 // runUntilIdle lets all clients join and sync, whatever state the group was in.
-func (w *world) runUntilIdle(clients ...*client) {
+func (w *testEnv) runUntilIdle(clients ...*client) {
 	w.t.Helper()
 	for round := 0; round < 5; round++ {
 		if w.tryRound(clients) {
@@ -333,7 +333,7 @@ func (w *world) runUntilIdle(clients ...*client) {
 	w.t.Fatal("the group does not become stable")
 }
 
-func (w *world) tryRound(clients []*client) bool {
+func (w *testEnv) tryRound(clients []*client) bool {
 	w.t.Helper()
 	for _, c := range clients {
 		if c.joining == nil {
@@ -344,7 +344,7 @@ func (w *world) tryRound(clients []*client) bool {
 	var leader *client
 	assign := map[string]string{}
 	for _, c := range clients {
-		if !c.joining.answered() {
+		if !c.joining.responded() {
 			continue
 		}
 		resp := c.joining.result()
@@ -382,4 +382,4 @@ func wantCode(t testing.TB, what string, got, want wire.ErrorCode) {
 	}
 }
 
-func newWorldLog() *shardtest.Log { return shardtest.NewLog() }
+func newTestLog() *shardtest.Log { return shardtest.NewLog() }

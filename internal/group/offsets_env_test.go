@@ -17,7 +17,7 @@ func (c commitCall) code() wire.ErrorCode {
 }
 
 // commit commits an offset without being a member.
-func (w *world) commit(group, topic string, partition int32, offset int64) commitCall {
+func (w *testEnv) commit(group, topic string, partition int32, offset int64) commitCall {
 	return w.commitRequest(9, commitOf(group, topic, partition, offset))
 }
 
@@ -31,7 +31,7 @@ func commitOf(group, topic string, partition int32, offset int64) *wire.OffsetCo
 	}
 }
 
-func (w *world) commitRequest(version int16, req *wire.OffsetCommitRequest) commitCall {
+func (w *testEnv) commitRequest(version int16, req *wire.OffsetCommitRequest) commitCall {
 	return commitCall{begin(w, "commit", func() *wire.OffsetCommitResponse { return w.c.OffsetCommit(version, req) })}
 }
 
@@ -44,7 +44,7 @@ func (c *client) commit(topic string, partition int32, offset int64) wire.ErrorC
 }
 
 // fetchGroup fetches the committed offsets of a group, for all partitions if none is given.
-func (w *world) fetchGroup(version int16, group wire.OffsetFetchRequestGroup) wire.OffsetFetchResponseGroup {
+func (w *testEnv) fetchGroup(version int16, group wire.OffsetFetchRequestGroup) wire.OffsetFetchResponseGroup {
 	w.t.Helper()
 	if group.MemberId == nil {
 		group.MemberEpoch = -1 // the default on the wire
@@ -54,7 +54,7 @@ func (w *world) fetchGroup(version int16, group wire.OffsetFetchRequestGroup) wi
 }
 
 // committed returns the committed offset of a partition, or -1.
-func (w *world) committed(group, topic string, partition int32) int64 {
+func (w *testEnv) committed(group, topic string, partition int32) int64 {
 	w.t.Helper()
 	resp := w.fetchGroup(9, wire.OffsetFetchRequestGroup{
 		GroupId: group, Topics: []wire.OffsetFetchRequestTopics{{Name: topic, PartitionIndexes: []int32{partition}}},
@@ -64,7 +64,7 @@ func (w *world) committed(group, topic string, partition int32) int64 {
 }
 
 // offsetsOf formats all offsets of a group.
-func (w *world) offsetsOf(group string) string {
+func (w *testEnv) offsetsOf(group string) string {
 	w.t.Helper()
 	resp := w.fetchGroup(9, wire.OffsetFetchRequestGroup{GroupId: group})
 	wantCode(w.t, "fetch", resp.ErrorCode, wire.None)
@@ -78,7 +78,7 @@ func (w *world) offsetsOf(group string) string {
 }
 
 // listed returns the groups that match a filter, as "id state type protocol".
-func (w *world) listed(states, types []string) []string {
+func (w *testEnv) listed(states, types []string) []string {
 	w.t.Helper()
 	resp := begin(w, "list", func() *wire.ListGroupsResponse {
 		return w.c.ListGroups(&wire.ListGroupsRequest{StatesFilter: states, TypesFilter: types})
@@ -92,7 +92,7 @@ func (w *world) listed(states, types []string) []string {
 }
 
 // state returns the state in the group's description.
-func (w *world) state(group string) string {
+func (w *testEnv) state(group string) string {
 	w.t.Helper()
 	return begin(w, "describe", func() *wire.DescribeGroupsResponse {
 		return w.c.DescribeGroups(5, &wire.DescribeGroupsRequest{Groups: []string{group}})

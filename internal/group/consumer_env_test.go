@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// consumerSnapshot writes down all of a group's replicated state, for comparisons.
+// consumerSnapshot formats a group's replicated state for comparison.
 func consumerSnapshot(c *consumerState) []string {
 	lines := []string{
 		fmt.Sprint("epoch ", c.epoch, " target ", c.targetEpoch, c.targetMs, " hash ", c.topicsHash, " classic ", c.classic, c.static),
@@ -46,10 +46,10 @@ func consumerSnapshot(c *consumerState) []string {
 	return lines
 }
 
-// consumer is a client of the consumer protocol. It does what Kafka's Java consumer does: it
-// reports what it owns, and gives up at once what it no longer has.
+// consumer is a consumer-protocol client. Like Kafka's Java consumer, it reports its owned partitions and revokes
+// partitions immediately.
 type consumer struct {
-	w          *world
+	w          *testEnv
 	group      string
 	id         string
 	instanceID *string
@@ -59,13 +59,13 @@ type consumer struct {
 	topics     []string
 	epoch      int32
 	owned      map[wire.UUID][]int32
-	busy       bool // does not give up partitions
+	busy       bool // does not revoke partitions
 
 	intervalMs int32
-	hidden     string // a topic that the client may not see
+	hidden     string // a topic that the client is not authorized to describe
 }
 
-func (w *world) newConsumer(group, id string, topics ...string) *consumer {
+func (w *testEnv) newConsumer(group, id string, topics ...string) *consumer {
 	return &consumer{w: w, group: group, id: id, topics: topics, owned: map[wire.UUID][]int32{}}
 }
 
@@ -95,7 +95,7 @@ func (c *consumer) send(req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerG
 	}).result()
 }
 
-// heartbeat sends a heartbeat and follows the answer.
+// heartbeat sends a heartbeat and applies the response.
 func (c *consumer) heartbeat() wire.ErrorCode {
 	c.w.t.Helper()
 	resp := c.send(c.request())
@@ -116,7 +116,7 @@ func (c *consumer) heartbeat() wire.ErrorCode {
 	return wire.None
 }
 
-// leave leaves the group; a static member that comes back leaves with awayEpoch.
+// leave leaves the group. A static member that intends to return uses awayEpoch.
 func (c *consumer) leave(epoch int32) wire.ErrorCode {
 	c.w.t.Helper()
 	return c.send(&wire.ConsumerGroupHeartbeatRequest{
@@ -124,7 +124,7 @@ func (c *consumer) leave(epoch int32) wire.ErrorCode {
 	}).ErrorCode
 }
 
-// has names the partitions of the consumer, as in "t:0,1 u:3".
+// has formats the consumer's partitions, as in "t:0,1 u:3".
 func (c *consumer) has() string {
 	var list []string
 	for _, name := range []string{"t", "u", "new"} {

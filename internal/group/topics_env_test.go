@@ -14,7 +14,7 @@ type fakeTopics struct {
 	mu     sync.Mutex
 	byName map[string]Topic
 	racks  map[wire.UUID][][]string
-	// version rises with each change.
+	// version increases with each change.
 	version int64
 }
 

@@ -10,21 +10,21 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// fakeShares stands for all share coordinators.
+// fakeShares simulates all share coordinators.
 type fakeShares struct {
 	mu sync.Mutex
-	// states has the share partitions by group, topic and number.
+	// states holds the share partitions by group, topic and partition number.
 	states map[string]*fakeShare
-	// ended has the epochs of those that were deleted: what begins again has to have a later one.
+	// ended holds the epochs of deleted share partitions. Reinitializing one requires a higher epoch.
 	ended map[string]int32
-	// begun counts the requests to begin states.
-	begun int
-	// refusal, if set, is the answer to everything.
-	refusal wire.ErrorCode
+	// initCalls counts the Initialize requests.
+	initCalls int
+	// failWith, if set, is the error returned for every request.
+	failWith wire.ErrorCode
 }
 
-// tooManyBegun is more than any test needs.
-const tooManyBegun = 10_000
+// maxInitCalls is more than any test needs.
+const maxInitCalls = 10_000
 
 type fakeShare struct {
 	epoch int32
@@ -43,16 +43,16 @@ func shareKey(group string, topic wire.UUID, partition int32) string {
 func (f *fakeShares) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.begun++
+	f.initCalls++
 	r := &wire.InitializeShareGroupStateResponse{}
 	for _, t := range q.Topics {
 		row := wire.InitializeShareGroupStateResponseInitializeStateResult{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
-			key, code := shareKey(q.GroupId, t.TopicId, p.Partition), f.refusal
+			key, code := shareKey(q.GroupId, t.TopicId, p.Partition), f.failWith
 			old := f.states[key]
 			switch {
 			case code != wire.None:
-			case f.begun > tooManyBegun: // asks without a pause, during which no time would pass
+			case f.initCalls > maxInitCalls: // a retry loop without backoff would stop the simulated clock
 				code = wire.CoordinatorNotAvailable
 			case old != nil && old.epoch > p.StateEpoch, old == nil && f.ended[key] >= p.StateEpoch:
 				code = wire.FencedStateEpoch
@@ -74,11 +74,11 @@ func (f *fakeShares) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteSh
 	for _, t := range q.Topics {
 		row := wire.DeleteShareGroupStateResponseDeleteStateResult{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
-			if key := shareKey(q.GroupId, t.TopicId, p.Partition); f.refusal == wire.None && f.states[key] != nil {
+			if key := shareKey(q.GroupId, t.TopicId, p.Partition); f.failWith == wire.None && f.states[key] != nil {
 				f.ended[key] = f.states[key].epoch
 				delete(f.states, key)
 			}
-			row.Partitions = append(row.Partitions, wire.DeleteShareGroupStateResponsePartitionResult{Partition: p.Partition, ErrorCode: f.refusal})
+			row.Partitions = append(row.Partitions, wire.DeleteShareGroupStateResponsePartitionResult{Partition: p.Partition, ErrorCode: f.failWith})
 		}
 		r.Results = append(r.Results, row)
 	}
@@ -94,12 +94,12 @@ func (f *fakeShares) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wir
 		row := wire.ReadShareGroupStateSummaryResponseReadStateSummaryResult{TopicId: t.TopicId}
 		for _, p := range t.Partitions {
 			out := wire.ReadShareGroupStateSummaryResponsePartitionResult{
-				Partition: p.Partition, ErrorCode: f.refusal, StartOffset: -1, DeliveryCompleteCount: -1,
+				Partition: p.Partition, ErrorCode: f.failWith, StartOffset: -1, DeliveryCompleteCount: -1,
 			}
 			key := shareKey(q.GroupId, t.TopicId, p.Partition)
-			if s := f.states[key]; s != nil && f.refusal == wire.None {
+			if s := f.states[key]; s != nil && f.failWith == wire.None {
 				out.StateEpoch, out.StartOffset, out.DeliveryCompleteCount = s.epoch, s.start, 0
-			} else if f.refusal == wire.None {
+			} else if f.failWith == wire.None {
 				out.StateEpoch = f.ended[key]
 			}
 			row.Partitions = append(row.Partitions, out)
@@ -109,13 +109,13 @@ func (f *fakeShares) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wir
 	return r
 }
 
-func (f *fakeShares) refuse(code wire.ErrorCode) {
+func (f *fakeShares) fail(code wire.ErrorCode) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.refusal = code
+	f.failWith = code
 }
 
-// starts lists where the states of a group begin, as in "1:0@-1": topic, partition, offset.
+// starts formats the start offsets of a group as topic:partition@offset, as in "1:0@-1".
 func (f *fakeShares) starts(group string) string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -128,22 +128,22 @@ func (f *fakeShares) starts(group string) string {
 	return strings.Join(list, " ")
 }
 
-// sharer is a member of a share group. It does what Kafka's Java share consumer does.
-type sharer struct {
-	w          *world
+// shareMember is a share group member that behaves like Kafka's Java share consumer.
+type shareMember struct {
+	w          *testEnv
 	group, id  string
 	topics     []string
 	epoch      int32
 	owned      map[wire.UUID][]int32
 	intervalMs int32
-	full       bool // the next heartbeat says everything
+	full       bool // the next heartbeat is a full request
 }
 
-func (w *world) newSharer(group, id string, topics ...string) *sharer {
-	return &sharer{w: w, group: group, id: id, topics: topics, owned: map[wire.UUID][]int32{}}
+func (w *testEnv) newShareMember(group, id string, topics ...string) *shareMember {
+	return &shareMember{w: w, group: group, id: id, topics: topics, owned: map[wire.UUID][]int32{}}
 }
 
-func (s *sharer) request() *wire.ShareGroupHeartbeatRequest {
+func (s *shareMember) request() *wire.ShareGroupHeartbeatRequest {
 	req := &wire.ShareGroupHeartbeatRequest{GroupId: s.group, MemberId: s.id, MemberEpoch: s.epoch}
 	if s.epoch == joinEpoch || s.full {
 		req.SubscribedTopicNames = s.topics
@@ -151,14 +151,14 @@ func (s *sharer) request() *wire.ShareGroupHeartbeatRequest {
 	return req
 }
 
-func (s *sharer) send(req *wire.ShareGroupHeartbeatRequest) *call[*wire.ShareGroupHeartbeatResponse] {
+func (s *shareMember) send(req *wire.ShareGroupHeartbeatRequest) *call[*wire.ShareGroupHeartbeatResponse] {
 	return begin(s.w, "heartbeat of "+s.id, func() *wire.ShareGroupHeartbeatResponse {
 		return s.w.c.ShareGroupHeartbeat(Client{ID: "client", Host: "127.0.0.1"}, req)
 	})
 }
 
-// follow does what an answer says.
-func (s *sharer) follow(resp *wire.ShareGroupHeartbeatResponse) wire.ErrorCode {
+// follow applies a heartbeat response.
+func (s *shareMember) follow(resp *wire.ShareGroupHeartbeatResponse) wire.ErrorCode {
 	switch resp.ErrorCode {
 	case wire.None:
 		s.epoch, s.intervalMs = resp.MemberEpoch, resp.HeartbeatIntervalMs
@@ -175,24 +175,24 @@ func (s *sharer) follow(resp *wire.ShareGroupHeartbeatResponse) wire.ErrorCode {
 	return resp.ErrorCode
 }
 
-func (s *sharer) heartbeat() wire.ErrorCode {
+func (s *shareMember) heartbeat() wire.ErrorCode {
 	s.w.t.Helper()
 	req := s.request()
 	s.full = false
 	return s.follow(s.send(req).result())
 }
 
-func (s *sharer) leave() wire.ErrorCode {
+func (s *shareMember) leave() wire.ErrorCode {
 	s.w.t.Helper()
 	return s.send(&wire.ShareGroupHeartbeatRequest{GroupId: s.group, MemberId: s.id, MemberEpoch: leaveEpoch}).result().ErrorCode
 }
 
-// has names the partitions of the member, as in "t:0,1 u:3".
-func (s *sharer) has() string {
+// has formats the member's partitions, as in "t:0,1 u:3".
+func (s *shareMember) has() string {
 	return (&consumer{w: s.w, owned: s.owned}).has()
 }
 
-// hundredRecords says that every partition has a hundred records.
+// hundredRecords is a ListOffsets stub that reports end offset 100 for every partition.
 func hundredRecords(q *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	r := &wire.ListOffsetsResponse{}
 	for _, t := range q.Topics {
