@@ -10,12 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// CreateAcls adds access control entries. Each has a result of its own. Existing entries are not
-// added again and are not an error.
+// CreateAcls adds access control entries and returns a result for each. Adding an existing entry is a no-op, not an
+// error.
 func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wire.CreateAclsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreateAclsResponse, error) {
 		d.caller = caller
-		known := map[auth.ACL]bool{} // of this request
+		known := map[auth.ACL]bool{} // entries already added by this request
 		resp := &wire.CreateAclsResponse{Results: make([]wire.CreateAclsResponseAclCreationResult, len(req.Creations))}
 		for i := range req.Creations {
 			a := &req.Creations[i]
@@ -46,8 +46,8 @@ func (c *Controller) CreateAcls(caller Caller, req *wire.CreateAclsRequest) (*wi
 }
 
 // checkACL rejects entries that could never apply.
-func checkACL(a *auth.ACL) *fault {
-	invalid := func(text string) *fault { return refuse(wire.InvalidRequest, "%s", text) }
+func checkACL(a *auth.ACL) *apiError {
+	invalid := func(text string) *apiError { return reject(wire.InvalidRequest, "%s", text) }
 	switch {
 	case a.ResourceType < auth.Topic || a.ResourceType > auth.UserResource:
 		return invalid("Invalid resourceType")
@@ -65,14 +65,14 @@ func checkACL(a *auth.ACL) *fault {
 		return invalid("Could not parse principal from `" + a.Principal +
 			"` (no colon is present separating the principal type from the principal name)")
 	}
-	if reason := rangeFault(a.Host); reason != "" {
+	if reason := validateCIDR(a.Host); reason != "" {
 		return invalid("Invalid CIDR notation '" + a.Host + "': " + reason)
 	}
 	return nil
 }
 
-// rangeFault returns what is wrong with a range of addresses, or "" if host is valid or no range.
-func rangeFault(host string) string {
+// validateCIDR returns the reason why host is an invalid CIDR range, or "" if it is valid or is not a range.
+func validateCIDR(host string) string {
 	address, length, isRange := strings.Cut(host, "/")
 	if !isRange {
 		return ""
@@ -82,7 +82,7 @@ func rangeFault(host string) string {
 	}
 	from, err := netip.ParseAddr(address)
 	if err != nil {
-		return address + " is no address"
+		return address + " is not an IP address"
 	}
 	return fmt.Sprintf("Value [%s] not in range [0,%d]", length, from.BitLen())
 }
@@ -92,7 +92,7 @@ func (c *Controller) DeleteAcls(caller Caller, req *wire.DeleteAclsRequest) (*wi
 	return decide(c, func(d *decision) (*wire.DeleteAclsResponse, error) {
 		d.caller = caller
 		resp := &wire.DeleteAclsResponse{FilterResults: make([]wire.DeleteAclsResponseDeleteAclsFilterResult, len(req.Filters))}
-		gone := map[wire.UUID]bool{}
+		deleted := map[wire.UUID]bool{}
 		for i := range req.Filters {
 			q := &req.Filters[i]
 			f := metadata.ACLFilter{
@@ -107,8 +107,8 @@ func (c *Controller) DeleteAcls(caller Caller, req *wire.DeleteAclsRequest) (*wi
 					ResourceType: a.ResourceType, ResourceName: a.ResourceName, PatternType: a.PatternType,
 					Principal: a.Principal, Host: a.Host, Operation: a.Operation, PermissionType: a.Permission,
 				})
-				if !gone[a.ID] {
-					gone[a.ID] = true
+				if !deleted[a.ID] {
+					deleted[a.ID] = true
 					d.add(&wire.RemoveAccessControlEntryRecord{Id: a.ID})
 				}
 			}

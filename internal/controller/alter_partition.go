@@ -13,16 +13,16 @@ type (
 	isrMember         = wire.AlterPartitionRequestBrokerState
 )
 
-// AlterPartition changes in-sync sets as partition leaders request (KIP-497). Each change is a
-// compare-and-set on the leader epoch and the partition epoch. Only replicas with the current
-// broker epoch that are neither fenced nor shutting down may join (KIP-841, KIP-903).
+// AlterPartition applies ISR changes requested by partition leaders (KIP-497). Each change is a compare-and-set on the
+// leader epoch and the partition epoch. A replica may join the ISR only if it has the current broker epoch and is
+// neither fenced nor shutting down (KIP-841, KIP-903).
 //
-// A leader whose log is corrupt resigns by requesting the recovery state RECOVERING and an ISR of other
-// in-sync replicas only. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka and earlier
-// releases reject such a request with INVALID_REQUEST.
+// A leader whose log is corrupt resigns by requesting the recovery state RECOVERING with an ISR that contains only
+// other in-sync replicas. One of them is elected, and the response is NEW_LEADER_ELECTED. Kafka and earlier releases
+// reject such a request with INVALID_REQUEST.
 func (c *Controller) AlterPartition(caller Caller, req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
 	resp := &wire.AlterPartitionResponse{}
-	// More partitions than fit into one batch are changed batch by batch.
+	// A request that does not fit into one batch is split across several.
 	for at, more := (cursor{}), true; more; more = at.topic < len(req.Topics) {
 		_, err := decide(c, func(d *decision) (struct{}, error) {
 			if _, f := d.brokerOf(req.BrokerId, req.BrokerEpoch); f != nil {
@@ -49,64 +49,65 @@ type partitionKey struct {
 	partition int32
 }
 
-// alterPartitions answers from the cursor on until the batch is full, and returns
-// where it stopped.
+// alterPartitions processes partitions, starting at the cursor, until the batch is full, and returns the position at
+// which it stopped.
 func (d *decision) alterPartitions(caller Caller, req *wire.AlterPartitionRequest, at cursor, resp *wire.AlterPartitionResponse) cursor {
 	done := make(map[partitionKey]bool)
 	for ; at.topic < len(req.Topics); at.topic++ {
-		asked := &req.Topics[at.topic]
-		t := d.image.TopicByID(asked.TopicId)
+		requested := &req.Topics[at.topic]
+		t := d.image.TopicByID(requested.TopicId)
 		if len(resp.Topics) == at.topic {
-			resp.Topics = append(resp.Topics, wire.AlterPartitionResponseTopicData{TopicId: asked.TopicId})
+			resp.Topics = append(resp.Topics, wire.AlterPartitionResponseTopicData{TopicId: requested.TopicId})
 		}
 		row := &resp.Topics[at.topic]
-		for ; at.partition < len(asked.Partitions); at.partition++ {
+		for ; at.partition < len(requested.Partitions); at.partition++ {
 			if d.full() {
 				return at
 			}
-			p := &asked.Partitions[at.partition]
-			key := partitionKey{asked.TopicId, p.PartitionIndex}
-			answer, code := partitionResponse{}, wire.InvalidUpdateVersion
-			if !done[key] { // a second change cannot have the right epochs
-				answer, code = d.alterPartition(caller, req.BrokerId, t, p)
+			p := &requested.Partitions[at.partition]
+			key := partitionKey{requested.TopicId, p.PartitionIndex}
+			result, code := partitionResponse{}, wire.InvalidUpdateVersion
+			if !done[key] { // a second change to the same partition would have stale epochs
+				result, code = d.alterPartition(caller, req.BrokerId, t, p)
 			}
 			done[key] = true
-			answer.PartitionIndex, answer.ErrorCode = p.PartitionIndex, code
-			row.Partitions = append(row.Partitions, answer)
+			result.PartitionIndex, result.ErrorCode = p.PartitionIndex, code
+			row.Partitions = append(row.Partitions, result)
 		}
 		at.partition = 0
 	}
 	return at
 }
 
-// alterPartition adds the record of one change, or returns why it is refused.
+// alterPartition adds the record for one ISR change, or returns an error code.
 func (d *decision) alterPartition(
-	caller Caller, broker int32, t *metadata.Topic, asked *partitionRequest,
+	caller Caller, broker int32, t *metadata.Topic, requested *partitionRequest,
 ) (partitionResponse, wire.ErrorCode) {
 	var none partitionResponse
 	if t == nil {
 		return none, wire.UnknownTopicId
 	}
-	p := t.Partition(asked.PartitionIndex)
+	p := t.Partition(requested.PartitionIndex)
 	if p == nil {
 		return none, wire.UnknownTopicOrPartition
 	}
-	members := requestedISR(caller.Version, asked)
-	code := checkAlterPartition(broker, p, asked, members)
+	members := requestedISR(caller.Version, requested)
+	code := checkAlterPartition(broker, p, requested, members)
 	if code == wire.None && !d.mayJoinISR(members) {
 		code = wire.IneligibleReplica
 	}
 	if code != wire.None {
-		d.Log.Debug("Refused to change an in-sync set", "broker", broker, "topic", t.Name, "partition", asked.PartitionIndex, "err", code.Name())
+		d.Log.Debug("Rejected AlterPartition "+
+			"request", "broker", broker, "topic", t.Name, "partition", requested.PartitionIndex, "err", code.Name())
 		return none, code
 	}
 	settings := d.electionSettings(t.Name)
 	var c change
-	c.begin(d, settings, t.ID, asked.PartitionIndex, p)
+	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
 	c.unclean = settings.unclean
 	c.isr = idsOf(members)
-	c.recovery = asked.LeaderRecoveryState
-	resigning := resigns(p, asked, c.isr)
+	c.recovery = requested.LeaderRecoveryState
+	resigning := resigns(p, requested, c.isr)
 	if resigning {
 		c.recovery, c.unclean = metadata.Recovered, false
 	}
@@ -121,29 +122,28 @@ func (d *decision) alterPartition(
 	if p.Leader != preferred && slices.Contains(c.isr, preferred) && !slices.Contains(p.ISR, preferred) {
 		d.schedulePreferred()
 	}
-	answer := afterChange(p, r)
-	if answer.LeaderId != broker {
-		// The change completed a reassignment that removed the leader, or the leader resigned. It has to
-		// see the new metadata before it sends more requests.
+	result := afterChange(p, r)
+	if result.LeaderId != broker {
+		// The change completed a reassignment that removed the leader, or the leader resigned. The old leader must wait
+		// for the new metadata before sending more requests.
 		return none, wire.NewLeaderElected
 	}
-	return answer, wire.None
+	return result, wire.None
 }
 
-// requestedISR returns the requested in-sync set for every request version; version 2 has no
-// broker epochs.
-func requestedISR(version int16, asked *partitionRequest) []isrMember {
+// requestedISR returns the requested ISR for any request version. Version 2 has no broker epochs.
+func requestedISR(version int16, requested *partitionRequest) []isrMember {
 	if version >= 3 {
-		return asked.NewIsrWithEpochs
+		return requested.NewIsrWithEpochs
 	}
-	members := make([]isrMember, len(asked.NewIsr))
-	for i, id := range asked.NewIsr {
+	members := make([]isrMember, len(requested.NewIsr))
+	for i, id := range requested.NewIsr {
 		members[i] = isrMember{BrokerId: id, BrokerEpoch: unknownBrokerEpoch}
 	}
 	return members
 }
 
-// unknownBrokerEpoch is the epoch of a member whose leader does not know it.
+// unknownBrokerEpoch is sent by a leader that does not know a follower's broker epoch.
 const unknownBrokerEpoch = -1
 
 func idsOf(members []isrMember) []int32 {
@@ -154,33 +154,33 @@ func idsOf(members []isrMember) []int32 {
 	return ids
 }
 
-// checkAlterPartition compares the epochs that the leader sent with the current ones. An epoch
-// ahead of ours can only come from another controller.
-func checkAlterPartition(broker int32, p *metadata.Partition, asked *partitionRequest, members []isrMember) wire.ErrorCode {
+// checkAlterPartition validates the requested change against the current partition state. If the request has a higher
+// epoch, a newer controller must exist.
+func checkAlterPartition(broker int32, p *metadata.Partition, requested *partitionRequest, members []isrMember) wire.ErrorCode {
 	switch isr := idsOf(members); {
-	case asked.LeaderEpoch > p.LeaderEpoch || asked.PartitionEpoch > p.PartitionEpoch:
+	case requested.LeaderEpoch > p.LeaderEpoch || requested.PartitionEpoch > p.PartitionEpoch:
 		return wire.NotController
-	case asked.LeaderEpoch < p.LeaderEpoch:
+	case requested.LeaderEpoch < p.LeaderEpoch:
 		return wire.FencedLeaderEpoch
 	case broker != p.Leader:
 		return wire.InvalidRequest
-	case asked.PartitionEpoch < p.PartitionEpoch:
+	case requested.PartitionEpoch < p.PartitionEpoch:
 		return wire.InvalidUpdateVersion
-	case resigns(p, asked, isr):
+	case resigns(p, requested, isr):
 	case !slices.Contains(isr, p.Leader) || containsOther(isr, p.Replicas) || repeats(isr):
 		return wire.InvalidRequest
-	case asked.LeaderRecoveryState != metadata.Recovered && asked.LeaderRecoveryState != metadata.Recovering:
+	case requested.LeaderRecoveryState != metadata.Recovered && requested.LeaderRecoveryState != metadata.Recovering:
 		return wire.InvalidRequest
-	// A recovering leader has to finish its recovery before others may follow it.
-	case asked.LeaderRecoveryState == metadata.Recovering && (len(isr) > 1 || p.LeaderRecoveryState == metadata.Recovered):
+	// A recovering leader must finish its recovery before other replicas may join the ISR.
+	case requested.LeaderRecoveryState == metadata.Recovering && (len(isr) > 1 || p.LeaderRecoveryState == metadata.Recovered):
 		return wire.InvalidRequest
 	}
 	return wire.None
 }
 
-// resigns reports whether the leader asks to be replaced by one of the in-sync replicas in isr.
-func resigns(p *metadata.Partition, asked *partitionRequest, isr []int32) bool {
-	return asked.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
+// resigns reports whether the leader is requesting to be replaced by one of the in-sync replicas in isr.
+func resigns(p *metadata.Partition, requested *partitionRequest, isr []int32) bool {
+	return requested.LeaderRecoveryState == metadata.Recovering && len(isr) > 0 && !slices.Contains(isr, p.Leader) &&
 		!containsOther(isr, p.ISR) && !repeats(isr)
 }
 
@@ -193,8 +193,8 @@ func repeats(ids []int32) bool {
 	return false
 }
 
-// mayJoinISR reports whether all members may be in an in-sync set: each is the process
-// whose fetches the leader saw, and is neither fenced nor shutting down.
+// mayJoinISR reports whether all members are eligible for the ISR: each has the broker epoch that the leader observed,
+// and is neither fenced nor shutting down.
 func (d *decision) mayJoinISR(members []isrMember) bool {
 	return !slices.ContainsFunc(members, func(m isrMember) bool {
 		b := d.image.Broker(m.BrokerId)
@@ -202,7 +202,7 @@ func (d *decision) mayJoinISR(members []isrMember) bool {
 	})
 }
 
-// afterChange returns the partition as it is once the record, which may be nil, is applied.
+// afterChange returns the partition state after applying r, which may be nil.
 func afterChange(p *metadata.Partition, r *wire.PartitionChangeRecord) partitionResponse {
 	a := partitionResponse{
 		LeaderId: p.Leader, LeaderEpoch: p.LeaderEpoch, Isr: p.ISR,

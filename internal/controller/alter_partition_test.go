@@ -10,20 +10,22 @@ import (
 )
 
 // alterISR requests an ISR on behalf of the current leader.
-func (l *life) alterISR(isr []int32, change ...func(*wire.AlterPartitionRequest, *partitionRequest)) (partitionResponse, wire.ErrorCode) {
+func (l *partitionFixture) alterISR(
+	isr []int32, change ...func(*wire.AlterPartitionRequest, *partitionRequest),
+) (partitionResponse, wire.ErrorCode) {
 	l.t.Helper()
 	t := l.image().TopicByName("t")
 	p := t.Partition(0)
-	asked := partitionRequest{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+	requested := partitionRequest{LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 	for _, id := range isr {
-		asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, isrMember{BrokerId: id, BrokerEpoch: l.epochs[id]})
+		requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: id, BrokerEpoch: l.epochs[id]})
 	}
 	req := &wire.AlterPartitionRequest{BrokerId: p.Leader, BrokerEpoch: l.epochs[p.Leader]}
 	topic := wire.AlterPartitionRequestTopicData{TopicId: t.ID}
 	for _, c := range change {
-		c(req, &asked)
+		c(req, &requested)
 	}
-	topic.Partitions = append(topic.Partitions, asked)
+	topic.Partitions = append(topic.Partitions, requested)
 	if req.Topics == nil {
 		req.Topics = append(req.Topics, topic)
 	}
@@ -38,7 +40,7 @@ func (l *life) alterISR(isr []int32, change ...func(*wire.AlterPartitionRequest,
 	return answer, answer.ErrorCode
 }
 
-func (l *life) mustAlter(isr ...int32) {
+func (l *partitionFixture) mustAlter(isr ...int32) {
 	l.t.Helper()
 	if _, code := l.alterISR(isr); code != wire.None {
 		l.t.Fatalf("in-sync set %v: %s", isr, code.Name())
@@ -46,7 +48,7 @@ func (l *life) mustAlter(isr ...int32) {
 }
 
 func TestAlterPartition(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
 	for _, step := range []struct {
 		isr  []int32
 		want string
@@ -71,14 +73,14 @@ func TestAlterPartition(t *testing.T) {
 	l.check()
 }
 
-// TestAlterPartitionIsRefused: only changes that the metadata allows are accepted.
-func TestAlterPartitionIsRefused(t *testing.T) {
-	type change = func(l *life) func(*wire.AlterPartitionRequest, *partitionRequest)
+// TestInvalidAlterPartitionIsRejected verifies that ISR changes that conflict with the metadata are rejected.
+func TestInvalidAlterPartitionIsRejected(t *testing.T) {
+	type change = func(l *partitionFixture) func(*wire.AlterPartitionRequest, *partitionRequest)
 	with := func(fn func(*wire.AlterPartitionRequest, *partitionRequest)) change {
-		return func(*life) func(*wire.AlterPartitionRequest, *partitionRequest) { return fn }
+		return func(*partitionFixture) func(*wire.AlterPartitionRequest, *partitionRequest) { return fn }
 	}
 	for name, c := range map[string]struct {
-		before func(l *life)
+		before func(l *partitionFixture)
 		isr    []int32
 		change change
 		want   wire.ErrorCode
@@ -89,7 +91,7 @@ func TestAlterPartitionIsRefused(t *testing.T) {
 		"unknown broker": {nil, []int32{1, 2}, with(func(r *wire.AlterPartitionRequest, _ *partitionRequest) {
 			r.BrokerId = 9
 		}), wire.StaleBrokerEpoch},
-		"not the leader": {nil, []int32{1, 2}, func(l *life) func(*wire.AlterPartitionRequest, *partitionRequest) {
+		"not the leader": {nil, []int32{1, 2}, func(l *partitionFixture) func(*wire.AlterPartitionRequest, *partitionRequest) {
 			return func(r *wire.AlterPartitionRequest, _ *partitionRequest) { r.BrokerId, r.BrokerEpoch = 2, l.epochs[2] }
 		}, wire.InvalidRequest},
 		"later leader epoch": {nil, []int32{1, 2}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
@@ -120,20 +122,20 @@ func TestAlterPartitionIsRefused(t *testing.T) {
 		"unknown recovery state": {nil, []int32{1}, with(func(_ *wire.AlterPartitionRequest, p *partitionRequest) {
 			p.LeaderRecoveryState = 2
 		}), wire.InvalidRequest},
-		"fenced member": {func(l *life) { l.fence(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
-		"member of an old life": {func(l *life) {
+		"fenced member": {func(l *partitionFixture) { l.fence(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
+		"member of an old life": {func(l *partitionFixture) {
 			l.restart(2, true)
 			l.unfence(2)
 			l.epochs[2]--
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
-		"member shuts down": {func(l *life) {
+		"member shuts down": {func(l *partitionFixture) {
 			l.create("other", 20, 3) // so that there is something to lead
 			l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 		}, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
-		"unregistered member": {func(l *life) { l.unregister(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
+		"unregistered member": {func(l *partitionFixture) { l.unregister(2) }, []int32{1, 2, 3}, nil, wire.IneligibleReplica},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLifeOf(t, 4, []int32{1, 2, 3})
+			l := newPartitionFixtureOf(t, 4, []int32{1, 2, 3})
 			l.mustAlter(1, 3)
 			if c.before != nil {
 				c.before(l)
@@ -153,9 +155,9 @@ func TestAlterPartitionIsRefused(t *testing.T) {
 	}
 }
 
-// TestAlterPartitionWithoutEpochs: version 2 has no broker epochs.
+// TestAlterPartitionWithoutEpochs covers version 2, which has no broker epochs.
 func TestAlterPartitionWithoutEpochs(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	p := l.image().TopicByName("t").Partition(0)
 	req := &wire.AlterPartitionRequest{BrokerId: 1, BrokerEpoch: l.epochs[1], Topics: []wire.AlterPartitionRequestTopicData{{
 		TopicId: l.image().TopicByName("t").ID, Partitions: []partitionRequest{{NewIsr: []int32{1, 3}, PartitionEpoch: p.PartitionEpoch}},
@@ -167,10 +169,9 @@ func TestAlterPartitionWithoutEpochs(t *testing.T) {
 	l.mustBe("shrunk", "leader 1 epoch 0 isr [1 3]")
 }
 
-// TestAlterPartitionTwice: a second change of the same partition in a request is rejected,
-// because it does not know the result of the first.
+// A second change to the same partition in one request is rejected, because it is based on stale epochs.
 func TestAlterPartitionTwice(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	answers := wire.AlterPartitionResponse{}
 	_, code := l.alterISR([]int32{1, 3}, func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 		r.Topics = []wire.AlterPartitionRequestTopicData{{TopicId: l.image().TopicByName("t").ID, Partitions: []partitionRequest{*p, *p}}}
@@ -186,28 +187,28 @@ func TestAlterPartitionTwice(t *testing.T) {
 	}
 }
 
-// TestManyPartitionsAtOnce: a request may be larger than a batch.
-func TestManyPartitionsAtOnce(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+// An AlterPartition request may contain more partitions than fit into one batch.
+func TestAlterPartitionSpansBatches(t *testing.T) {
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	topic := l.create("many", 25, 3)
 	l.limitBatches(4)
 	req := &wire.AlterPartitionRequest{BrokerId: 1, BrokerEpoch: l.epochs[1]}
-	asked := wire.AlterPartitionRequestTopicData{TopicId: topic.ID}
+	requested := wire.AlterPartitionRequestTopicData{TopicId: topic.ID}
 	for id, p := range topic.Partitions() {
 		if p.Leader == 1 {
-			asked.Partitions = append(asked.Partitions, partitionRequest{
+			requested.Partitions = append(requested.Partitions, partitionRequest{
 				PartitionIndex: id, NewIsrWithEpochs: []isrMember{{BrokerId: 1, BrokerEpoch: l.epochs[1]}},
 			})
 		}
 	}
-	unknown := wire.AlterPartitionRequestTopicData{TopicId: wire.UUID{77}, Partitions: asked.Partitions[:2]}
-	req.Topics = []wire.AlterPartitionRequestTopicData{unknown, asked, {TopicId: topic.ID}, unknown}
+	unknown := wire.AlterPartitionRequestTopicData{TopicId: wire.UUID{77}, Partitions: requested.Partitions[:2]}
+	req.Topics = []wire.AlterPartitionRequestTopicData{unknown, requested, {TopicId: topic.ID}, unknown}
 	resp, err := l.c.AlterPartition(Caller{Version: 3}, req)
-	if err != nil || len(resp.Topics) != 4 || len(resp.Topics[1].Partitions) != len(asked.Partitions) || len(asked.Partitions) < 7 {
+	if err != nil || len(resp.Topics) != 4 || len(resp.Topics[1].Partitions) != len(requested.Partitions) || len(requested.Partitions) < 7 {
 		t.Fatalf("%+v, %v", resp, err)
 	}
 	for i, p := range resp.Topics[1].Partitions {
-		if p.ErrorCode != wire.None || p.PartitionIndex != asked.Partitions[i].PartitionIndex || len(p.Isr) != 1 {
+		if p.ErrorCode != wire.None || p.PartitionIndex != requested.Partitions[i].PartitionIndex || len(p.Isr) != 1 {
 			t.Errorf("%+v", p)
 		}
 	}
@@ -217,10 +218,10 @@ func TestManyPartitionsAtOnce(t *testing.T) {
 	l.check()
 }
 
-// TestRecoveryEnds: after an unclean election, the leader reports the end of its recovery.
-// Only then may other replicas join the ISR (KIP-704).
+// After an unclean election, other replicas may join the ISR only once the leader has reported the end of its recovery
+// (KIP-704).
 func TestRecoveryEnds(t *testing.T) {
-	l := newLife(t, []int32{1, 2}, "unclean.leader.election.enable", "true")
+	l := newPartitionFixture(t, []int32{1, 2}, "unclean.leader.election.enable", "true")
 	l.fence(2)
 	l.fence(1)
 	l.unfence(2)
@@ -242,10 +243,10 @@ func TestRecoveryEnds(t *testing.T) {
 	l.check()
 }
 
-// TestLeaderResigns: a leader with a corrupt log hands over to in-sync replicas only, and never leaves the
-// partition without a leader.
+// A leader with a corrupt log may only hand over to an in-sync replica, and must never leave the partition without a
+// leader.
 func TestLeaderResigns(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "2", "unclean.leader.election.enable", "true")
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2", "unclean.leader.election.enable", "true")
 	l.mustAlter(1, 3)
 	resign := func(_ *wire.AlterPartitionRequest, p *partitionRequest) { p.LeaderRecoveryState = metadata.Recovering }
 	for _, isr := range [][]int32{{}, {2}, {2, 3}, {3, 3}, {1, 3}} {

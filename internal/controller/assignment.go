@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// assignment holds the replicas of a new partition and its initial in-sync set: the active
-// replicas, of which the first leads.
+// assignment holds the replicas of a new partition and its initial ISR. The ISR consists of the active replicas, and
+// its first member is the leader.
 type assignment struct {
 	replicas, isr []int32
 }
@@ -19,7 +19,7 @@ type assignment struct {
 func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 	var brokers []placement.Broker
 	for b := range image.Brokers() {
-		// A broker that shuts down gets none; one that has shut down counts as fenced.
+		// Skip brokers in controlled shutdown. A broker that has completed its shutdown is treated as fenced.
 		if b.HasUncordonedDir() && (!b.InControlledShutdown || b.Fenced) {
 			brokers = append(brokers, placement.Broker{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced})
 		}
@@ -28,17 +28,17 @@ func newPlacer(image *metadata.Image, rand *rand.Rand) *placement.Placer {
 }
 
 // place assigns new partitions to brokers.
-func (d *decision) place(partitions, replicas int) ([]assignment, *fault) {
+func (d *decision) place(partitions, replicas int) ([]assignment, *apiError) {
 	p := newPlacer(d.image, d.Rand)
 	switch {
 	case replicas <= 0:
-		return nil, refuse(wire.InvalidReplicationFactor,
+		return nil, reject(wire.InvalidReplicationFactor,
 			"Invalid replication factor %d: the replication factor must be positive.", replicas)
 	case p.Alive == 0:
-		return nil, refuse(wire.InvalidReplicationFactor,
+		return nil, reject(wire.InvalidReplicationFactor,
 			"All brokers are currently fenced, or have all their log directories cordoned.")
 	case replicas > p.Total:
-		return nil, refuse(wire.InvalidReplicationFactor,
+		return nil, reject(wire.InvalidReplicationFactor,
 			"The target replication factor of %d cannot be reached because only %d broker(s) are registered "+
 				"or some brokers have all their log directories cordoned.", replicas, p.Total)
 	}
@@ -46,7 +46,7 @@ func (d *decision) place(partitions, replicas int) ([]assignment, *fault) {
 	for i := range placed {
 		a := assignment{replicas: p.Place(replicas)}
 		if a.isr = d.activeReplicas(a.replicas); len(a.isr) == 0 {
-			return nil, refuse(wire.InvalidReplicationFactor,
+			return nil, reject(wire.InvalidReplicationFactor,
 				"All brokers are currently fenced or in controlled shutdown.")
 		}
 		placed[i] = a
@@ -54,7 +54,7 @@ func (d *decision) place(partitions, replicas int) ([]assignment, *fault) {
 	return placed, nil
 }
 
-// activeReplicas returns the brokers that may lead. If all of them may, it returns the same slice.
+// activeReplicas returns the replicas on active brokers. If all are active, it returns replicas itself.
 func (d *decision) activeReplicas(replicas []int32) []int32 {
 	if !slices.ContainsFunc(replicas, func(id int32) bool { return !d.active(id) }) {
 		return replicas
@@ -62,43 +62,43 @@ func (d *decision) activeReplicas(replicas []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(replicas), func(id int32) bool { return !d.active(id) })
 }
 
-// checkReplicas returns why a client's replica list is invalid. want is the required number of
-// replicas, 0 for any. As in Kafka 4.4, a cordoned broker is invalid even if it has a replica already.
-func (d *decision) checkReplicas(replicas []int32, want int) *fault {
+// checkReplicas validates a client-supplied replica list. want is the required number of replicas, or 0 for any. As in
+// Kafka 4.4, a cordoned broker is rejected even if it already has a replica.
+func (d *decision) checkReplicas(replicas []int32, want int) *apiError {
 	if len(replicas) == 0 {
-		return refuse(wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
+		return reject(wire.InvalidReplicaAssignment, "The manual partition assignment includes an empty replica list.")
 	}
 	sorted := slices.Sorted(slices.Values(replicas))
 	for i, id := range sorted {
 		switch b := d.image.Broker(id); {
 		case b == nil:
-			return refuse(wire.InvalidReplicaAssignment,
+			return reject(wire.InvalidReplicaAssignment,
 				"The manual partition assignment includes broker %d, but no such broker is registered.", id)
 		case i > 0 && id == sorted[i-1]:
-			return refuse(wire.InvalidReplicaAssignment,
+			return reject(wire.InvalidReplicaAssignment,
 				"The manual partition assignment includes the broker %d more than once.", id)
 		case !b.HasUncordonedDir():
-			return refuse(wire.InvalidReplicaAssignment,
+			return reject(wire.InvalidReplicaAssignment,
 				"The manual partition assignment includes broker %d, but all its log directories are cordoned.", id)
 		}
 	}
 	if want > 0 && len(replicas) != want {
-		return refuse(wire.InvalidReplicaAssignment,
+		return reject(wire.InvalidReplicaAssignment,
 			"The manual partition assignment includes a partition with %d replica(s), but this is not consistent "+
 				"with previous partitions, which have %d replica(s).", len(replicas), want)
 	}
 	return nil
 }
 
-// clientAssignment turns a client's replica list into the assignment of a new partition. want is the
-// replication factor of the partitions before it, 0 for the first.
-func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *fault) {
+// clientAssignment converts a client-supplied replica list to the assignment of a new partition. want is the
+// replication factor of the preceding partitions, or 0 for the first.
+func (d *decision) clientAssignment(partition int, replicas []int32, want int) (assignment, *apiError) {
 	if f := d.checkReplicas(replicas, want); f != nil {
 		return assignment{}, f
 	}
 	a := assignment{replicas: replicas, isr: d.activeReplicas(replicas)}
 	if len(a.isr) == 0 {
-		return assignment{}, refuse(wire.InvalidReplicaAssignment,
+		return assignment{}, reject(wire.InvalidReplicaAssignment,
 			"All brokers specified in the manual partition assignment for partition %d are fenced or in controlled shutdown.", partition)
 	}
 	return a, nil

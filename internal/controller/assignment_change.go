@@ -22,7 +22,7 @@ func (c *change) completeReassignment() {
 	c.isr, c.replicas, c.adding, c.removing = isr, replicas, nil, nil
 }
 
-// setAssignment records what changes in the replicas and their directories.
+// setAssignment adds any changes to the replicas and their directories to r.
 func (c *change) setAssignment(r *wire.PartitionChangeRecord) {
 	if !slices.Equal(c.replicas, c.from.Replicas) {
 		r.Replicas = c.replicas
@@ -45,7 +45,7 @@ func (c *change) setAssignment(r *wire.PartitionChangeRecord) {
 	}
 }
 
-// directory returns where the replica is or, if it is new, where it will be.
+// directory returns the log directory of a replica after the change.
 func (c *change) directory(id int32) wire.UUID {
 	switch {
 	case id == c.moved:

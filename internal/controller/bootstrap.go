@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// minISRKey is the config that says how many replicas make an acknowledgement.
+// minISRKey is the config for the minimum ISR size at which acks=all writes are accepted.
 const minISRKey = "min.insync.replicas"
 
-// DefaultFeatures returns the records that finalise a new cluster's features at that level of
-// metadata.version, as `kafka-storage format` of Kafka 4.4 does.
+// DefaultFeatures returns the records that finalize a new cluster's features for the given metadata.version, matching
+// `kafka-storage format` in Kafka 4.4.
 func DefaultFeatures(metadataVersion int16) []wire.Record {
 	records := []wire.Record{&wire.FeatureLevelRecord{Name: metadata.MetadataVersion, FeatureLevel: metadataVersion}}
 	for _, f := range metadata.Features() {
@@ -27,10 +27,9 @@ func DefaultFeatures(metadataVersion int16) []wire.Record {
 	return records
 }
 
-// submitBootstrap writes the first records of a cluster in one batch, so that all of them
-// survive or none.
+// submitBootstrap writes a new cluster's bootstrap records atomically, in one batch.
 func (m *machine) submitBootstrap() {
-	m.Log.Info("The metadata log is empty: writing the first records of the cluster")
+	m.Log.Info("The metadata log is empty; writing the bootstrap records")
 	m.shard.Submit(func(int64) shard.Result {
 		d := &decision{machine: m, image: m.image()}
 		level := d.bootstrap()
@@ -38,8 +37,7 @@ func (m *machine) submitBootstrap() {
 	}, nil)
 }
 
-// bootstrap adds the first records and returns the level of metadata.version that
-// they finalise.
+// bootstrap adds the bootstrap records and returns the metadata.version that they finalize.
 func (d *decision) bootstrap() int16 {
 	first := d.Bootstrap
 	if len(first) == 0 {

@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFirstRecords: one batch with the same records as Kafka 4.4, except for the name of the
-// transaction, which contains the cluster id.
-func TestFirstRecords(t *testing.T) {
+// The bootstrap batch must contain the same records as in Kafka 4.4, except for the transaction name, which contains
+// the cluster ID.
+func TestBootstrapRecords(t *testing.T) {
 	f := newFixture(t)
 	batches := f.log.Batches()
 	if len(batches) != 1 {
@@ -45,7 +45,7 @@ func TestFirstRecords(t *testing.T) {
 	f.check()
 }
 
-// TestSecondStart: a log that already has the first records gets no more.
+// A log that is already bootstrapped is not bootstrapped again.
 func TestSecondStart(t *testing.T) {
 	f := newFixture(t)
 	end := f.log.End()
@@ -57,8 +57,8 @@ func TestSecondStart(t *testing.T) {
 	}
 }
 
-// TestFirstRecordsFailed: if the first records are lost the next leader writes them.
-func TestFirstRecordsFailed(t *testing.T) {
+// If the bootstrap records are lost, the next leader writes them again.
+func TestBootstrapIsRetried(t *testing.T) {
 	f := newFixture(t)
 	log := shardtest.NewLog()
 	o := f.options()
@@ -78,9 +78,8 @@ func TestFirstRecordsFailed(t *testing.T) {
 	}
 }
 
-// TestGivenFirstRecords: the levels given to `kafka-storage format` are used, also for the
-// versions of the records.
-func TestGivenFirstRecords(t *testing.T) {
+// The feature levels passed to `kafka-storage format` are finalized and determine the record versions.
+func TestCustomBootstrapRecords(t *testing.T) {
 	f := newFixture(t)
 	for _, c := range []struct {
 		level   int16

@@ -9,25 +9,24 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Large clusters keep an index from brokers to their partitions: there each broker holds few
-// of all partitions, and scanning all of them whenever a broker comes or goes would be most of
-// the controller's work. Smaller clusters gain nothing from it.
+// Large clusters maintain an index from brokers to their partitions. Each broker then hosts only a small fraction of
+// all partitions, and a full scan on every broker state change would dominate the controller's work. Below these
+// thresholds the index has no benefit.
 const (
 	indexFromPartitions = 10_000
 	indexFromBrokers    = 10
 )
 
-// brokerIndex maps a broker to the partitions that have a replica on it. It may contain stale
-// entries, which `of` removes.
+// brokerIndex maps a broker to the partitions that have a replica on it. It may contain stale entries, which are
+// removed on lookup.
 type brokerIndex struct {
 	byBroker map[int32][]partitionKey
 	entries  int
-	// maxEntries is the entry limit. Beyond it too many entries are stale, and the index is built anew
-	// when it is needed next.
+	// maxEntries is the size above which the index holds too many stale entries and is rebuilt on its next use.
 	maxEntries int
 }
 
-// brokerPartition is a partition of a broker.
+// brokerPartition identifies a partition that has a replica on a given broker.
 type brokerPartition struct {
 	topic     *metadata.Topic
 	partition int32
@@ -81,7 +80,7 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 		}
 		return cmp.Compare(a.partition, b.partition)
 	})
-	found = slices.Compact(found) // replicas that came back
+	found = slices.Compact(found) // a replica that was removed and added again appears twice
 	h.entries -= len(h.byBroker[broker]) - len(found)
 	keys := h.byBroker[broker][:0]
 	for _, f := range found {
@@ -92,7 +91,7 @@ func (h *brokerIndex) of(image *metadata.Image, broker int32) []brokerPartition 
 }
 
 // partitionsOf visits the partitions that have a replica on the broker.
-func (d *decision) partitionsOf(broker int32, visit func(t *metadata.Topic, id int32, p *metadata.Partition) (goOn bool)) {
+func (d *decision) partitionsOf(broker int32, visit func(t *metadata.Topic, id int32, p *metadata.Partition) (keepGoing bool)) {
 	if d.image.PartitionCount() >= d.indexFrom && d.image.BrokerCount() >= min(indexFromBrokers, d.indexFrom) {
 		if d.brokerIndex == nil || d.brokerIndex.entries > d.brokerIndex.maxEntries {
 			d.brokerIndex = newBrokerIndex(d.image)

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// keepHeld enables the index for small clusters.
-func (f *fixture) keepHeld(from int) {
+// enableIndex enables the broker index for small clusters.
+func (f *fixture) enableIndex(from int) {
 	f.t.Helper()
 	_, err := decide(f.c, func(d *decision) (int, error) {
 		d.indexFrom = from
@@ -37,8 +37,8 @@ func (f *fixture) brokerIndex(broker int32) []string {
 	return all
 }
 
-// checkHeld compares the index with a scan of all partitions.
-func (f *fixture) checkHeld(brokers int32) {
+// checkIndex compares the index with a scan of all partitions.
+func (f *fixture) checkIndex(brokers int32) {
 	f.t.Helper()
 	for id := int32(1); id <= brokers; id++ {
 		var all []string
@@ -55,10 +55,10 @@ func (f *fixture) checkHeld(brokers int32) {
 	}
 }
 
-func TestHeld(t *testing.T) {
+func TestBrokerIndex(t *testing.T) {
 	f := newFixture(t)
 	f.start(4)
-	f.keepHeld(0)
+	f.enableIndex(0)
 	index := func() *brokerIndex {
 		h, err := decide(f.c, func(d *decision) (*brokerIndex, error) { return d.brokerIndex, nil })
 		if err != nil {
@@ -68,7 +68,7 @@ func TestHeld(t *testing.T) {
 	}
 	for _, name := range []string{"b", "a", "c"} {
 		f.create(name, 3, 2)
-		f.checkHeld(4)
+		f.checkIndex(4)
 	}
 	made := index()
 	move := func(to ...int32) {
@@ -81,7 +81,7 @@ func TestHeld(t *testing.T) {
 		if err != nil || resp.Responses[0].Partitions[0].ErrorCode != wire.None {
 			t.Fatalf("%+v, %v", resp, err)
 		}
-		f.checkHeld(4)
+		f.checkIndex(4)
 	}
 	p := f.image().TopicByName("a").Partition(1)
 	old := slices.Clone(p.Replicas)
@@ -91,19 +91,19 @@ func TestHeld(t *testing.T) {
 	if _, err := f.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{"b"}}); err != nil {
 		t.Fatal(err)
 	}
-	f.checkHeld(4)
+	f.checkIndex(4)
 	f.create("b", 5, 3) // another topic with the same name
-	f.checkHeld(4)
+	f.checkIndex(4)
 	if index() != made {
 		t.Error("the index was made again")
 	}
 }
 
-// TestHeldForgets: topics that are repeatedly created and deleted do not make the index grow.
-func TestHeldForgets(t *testing.T) {
+// Repeatedly creating and deleting topics must not make the index grow.
+func TestBrokerIndexDropsStaleEntries(t *testing.T) {
 	f := newFixture(t)
 	f.start(3)
-	f.keepHeld(0)
+	f.enableIndex(0)
 	f.create("stays", 1, 3)
 	f.brokerIndex(1)
 	for i := range 20 {
@@ -112,7 +112,7 @@ func TestHeldForgets(t *testing.T) {
 		if _, err := f.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{name}}); err != nil {
 			t.Fatal(err)
 		}
-		f.checkHeld(1) // broker 1 is cleaned up automatically, 2 and 3 are never looked up
+		f.checkIndex(1) // broker 1 is cleaned up automatically, 2 and 3 are never looked up
 	}
 	entries, err := decide(f.c, func(d *decision) (int, error) { return d.brokerIndex.entries, nil })
 	if err != nil {
@@ -123,8 +123,8 @@ func TestHeldForgets(t *testing.T) {
 	}
 }
 
-// TestHeldFrom: small clusters have no index.
-func TestHeldFrom(t *testing.T) {
+// Small clusters do not build an index.
+func TestBrokerIndexThreshold(t *testing.T) {
 	f := newFixture(t)
 	f.start(3)
 	f.create("t", 1000, 3)

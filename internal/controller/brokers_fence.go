@@ -20,8 +20,7 @@ func (m *machine) fenceExpired(id int32, s *session) {
 	})
 }
 
-// fenceIfExpired adds the next batch of records that fence the broker, if its session is still
-// expired.
+// fenceIfExpired adds the next batch of records for fencing the broker, if its session is still expired.
 func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 	b := d.image.Broker(id)
 	switch {
@@ -34,12 +33,12 @@ func (d *decision) fenceIfExpired(id int32, s *session) (more bool) {
 	if d.fence(b) {
 		return true
 	}
-	d.Log.Warn("Fencing a broker whose session has ended", "broker", id, "epoch", s.epoch)
+	d.Log.Warn("Fencing broker because its session expired", "broker", id, "epoch", s.epoch)
 	return false
 }
 
-// fence removes the broker from leaderships and in-sync sets, and then fences it. Fencing
-// comes last, so that a new controller sees an interrupted one by the missing fence.
+// fence removes the broker from all leaderships and ISRs and then fences it. The fencing record comes last, so that if
+// the operation is interrupted, the next controller sees an unfenced broker and repeats it.
 func (d *decision) fence(b *metadata.Broker) (more bool) {
 	if d.removeBroker(b.ID, true, everyPartition) {
 		return true
@@ -48,8 +47,7 @@ func (d *decision) fence(b *metadata.Broker) (more bool) {
 	return false
 }
 
-// continueFencing continues for a broker that asked to be fenced and has too many partitions for
-// one batch.
+// continueFencing finishes fencing a broker that requested it and has too many partitions for one batch.
 func (m *machine) continueFencing(id int32, epoch int64) {
 	m.begin(func(d *decision) bool {
 		b := d.image.Broker(id)
@@ -57,7 +55,7 @@ func (m *machine) continueFencing(id int32, epoch int64) {
 	})
 }
 
-// continueShutdown moves the remaining leaderships of a broker that shuts down.
+// continueShutdown moves the remaining leaderships off a broker in controlled shutdown.
 func (m *machine) continueShutdown(id int32, epoch int64) {
 	m.begin(func(d *decision) bool {
 		b := d.image.Broker(id)
@@ -82,7 +80,7 @@ func (d *decision) electLeaderless() (more bool) {
 	}, func(*change) {})
 }
 
-// active reports whether the broker may lead.
+// active reports whether the broker is registered, unfenced and not in controlled shutdown.
 func (d *decision) active(id int32) bool {
 	b := d.image.Broker(id)
 	return b != nil && b.Active()

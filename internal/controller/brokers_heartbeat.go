@@ -25,28 +25,27 @@ func (c *Controller) BrokerHeartbeat(caller Caller, req *wire.BrokerHeartbeatReq
 	return resp, err
 }
 
-// brokerOf returns the broker if that epoch is its current one. A replaced process must not
-// speak for it.
-func (d *decision) brokerOf(id int32, epoch int64) (*metadata.Broker, *fault) {
+// brokerOf returns the broker if epoch is its current broker epoch. This rejects requests from a previous incarnation.
+func (d *decision) brokerOf(id int32, epoch int64) (*metadata.Broker, *apiError) {
 	b := d.image.Broker(id)
 	if b == nil {
-		return nil, refuse(wire.StaleBrokerEpoch, "No broker registration found for broker id %d", id)
+		return nil, reject(wire.StaleBrokerEpoch, "No broker registration found for broker id %d", id)
 	}
 	if b.Epoch != epoch {
-		return nil, refuse(wire.StaleBrokerEpoch, "Expected broker epoch %d, but got broker epoch %d", b.Epoch, epoch)
+		return nil, reject(wire.StaleBrokerEpoch, "Expected broker epoch %d, but got broker epoch %d", b.Epoch, epoch)
 	}
 	return b, nil
 }
 
-// brokerState is where a broker stands.
+// brokerState is a broker's state in the heartbeat state machine (Kafka's BrokerControlState).
 type brokerState int8
 
 const (
 	fenced brokerState = iota
 	unfenced
 	shuttingDown
-	// gone is fenced for good: the process may exit.
-	gone
+	// shutdownNow means that the broker is permanently fenced and its process may exit.
+	shutdownNow
 )
 
 func stateOf(b *metadata.Broker) brokerState {
@@ -68,8 +67,8 @@ func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatReques
 	case next != stateOf(b):
 		next = d.enterState(b, s, next)
 	case d.directories():
-		// Not together with a change of state, which affects the same partitions. Every heartbeat
-		// reports the failed directories again.
+		// Skipped during a state change, which modifies the same partitions. The next heartbeat reports the failed
+		// directories again.
 		d.failDirectories(b, req.OfflineLogDirs)
 	}
 	if metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)) {
@@ -77,25 +76,25 @@ func (d *decision) heartbeat(b *metadata.Broker, req *wire.BrokerHeartbeatReques
 	}
 	return &wire.BrokerHeartbeatResponse{
 		IsCaughtUp:     d.sawOwnFence(b, req),
-		IsFenced:       next == fenced || next == gone,
-		ShouldShutDown: next == gone,
+		IsFenced:       next == fenced || next == shutdownNow,
+		ShouldShutDown: next == shutdownNow,
 	}
 }
 
-// sawOwnFence reports whether the broker has seen the record that fenced it. Before that it could
-// mistake leaderships of its previous life for current ones.
+// sawOwnFence reports whether the broker has replayed the record that fenced it. Until then it could mistake old
+// leaderships for current ones.
 func (d *decision) sawOwnFence(b *metadata.Broker, req *wire.BrokerHeartbeatRequest) bool {
 	return req.CurrentMetadataOffset >= d.fencedAt[b.ID]
 }
 
-// nextState returns the state that this heartbeat leads to.
+// nextState returns the broker's state after this heartbeat.
 func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHeartbeatRequest) brokerState {
 	switch state := stateOf(b); state {
 	case fenced:
 		switch {
 		case req.WantShutDown:
-			return gone
-		// A process that has shut down does not come back; a new one registers.
+			return shutdownNow
+		// An incarnation that has shut down is never unfenced; the broker must register again.
 		case !req.WantFence && !b.InControlledShutdown && d.sawOwnFence(b, req):
 			return unfenced
 		}
@@ -103,7 +102,7 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 	case unfenced:
 		switch {
 		case req.WantFence && req.WantShutDown:
-			return gone
+			return shutdownNow
 		case req.WantFence:
 			return fenced
 		case req.WantShutDown && d.awaitOtherShutdowns(s):
@@ -111,7 +110,7 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 		case req.WantShutDown && d.leads(b.ID):
 			return shuttingDown
 		case req.WantShutDown:
-			return gone
+			return shutdownNow
 		}
 		return unfenced
 	default:
@@ -121,22 +120,22 @@ func (d *decision) nextState(b *metadata.Broker, s *session, req *wire.BrokerHea
 		if s.shutdownOffset < 0 {
 			s.shutdownOffset = d.end - 1
 		}
-		// Every active broker has seen that this one no longer leads.
+		// Wait until every active broker has seen that this one is no longer a leader.
 		if s.shutdownOffset <= d.lowestActiveOffset() {
-			return gone
+			return shutdownNow
 		}
 		return shuttingDown
 	}
 }
 
-// awaitOtherShutdowns notes that a broker wants to shut down, and reports whether to wait for others
-// that may follow. Brokers that stop together leave the in-sync sets in one step, which keeps
-// all of them eligible: any of them may be the first to come back, or the only one.
+// awaitOtherShutdowns records a broker's shutdown request and reports whether to wait for other brokers that may be
+// shutting down too. Brokers that stop together leave the ISRs in one step, so that all of them remain eligible
+// leaders, whichever restarts first.
 func (d *decision) awaitOtherShutdowns(s *session) bool {
-	if s.shutdownAskedMs == 0 {
-		s.shutdownAskedMs = d.sessionNow()
+	if s.shutdownRequestedMs == 0 {
+		s.shutdownRequestedMs = d.sessionNow()
 	}
-	if d.sessionNow()-s.shutdownAskedMs >= d.SharedShutdownMs {
+	if d.sessionNow()-s.shutdownRequestedMs >= d.SharedShutdownMs {
 		return false
 	}
 	for b := range d.image.Brokers() {
@@ -147,14 +146,14 @@ func (d *decision) awaitOtherShutdowns(s *session) bool {
 	return false
 }
 
-// wantsShutdown reports whether the broker has asked to shut down.
+// wantsShutdown reports whether the broker has requested a controlled shutdown.
 func (d *decision) wantsShutdown(id int32) bool {
 	b, s := d.image.Broker(id), d.sessions[id]
-	return b != nil && s != nil && s.epoch == b.Epoch && s.shutdownAskedMs > 0
+	return b != nil && s != nil && s.epoch == b.Epoch && s.shutdownRequestedMs > 0
 }
 
-// enterState adds the records for the next state and returns the state that the broker is in then:
-// one with very many partitions is fenced by later batches.
+// enterState adds the records for the transition to next and returns the resulting state. This is the old state if the
+// broker has so many partitions that fencing continues in later batches.
 func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) brokerState {
 	switch next {
 	case unfenced:
@@ -170,17 +169,17 @@ func (d *decision) enterState(b *metadata.Broker, s *session, next brokerState) 
 		} else {
 			s.shutdownOffset = d.end + int64(len(d.records)) - 1
 		}
-	case gone, fenced:
+	case shutdownNow, fenced:
 		if !b.Fenced && d.fence(b) {
 			d.continueFencing(b.ID, b.Epoch)
 			return stateOf(b)
 		}
-		if next == gone {
+		if next == shutdownNow {
 			s.deadlineMs = 0
 		}
 	}
-	d.Log.Info("A broker changes its state", "broker", b.ID, "epoch", b.Epoch,
-		"fenced", next == fenced || next == gone, "shuttingDown", next == shuttingDown || next == gone)
+	d.Log.Info("Broker state changed", "broker", b.ID, "epoch", b.Epoch,
+		"fenced", next == fenced || next == shutdownNow, "shuttingDown", next == shuttingDown || next == shutdownNow)
 	return next
 }
 
@@ -201,7 +200,7 @@ func (d *decision) failDirectories(b *metadata.Broker, offline []wire.UUID) {
 	if len(left) > 0 {
 		d.add(&wire.BrokerRegistrationChangeRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch, LogDirs: left})
 	}
-	d.Log.Warn("Log directories of a broker have failed", "broker", b.ID, "epoch", b.Epoch, "left", len(left))
+	d.Log.Warn("Broker reported offline log directories", "broker", b.ID, "epoch", b.Epoch, "onlineDirs", len(left))
 }
 
 // recordCordoned records which directories accept no new replicas. A broker that has not seen its own

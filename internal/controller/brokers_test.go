@@ -28,7 +28,7 @@ func TestRegistrationFences(t *testing.T) {
 	f.check()
 }
 
-func TestRegistrationIsRefused(t *testing.T) {
+func TestInvalidRegistrationIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(r *wire.BrokerRegistrationRequest)
 		want   wire.ErrorCode
@@ -64,7 +64,7 @@ func TestRegistrationIsRefused(t *testing.T) {
 	}
 }
 
-// TestRegistrationOfTheSameProcess: a repeated request gets the same result.
+// A retried registration from the same incarnation returns the same epoch.
 func TestRegistrationOfTheSameProcess(t *testing.T) {
 	f := newFixture(t)
 	epoch := f.start(1)[1]
@@ -82,8 +82,7 @@ func TestRegistrationOfTheSameProcess(t *testing.T) {
 	f.check()
 }
 
-// TestDuplicateRegistrationIsRejectedUntilSessionExpires: a second process with the id of a live broker is rejected until
-// the first one's session has expired.
+// A second process with the ID of a live broker is rejected until the first one's session has expired.
 func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t)
@@ -114,8 +113,7 @@ func TestDuplicateRegistrationIsRejectedUntilSessionExpires(t *testing.T) {
 	})
 }
 
-// TestRegistrationInProcess: the broker in the controller's process does not wait for the
-// session of its predecessor.
+// The broker in the controller's process does not wait for its predecessor's session to expire.
 func TestRegistrationInProcess(t *testing.T) {
 	f := newFixture(t)
 	epoch := f.start(1)[1]
@@ -125,8 +123,7 @@ func TestRegistrationInProcess(t *testing.T) {
 	}
 }
 
-// TestSessionsBeginWithTheController: with a new controller, the sessions of all unfenced
-// brokers start again.
+// A new controller starts a new session for every unfenced broker.
 func TestSessionsBeginWithTheController(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, "broker.session.timeout.ms=9000")
@@ -202,8 +199,7 @@ func TestHeartbeatStates(t *testing.T) {
 	}
 }
 
-// TestControlledShutdown: a broker may exit when other brokers have taken over its leaderships
-// and know about it.
+// A broker may exit once other brokers have taken over its leaderships and have replayed the change.
 func TestControlledShutdown(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(2)
@@ -229,7 +225,7 @@ func TestControlledShutdown(t *testing.T) {
 	if resp := f.beat(2, epochs[2], stop); !resp.ShouldShutDown || !resp.IsFenced {
 		t.Fatalf("%+v", resp)
 	}
-	// The last broker may exit too, because nobody can take over from it.
+	// The last broker may exit too, because no other broker can take over.
 	f.beat(1, epochs[1], stop)
 	if resp := f.beat(1, epochs[1], stop); !resp.ShouldShutDown {
 		t.Fatalf("%+v", resp)
@@ -240,7 +236,7 @@ func TestControlledShutdown(t *testing.T) {
 	f.check()
 }
 
-func TestHeartbeatOfAStranger(t *testing.T) {
+func TestHeartbeatFromUnknownBroker(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(1)
 	for _, c := range []struct {
@@ -257,8 +253,7 @@ func TestHeartbeatOfAStranger(t *testing.T) {
 	}
 }
 
-// TestDirectoryFails: partitions in the failed directory get new leaders, the others do not
-// change.
+// Partitions in a failed directory get new leaders; other partitions are unaffected.
 func TestDirectoryFails(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(2)
@@ -322,7 +317,7 @@ func TestCordonedDirectories(t *testing.T) {
 			t.Fatalf("a replica was placed on a cordoned broker: %s", partitionState(p))
 		}
 	}
-	l := &life{fixture: f}
+	l := &partitionFixture{fixture: f}
 	if got := l.reassign(1, 2); got.ErrorCode != wire.InvalidReplicaAssignment ||
 		*got.ErrorMessage != "The manual partition assignment includes broker 2, but all its log directories are cordoned." {
 		t.Fatalf("a reassignment to a cordoned broker: %+v", got)
@@ -333,7 +328,7 @@ func TestCordonedDirectories(t *testing.T) {
 	if got := l.reassign(2, 1); got.ErrorCode != wire.InvalidReplicaAssignment {
 		t.Fatalf("a reassignment that keeps a cordoned broker: %+v", got)
 	}
-	l.mustReassign(1) // away from it
+	l.mustReassign(1) // moving replicas off the cordoned broker is allowed
 	f.beat(2, epochs[2], cordon([]wire.UUID{}))
 	if b := f.image().Broker(2); !b.HasUncordonedDir() {
 		t.Fatalf("still cordoned: %+v", b)

@@ -4,9 +4,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// UnregisterBroker removes a broker that will not come back (KIP-631) from the in-sync sets
-// and leaderships of its partitions; it stays in their replica lists. If it does come back, it
-// counts as one that lost all its data.
+// UnregisterBroker permanently removes a broker (KIP-631). The broker is removed from the ISRs and leaderships of its
+// partitions, but stays in their replica lists. If it registers again, it is assumed to have lost its data.
 func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerRequest) (*wire.UnregisterBrokerResponse, error) {
 	for {
 		more := false
@@ -14,13 +13,13 @@ func (c *Controller) UnregisterBroker(_ Caller, req *wire.UnregisterBrokerReques
 			resp := &wire.UnregisterBrokerResponse{}
 			b := d.image.Broker(req.BrokerId)
 			if b == nil {
-				resp.ErrorCode, resp.ErrorMessage = refuse(wire.BrokerIdNotRegistered,
+				resp.ErrorCode, resp.ErrorMessage = reject(wire.BrokerIdNotRegistered,
 					"Broker ID %d is not currently registered", req.BrokerId).parts()
 				return resp, nil
 			}
 			if more = d.removeBroker(b.ID, true, everyPartition); !more {
 				d.add(&wire.UnregisterBrokerRecord{BrokerId: b.ID, BrokerEpoch: b.Epoch})
-				d.Log.Info("Unregistering a broker", "broker", b.ID, "epoch", b.Epoch)
+				d.Log.Info("Unregistering broker", "broker", b.ID, "epoch", b.Epoch)
 			}
 			return resp, nil
 		})

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func (l *life) unregister(id int32) {
+func (l *partitionFixture) unregister(id int32) {
 	l.t.Helper()
 	resp, err := l.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: id})
 	if err != nil || resp.ErrorCode != wire.None {
@@ -15,7 +15,7 @@ func (l *life) unregister(id int32) {
 }
 
 func TestUnregisterBroker(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "3")
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "3")
 	l.unregister(1)
 	l.mustBe("without its leader", "leader 2 epoch 1 isr [2 3] elr [1]")
 	if b := l.image().Broker(1); b != nil {
@@ -34,10 +34,10 @@ func TestUnregisterBroker(t *testing.T) {
 	l.check()
 }
 
-// TestUnregisterTheLastReplica: when the broker comes back, its replica leads in the
-// recovering state.
+// If the unregistered broker had the last replica and registers again, that replica becomes leader in the recovering
+// state.
 func TestUnregisterTheLastReplica(t *testing.T) {
-	l := newLife(t, []int32{1, 2})
+	l := newPartitionFixture(t, []int32{1, 2})
 	l.fence(2)
 	l.unregister(1)
 	l.mustBe("without a leader", "leader -1 epoch 1 isr [] elr [1] last [1]")

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// changedTopic is a topic that a decision created or gave partitions.
+// changedTopic is a topic that a decision created or added partitions to.
 type changedTopic struct {
 	name                 string
 	id                   wire.UUID
@@ -24,8 +24,8 @@ type changedConfigs struct {
 	configs []string
 }
 
-// log reports the changes that somebody asked for to the operators: topics, partitions and
-// configs. It is called when the records are committed.
+// log logs the topic, partition and config changes made by a client request. It is called after the records are
+// committed.
 func (d *decision) log() {
 	var topics []*changedTopic
 	byID := map[wire.UUID]*changedTopic{}
@@ -45,10 +45,10 @@ func (d *decision) log() {
 			t.replicas = len(r.Replicas)
 		case *wire.RemoveTopicRecord:
 			t := d.image.TopicByID(r.TopicId)
-			d.Log.Info("Deleted a topic", d.asked("topic", t.Name, "partitions", t.PartitionCount(), "topicId", t.ID.String())...)
+			d.Log.Info("Deleted topic", d.withCaller("topic", t.Name, "partitions", t.PartitionCount(), "topicId", t.ID.String())...)
 		case *wire.ConfigRecord:
 			if n := len(topics); n > 0 && r.ResourceType == metadata.TopicResource && topics[n-1].name == r.ResourceName {
-				topics[n-1].configs = append(topics[n-1].configs, setting(r)) // they follow the topic's record
+				topics[n-1].configs = append(topics[n-1].configs, setting(r)) // a new topic's configs follow its TopicRecord
 				continue
 			}
 			of := metadata.Resource{Type: r.ResourceType, Name: r.ResourceName}
@@ -60,23 +60,23 @@ func (d *decision) log() {
 		}
 	}
 	for _, t := range topics {
-		what := "Created a topic"
+		what := "Created topic"
 		if !t.created {
-			what = "Added partitions to a topic"
+			what = "Added partitions to topic"
 		}
 		attrs := []any{"topic", t.name, "partitions", t.partitions, "replicas", t.replicas, "topicId", t.id.String()}
 		if len(t.configs) > 0 {
 			attrs = append(attrs, "configs", strings.Join(t.configs, ", "))
 		}
-		d.Log.Info(what, d.asked(attrs...)...)
+		d.Log.Info(what, d.withCaller(attrs...)...)
 	}
 	for _, s := range settings {
-		d.Log.Info("Changed configs", d.asked("of", resourceName(s.of), "configs", strings.Join(s.configs, ", "))...)
+		d.Log.Info("Changed configs", d.withCaller("resource", resourceName(s.of), "configs", strings.Join(s.configs, ", "))...)
 	}
 }
 
-// asked adds who asked for the change.
-func (d *decision) asked(attrs ...any) []any {
+// withCaller appends the client ID and principal of the request to the log attributes.
+func (d *decision) withCaller(attrs ...any) []any {
 	attrs = append(attrs, "client", d.caller.ClientID)
 	if d.caller.Principal != (auth.Principal{}) && d.caller.Principal != auth.Anonymous {
 		attrs = append(attrs, "principal", d.caller.Principal.String())

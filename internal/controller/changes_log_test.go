@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestLogTellsWhatSomebodyChanged(t *testing.T) {
+func TestClientChangesAreLogged(t *testing.T) {
 	var out bytes.Buffer
 	f := newFixtureWith(t, func(o *Options) { o.Log = slog.New(slog.NewTextHandler(&out, nil)) })
 	f.start(3)
@@ -43,15 +43,15 @@ func TestLogTellsWhatSomebodyChanged(t *testing.T) {
 		}
 	}
 	id := f.image().TopicByName("orders").ID.String()
-	says("a new topic", `"Created a topic" topic=orders partitions=4 replicas=3 topicId=`+id+
+	says("a new topic", `"Created topic" topic=orders partitions=4 replicas=3 topicId=`+id+
 		` configs="retention.ms=7" client=ops principal=User:alice`)
 	if _, err := f.c.CreatePartitions(caller,
 		&wire.CreatePartitionsRequest{Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "orders", Count: 6}}}); err != nil {
 		t.Fatal(err)
 	}
-	says("more partitions", `"Added partitions to a topic" topic=orders partitions=2`)
+	says("more partitions", `"Added partitions to topic" topic=orders partitions=2`)
 	f.alter(metadata.Resource{Type: metadata.TopicResource, Name: "orders"}, "retention.ms", "5")
-	says("a config", `"Changed configs" of="topic orders" configs="retention.ms=5"`)
+	says("a config", `"Changed configs" resource="topic orders" configs="retention.ms=5"`)
 	f.alter(metadata.Resource{Type: metadata.BrokerResource, Name: "1"}, "listener.name.x.ssl.key.password", "geheim",
 		"some.plugin.secret", "geheim")
 	if strings.Contains(out.String(), "geheim") || strings.Count(out.String(), "[hidden]") != 2 {
@@ -63,5 +63,5 @@ func TestLogTellsWhatSomebodyChanged(t *testing.T) {
 		&wire.DeleteTopicsRequest{Topics: []wire.DeleteTopicsRequestDeleteTopicState{{Name: &name}}}); err != nil {
 		t.Fatal(err)
 	}
-	says("a deletion", `"Deleted a topic" topic=orders partitions=6 topicId=`+id+" client=ops")
+	says("a deletion", `"Deleted topic" topic=orders partitions=6 topicId=`+id+" client=ops")
 }

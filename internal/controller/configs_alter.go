@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// alteration is a change of one resource's configs. It is applied as a whole or not at all.
+// alteration is an atomic change to the configs of one resource.
 type alteration struct {
 	resource metadata.Resource
 	// old holds the current configs. It belongs to the image and must not be changed.
@@ -44,7 +44,7 @@ func (a *alteration) touches(key string) bool {
 	return ok
 }
 
-// after returns the configs as they are once the alteration is applied.
+// after returns the configs that result from the alteration.
 func (a *alteration) after() map[string]string {
 	after := make(map[string]string, len(a.old)+len(a.changes))
 	for key, value := range a.old {
@@ -60,8 +60,8 @@ func (a *alteration) after() map[string]string {
 	return after
 }
 
-// records returns the records of the changes. For brokers an unchanged value is written again,
-// because that makes them reload files such as keystores (KAFKA-14136).
+// records returns the ConfigRecords for the changes. For brokers, unchanged values are written too, which makes them
+// reload files such as keystores (KAFKA-14136).
 func (a *alteration) records() []wire.Record {
 	var records []wire.Record
 	for _, c := range a.changes {
@@ -99,8 +99,8 @@ func (d *decision) clearELR(a *alteration) []wire.Record {
 	return []wire.Record{&wire.ClearElrRecord{}}
 }
 
-// keyOf returns the definition of a topic's or broker's key. Kafka's controller has none for
-// other resources, so none of their keys counts as a list.
+// keyOf returns the definition of a topic or broker config. Kafka's controller has no definitions for other resources,
+// so their configs are never treated as lists.
 func keyOf(resourceType int8, key string) (def config.Def, known bool) {
 	switch resourceType {
 	case metadata.TopicResource:

@@ -17,9 +17,8 @@ const (
 	durabilityKey   = "log.durability"
 )
 
-// checkAlteration returns why an alteration is invalid. Its resource exists or is being
-// created.
-func (d *decision) checkAlteration(caller Caller, a *alteration) *fault {
+// checkAlteration validates an alteration of a resource that exists or is being created.
+func (d *decision) checkAlteration(caller Caller, a *alteration) *apiError {
 	if a.resource.Type == metadata.BrokerResource {
 		if f := d.checkBrokerConfigs(a.resource.Name, a.after()); f != nil {
 			return f
@@ -34,15 +33,15 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *fault {
 	case metadata.TopicResource:
 		return checkTopicConfigs(name, a.after(), d.cluster().Lookup)
 	case metadata.BrokerResource:
-		return nil // checked before
+		return nil // validated above
 	case metadata.GroupResource:
 		if name == "" {
-			return refuse(wire.InvalidRequest, "Default group resources are not allowed.")
+			return reject(wire.InvalidRequest, "Default group resources are not allowed.")
 		}
 		return invalidConfig(wire.InvalidConfig, config.ValidateGroup(a.after(), d.cluster().Lookup))
 	case metadata.ClientMetricsResource:
 		if name == "" {
-			return refuse(wire.InvalidRequest, "Subscription name can't be empty")
+			return reject(wire.InvalidRequest, "Subscription name can't be empty")
 		}
 		bad, err := config.ValidateClientMetrics(a.after())
 		if bad {
@@ -53,33 +52,34 @@ func (d *decision) checkAlteration(caller Caller, a *alteration) *fault {
 	return unknownResourceType(a.resource.Type)
 }
 
-// checkChange checks the rules that the table of keys does not know.
-func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *fault {
+// checkChange enforces the rules that the config definitions cannot express.
+func (d *decision) checkChange(caller Caller, a *alteration, c configChange) *apiError {
 	broker := a.resource.Type == metadata.BrokerResource
 	switch {
 	case broker && c.key == minISRKey && d.image.ELREnabled() && a.resource.Name != "":
-		return refuse(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
+		return reject(wire.InvalidConfig, "Broker-level %s cannot be altered while ELR is enabled.", minISRKey)
 	case broker && c.key == minISRKey && d.image.ELREnabled() && c.value == nil:
-		return refuse(wire.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRKey)
+		return reject(wire.InvalidConfig, "Cluster-level %s cannot be removed while ELR is enabled.", minISRKey)
 	case broker && c.key == cordonedDirsKey && !metadata.CordonedDirsSupported(d.image.Feature(metadata.MetadataVersion)):
-		return refuse(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0",
+		return reject(wire.InvalidConfig, "The %s configuration value cannot be set because it requires metadata.version >= 4.3-IV0",
 			cordonedDirsKey)
 	case broker && c.key == cordonedDirsKey && caller.Broker == NoBroker && !isSubset(a.old[c.key], c.value):
-		return refuse(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
+		return reject(wire.InvalidConfig, "When updating %s via controllers,  the new value must be a subset of the current configuration value.",
 			cordonedDirsKey)
 	case broker && c.key == durabilityKey && a.resource.Name != "":
-		return refuse(wire.InvalidConfig, "%s holds for the whole cluster: change it with --entity-default, not for one broker.", durabilityKey)
+		return reject(wire.InvalidConfig, "%s is a cluster-wide setting: change it with --entity-default, not for a single "+
+			"broker.", durabilityKey)
 	case broker && c.key == durabilityKey && c.value == nil:
-		return refuse(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
+		return reject(wire.InvalidConfig, "%s cannot be removed: set it to os or fsync.", durabilityKey)
 	case c.value != nil && len(*c.value) > math.MaxInt16:
-		return refuse(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.",
+		return reject(wire.InvalidConfig, "The configuration value cannot be added because it exceeds the maximum value size of %d bytes.",
 			math.MaxInt16)
 	}
 	return nil
 }
 
-// isSubset reports whether the new list is part of the old one. A controller knows directories
-// by their ids only and cannot check new paths.
+// isSubset reports whether the new list is a subset of the old one. The controller only knows directory IDs, so it
+// cannot validate new paths.
 func isSubset(old string, value *string) bool {
 	if value == nil {
 		return true
@@ -88,27 +88,27 @@ func isSubset(old string, value *string) bool {
 	return !slices.ContainsFunc(config.SplitList(*value), func(dir string) bool { return !slices.Contains(had, dir) })
 }
 
-func checkTopicConfigs(name string, configs map[string]string, broker config.Lookup) *fault {
+func checkTopicConfigs(name string, configs map[string]string, broker config.Lookup) *apiError {
 	if name == "" {
-		return refuse(wire.InvalidRequest, "Default topic resources are not allowed.")
+		return reject(wire.InvalidRequest, "Default topic resources are not allowed.")
 	}
-	if why := metadata.TopicNameFault(name); why != "" {
-		return refuse(wire.InvalidTopicException, "%s", why)
+	if reason := metadata.TopicNameFault(name); reason != "" {
+		return reject(wire.InvalidTopicException, "%s", reason)
 	}
 	return invalidConfig(wire.InvalidConfig, config.ValidateTopic(configs, broker))
 }
 
-func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *fault {
+func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *apiError {
 	if name != "" {
 		id, err := strconv.ParseInt(name, 10, 32)
 		if err != nil {
-			return refuse(wire.InvalidRequest, "Unable to parse broker name as a base 10 number.")
+			return reject(wire.InvalidRequest, "Unable to parse broker name as a base 10 number.")
 		}
 		if id < 0 {
-			return refuse(wire.InvalidRequest, "Invalid negative broker ID.")
+			return reject(wire.InvalidRequest, "Invalid negative broker ID.")
 		}
 	}
-	// Kafka answers these with another code than INVALID_CONFIG (KAFKA-13609).
+	// Kafka returns INVALID_REQUEST rather than INVALID_CONFIG for these errors (KAFKA-13609).
 	if err := config.ValidateBroker(configs, name != ""); err != nil {
 		return invalidConfig(wire.InvalidRequest, err)
 	}
@@ -127,29 +127,29 @@ func (d *decision) checkBrokerConfigs(name string, configs map[string]string) *f
 	return invalidConfig(wire.InvalidRequest, after.CheckRules(before))
 }
 
-func invalidConfig(code wire.ErrorCode, err error) *fault {
+func invalidConfig(code wire.ErrorCode, err error) *apiError {
 	if err == nil {
 		return nil
 	}
-	return refuse(code, "%s", err.Error())
+	return reject(code, "%s", err.Error())
 }
 
-func unknownResourceType(resourceType int8) *fault {
-	return refuse(wire.InvalidRequest, "Unknown resource type %d", resourceType)
+func unknownResourceType(resourceType int8) *apiError {
+	return reject(wire.InvalidRequest, "Unknown resource type %d", resourceType)
 }
 
-// checkExists returns an error if the resource has to exist and does not.
-func (d *decision) checkExists(resource metadata.Resource) *fault {
+// checkExists returns an error if the resource is a topic or broker that does not exist.
+func (d *decision) checkExists(resource metadata.Resource) *apiError {
 	switch {
 	case resource.Type == metadata.TopicResource && d.image.TopicByName(resource.Name) == nil:
-		return refuse(wire.UnknownTopicOrPartition, "The topic '%s' does not exist.", resource.Name)
+		return reject(wire.UnknownTopicOrPartition, "The topic '%s' does not exist.", resource.Name)
 	case resource.Type == metadata.BrokerResource && resource.Name != "":
 		id, err := strconv.ParseInt(resource.Name, 10, 32)
 		if err != nil {
-			return refuse(wire.InvalidRequest, "Invalid broker name %s", resource.Name)
+			return reject(wire.InvalidRequest, "Invalid broker name %s", resource.Name)
 		}
 		if d.image.Broker(int32(id)) == nil && d.image.Controller(int32(id)) == nil && int32(id) != d.NodeID {
-			return refuse(wire.BrokerIdNotRegistered, "No node with id %d found.", id)
+			return reject(wire.BrokerIdNotRegistered, "No node with id %d found.", id)
 		}
 	}
 	return nil
@@ -157,28 +157,28 @@ func (d *decision) checkExists(resource metadata.Resource) *fault {
 
 // checkBrokerName requires a broker's configs to be changed through that broker, which alone
 // can check the values.
-func checkBrokerName(caller Caller, name string) *fault {
+func checkBrokerName(caller Caller, name string) *apiError {
 	if caller.Broker == NoBroker || name == "" {
 		return nil
 	}
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return refuse(wire.InvalidRequest, "Node id must be an integer, but it is: %s", name)
+		return reject(wire.InvalidRequest, "Node id must be an integer, but it is: %s", name)
 	}
 	if int32(id) != caller.Broker {
-		return refuse(wire.InvalidRequest, "Unexpected broker id, expected %d, but received %s", caller.Broker, name)
+		return reject(wire.InvalidRequest, "Unexpected broker id, expected %d, but received %s", caller.Broker, name)
 	}
 	return nil
 }
 
-// checkKeys refuses duplicate keys and missing values.
-func checkKeys(keys []string, null []string) *fault {
+// checkKeys rejects duplicate keys and null values.
+func checkKeys(keys []string, null []string) *apiError {
 	sorted := slices.Sorted(slices.Values(keys))
 	if len(slices.Compact(sorted)) != len(keys) {
-		return refuse(wire.InvalidRequest, "Error due to duplicate config keys")
+		return reject(wire.InvalidRequest, "Error due to duplicate config keys")
 	}
 	if len(null) > 0 {
-		return refuse(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
+		return reject(wire.InvalidRequest, "Null value not supported for : %s", strings.Join(null, ", "))
 	}
 	return nil
 }

@@ -17,9 +17,9 @@ const (
 	opSubtract int8 = 3
 )
 
-// IncrementalAlterConfigs changes single configs of topics, brokers, the cluster, groups and
-// client metrics (KIP-339), in one batch. A resource's changes are applied together or not at
-// all. Log levels (resource type BROKER_LOGGER) are not metadata and are refused.
+// IncrementalAlterConfigs changes individual configs of topics, brokers, the cluster, groups and client metrics
+// subscriptions (KIP-339), in one batch. The changes to each resource are atomic. BROKER_LOGGER resources are rejected,
+// because log levels are not stored in the metadata.
 func (c *Controller) IncrementalAlterConfigs(
 	caller Caller, req *wire.IncrementalAlterConfigsRequest,
 ) (*wire.IncrementalAlterConfigsResponse, error) {
@@ -29,14 +29,14 @@ func (c *Controller) IncrementalAlterConfigs(
 		for i := range req.Resources {
 			resources[i] = metadata.Resource{Type: req.Resources[i].ResourceType, Name: req.Resources[i].ResourceName}
 		}
-		faults := d.alterAll(caller, resources, func(i int) (*alteration, *fault) {
+		errs := d.alterAll(caller, resources, func(i int) (*alteration, *apiError) {
 			return d.incremental(resources[i], req.Resources[i].Configs)
 		})
 		if req.ValidateOnly {
 			d.records = nil
 		}
 		resp := &wire.IncrementalAlterConfigsResponse{}
-		for i, f := range faults {
+		for i, f := range errs {
 			code, text := f.parts()
 			resp.Responses = append(resp.Responses, wire.IncrementalAlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
@@ -48,29 +48,29 @@ func (c *Controller) IncrementalAlterConfigs(
 
 // alterAll adds the records of all alterations and returns the result of each. A resource that
 // the request names twice is not altered at all.
-func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepare func(i int) (*alteration, *fault)) []*fault {
+func (d *decision) alterAll(caller Caller, resources []metadata.Resource, prepare func(i int) (*alteration, *apiError)) []*apiError {
 	count := make(map[metadata.Resource]int, len(resources))
 	for _, r := range resources {
 		count[r]++
 	}
-	faults := make([]*fault, len(resources))
+	errs := make([]*apiError, len(resources))
 	for i, r := range resources {
 		if count[r] > 1 {
-			faults[i] = refuse(wire.InvalidRequest, "Each resource must appear at most once.")
+			errs[i] = reject(wire.InvalidRequest, "Each resource must appear at most once.")
 			continue
 		}
-		faults[i] = d.alter(caller, r, func() (*alteration, *fault) { return prepare(i) })
+		errs[i] = d.alter(caller, r, func() (*alteration, *apiError) { return prepare(i) })
 	}
 	if f := d.tooLarge(); f != nil {
 		d.records = nil
-		for i := range faults {
-			faults[i] = f
+		for i := range errs {
+			errs[i] = f
 		}
 	}
-	return faults
+	return errs
 }
 
-func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*alteration, *fault)) *fault {
+func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*alteration, *apiError)) *apiError {
 	switch r.Type {
 	case metadata.TopicResource, metadata.GroupResource, metadata.ClientMetricsResource:
 	case metadata.BrokerResource:
@@ -93,13 +93,13 @@ func (d *decision) alter(caller Caller, r metadata.Resource, prepare func() (*al
 	d.records = append(d.records, a.records()...)
 	d.records = append(d.records, d.clearELR(a)...)
 	if a.touches(uncleanKey) {
-		d.begin((*decision).electLeaderless) // some may be electable now
+		d.begin((*decision).electLeaderless) // offline partitions may now be able to elect a leader
 	}
 	return nil
 }
 
 // incremental turns operations on single keys into an alteration.
-func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterConfigsRequestAlterableConfig) (*alteration, *fault) {
+func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
 	a := newAlteration(r, d.image.Config(r.Type, r.Name))
 	var keys, null []string
 	for i := range ops {
@@ -125,7 +125,7 @@ func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterC
 			}
 			a.set(op.Name, &value)
 		default:
-			return nil, refuse(wire.InvalidRequest, "Unknown operations type %d", op.ConfigOperation)
+			return nil, reject(wire.InvalidRequest, "Unknown operations type %d", op.ConfigOperation)
 		}
 	}
 	return a, nil
@@ -133,7 +133,7 @@ func (d *decision) incremental(r metadata.Resource, ops []wire.IncrementalAlterC
 
 // editList appends elements to a list value or subtracts them. An unset key starts from its
 // default.
-func editList(a *alteration, op *wire.IncrementalAlterConfigsRequestAlterableConfig) (string, *fault) {
+func editList(a *alteration, op *wire.IncrementalAlterConfigsRequestAlterableConfig) (string, *apiError) {
 	def, known := keyOf(a.resource.Type, op.Name)
 	if !known || def.Type != config.List {
 		return "", notAList(a.resource.Type, known, op)
@@ -155,20 +155,20 @@ func editList(a *alteration, op *wire.IncrementalAlterConfigsRequestAlterableCon
 	return strings.Join(list, ","), nil
 }
 
-// notAList returns the refusal in Kafka's words. There, brokers check their own configs before
-// the controller does.
-func notAList(resourceType int8, known bool, op *wire.IncrementalAlterConfigsRequestAlterableConfig) *fault {
+// notAList returns Kafka's error for APPEND or SUBTRACT on a non-list config. The text differs for broker configs,
+// which Kafka validates on the broker rather than on the controller.
+func notAList(resourceType int8, known bool, op *wire.IncrementalAlterConfigsRequestAlterableConfig) *apiError {
 	name := "APPEND"
 	if op.ConfigOperation == opSubtract {
 		name = "SUBTRACT"
 	}
 	switch {
 	case resourceType != metadata.BrokerResource:
-		return refuse(wire.InvalidConfig, "Can't %s to key %s because its type is not LIST.", name, op.Name)
+		return reject(wire.InvalidConfig, "Can't %s to key %s because its type is not LIST.", name, op.Name)
 	case !known:
-		return refuse(wire.InvalidConfig, "Unknown config name: %s", op.Name)
+		return reject(wire.InvalidConfig, "Unknown config name: %s", op.Name)
 	}
-	return refuse(wire.InvalidConfig, "Config value %s is not allowed for config key: %s", strings.ToLower(name), op.Name)
+	return reject(wire.InvalidConfig, "Config value %s is not allowed for config key: %s", strings.ToLower(name), op.Name)
 }
 
 // splitParts returns the non-empty elements of a stored list.

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// AlterConfigs replaces all configs of each resource by those in the request (KIP-133), in one
-// batch. A resource's changes are applied together or not at all.
+// AlterConfigs replaces all configs of each resource with those in the request (KIP-133), in one batch. The changes to
+// each resource are atomic.
 func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) (*wire.AlterConfigsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AlterConfigsResponse, error) {
 		d.caller = caller
@@ -17,14 +17,14 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 		for i := range req.Resources {
 			resources[i] = metadata.Resource{Type: req.Resources[i].ResourceType, Name: req.Resources[i].ResourceName}
 		}
-		faults := d.alterAll(caller, resources, func(i int) (*alteration, *fault) {
+		errs := d.alterAll(caller, resources, func(i int) (*alteration, *apiError) {
 			return d.replace(resources[i], req.Resources[i].Configs)
 		})
 		if req.ValidateOnly {
 			d.records = nil
 		}
 		resp := &wire.AlterConfigsResponse{}
-		for i, f := range faults {
+		for i, f := range errs {
 			code, text := f.parts()
 			resp.Responses = append(resp.Responses, wire.AlterConfigsResponseAlterConfigsResourceResponse{
 				ErrorCode: code, ErrorMessage: text, ResourceType: resources[i].Type, ResourceName: resources[i].Name,
@@ -35,7 +35,7 @@ func (c *Controller) AlterConfigs(caller Caller, req *wire.AlterConfigsRequest) 
 }
 
 // replace sets the given configs and deletes all others.
-func (d *decision) replace(r metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *fault) {
+func (d *decision) replace(r metadata.Resource, configs []wire.AlterConfigsRequestAlterableConfig) (*alteration, *apiError) {
 	a := newAlteration(r, d.image.Config(r.Type, r.Name))
 	var keys, null []string
 	for i := range configs {

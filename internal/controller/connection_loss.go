@@ -8,19 +8,19 @@ import (
 )
 
 const (
-	// lostSessionMs is what remains of a session when its connection breaks.
+	// lostSessionMs is the remaining session timeout after a broker's heartbeat connection breaks.
 	lostSessionMs = 1000
-	// manyLossesMs is the window in which losing more than half of the brokers means that this
-	// node lost its own network.
+	// If more than half of the brokers disconnect within manyLossesMs, the controller assumes that its own network has
+	// failed.
 	manyLossesMs = 1000
-	// A session is shortened at most maxShortenings times within shorteningMs. A connection that
-	// breaks more often says nothing about the broker process.
+	// A session is shortened at most maxShortenings times within shorteningMs. More frequent disconnects indicate an
+	// unreliable network rather than a dead broker.
 	maxShortenings = 2
 	shorteningMs   = 60_000
 )
 
-// connectionLoss is a broken connection to a broker process that has not been heard from since. All
-// times are session time.
+// connectionLoss records a broken connection to a broker that has not sent a heartbeat since. All times are in session
+// time.
 type connectionLoss struct {
 	lost bool
 	atMs int64
@@ -30,16 +30,15 @@ type connectionLoss struct {
 	shortenedMs []int64
 }
 
-// BrokerConnectionLost reports that the process's heartbeat connection was closed or reset by
-// the other side. It never blocks. The session is shortened, and Options.Probe checks whether
-// the process is dead.
+// BrokerConnectionLost reports that a broker's heartbeat connection was closed or reset by the peer. The broker's
+// session is shortened, and Options.Probe checks whether the process is dead. It does not block.
 func (c *Controller) BrokerConnectionLost(brokerID int32, brokerEpoch int64) {
 	c.runOnLoop(func(m *machine) { m.connectionLost(brokerID, brokerEpoch) })
 }
 
-// BrokerProcessDead reports that after a loss two dials, at least 100 ms apart, were refused.
-// Nothing listens there any more; a process that only hangs would still accept connections.
-// The broker is fenced at once, unless it has been heard from since.
+// BrokerProcessDead reports that, after a lost connection, two dials at least 100 ms apart were refused. This shows
+// that the process has exited, because a hung process would still accept connections. The broker is fenced immediately
+// unless it has sent a heartbeat since.
 func (c *Controller) BrokerProcessDead(brokerID int32, brokerEpoch int64) {
 	c.runOnLoop(func(m *machine) { m.processDead(brokerID, brokerEpoch) })
 }
@@ -55,7 +54,8 @@ func (c *Controller) runOnLoop(fn func(m *machine)) {
 	}, nil)
 }
 
-// remoteSession returns the unfenced broker of another process and its session.
+// remoteSession returns a broker and its session, or nil if the broker is fenced, has a different epoch or runs in this
+// process.
 func (m *machine) remoteSession(id int32, epoch int64) (*metadata.Broker, *session) {
 	b, s := m.image().Broker(id), m.sessions[id]
 	if b == nil || b.Fenced || b.Epoch != epoch || s == nil || s.epoch != epoch || s.local {
@@ -76,7 +76,7 @@ func (m *machine) connectionLost(id int32, epoch int64) {
 	s.loss.atMs = now
 	switch {
 	case m.lostMostBrokers(now):
-		m.Log.Warn("Connections of most brokers broke at once; their sessions are not shortened", "broker", id)
+		m.Log.Warn("Lost connections to most brokers at the same time; not shortening their sessions", "broker", id)
 		m.restoreSessions(now)
 	case s.loss.mayShorten(now):
 		s.deadlineMs = min(s.deadlineMs, now+lostSessionMs)
@@ -93,8 +93,8 @@ func (l *connectionLoss) mayShorten(nowMs int64) bool {
 	return len(l.shortenedMs) < maxShortenings
 }
 
-// lostMostBrokers reports whether connections to more than half of the unfenced brokers, without our
-// own, broke a moment ago.
+// lostMostBrokers reports whether the connections to more than half of the unfenced brokers broke within the last
+// manyLossesMs.
 func (m *machine) lostMostBrokers(nowMs int64) bool {
 	unfenced, lost := 0, 0
 	for b := range m.image().Brokers() {
@@ -111,7 +111,7 @@ func (m *machine) lostMostBrokers(nowMs int64) bool {
 
 func (l *connectionLoss) recent(nowMs int64) bool { return l.lost && l.atMs > nowMs-manyLossesMs }
 
-// restoreSessions undoes the shortening by recent losses.
+// restoreSessions restores the deadlines of recently shortened sessions.
 func (m *machine) restoreSessions(nowMs int64) {
 	for _, s := range m.sessions {
 		if s.loss.recent(nowMs) {
@@ -120,11 +120,11 @@ func (m *machine) restoreSessions(nowMs int64) {
 	}
 }
 
-// forgetLoss notes that the broker has been heard from.
+// forgetLoss clears a connection loss after a heartbeat from the broker.
 func (m *machine) forgetLoss(broker int32, s *session) {
 	if s.loss.lost {
 		s.loss.lost = false
-		m.Log.Debug("A broker was heard of again after its connection broke", "broker", broker, "epoch", s.epoch)
+		m.Log.Debug("Broker reconnected after a lost connection", "broker", broker, "epoch", s.epoch)
 	}
 }
 
@@ -133,7 +133,7 @@ func (m *machine) processDead(id int32, epoch int64) {
 	if b == nil || !s.loss.lost {
 		return
 	}
-	m.Log.Warn("The process of a broker is dead: its connection broke and it refuses new ones", "broker", id, "epoch", epoch)
+	m.Log.Warn("Broker process is down: its connection was closed and new connections are refused", "broker", id, "epoch", epoch)
 	s.deadlineMs = min(s.deadlineMs, m.sessionNow())
 	m.fenceExpired(id, s)
 }

@@ -15,17 +15,17 @@ import (
 // Options configures a Controller. All but Bootstrap, Probe, Metrics, Active and Log are
 // required.
 type Options struct {
-	// Log of the shard is the metadata log, which the quorum keeps.
+	// Runtime and MetadataLog are the runtime and the log of the controller's shard.
 	Runtime     *shard.Runtime
 	MetadataLog shard.Log
 
-	// Quorum keeps kraft.version. nil means a quorum that stays static.
+	// Quorum stores kraft.version. If it is nil, the quorum is permanently static.
 	Quorum Quorum
 
 	NodeID    int32
 	ClusterID string
 	Static    *config.Static
-	// Rand spreads replicas over brokers. It is used on the shard's loop only.
+	// Rand randomizes replica placement. It is only used on the shard's loop.
 	Rand *rand.Rand
 	// NewUUID generates topic ids.
 	NewUUID func() wire.UUID
@@ -37,13 +37,13 @@ type Options struct {
 	// starts to dial the broker's endpoints and calls BrokerProcessDead if two dials at least 100
 	// ms apart are refused. It must not block.
 	Probe func(brokerID int32, brokerEpoch int64, endpoints []metadata.Endpoint)
-	// SharedShutdownMs is how long a broker that shuts down waits for others that may be shutting
-	// down with it.
+	// SharedShutdownMs is how long a controlled shutdown is delayed, so that brokers that stop together leave the ISRs
+	// together.
 	SharedShutdownMs int64
 	// Metrics may be nil.
 	Metrics *metrics.Controller
-	// Active, if not nil, is called on the loop whenever this node has become the active
-	// controller: its log is loaded and holds the first records. It must not block.
+	// Active, if not nil, is called on the loop whenever this node becomes the active controller, after the log is
+	// loaded and bootstrapped. It must not block.
 	Active func()
 
 	Log *slog.Logger
@@ -57,18 +57,18 @@ type Quorum interface {
 	MakeDynamic() error
 }
 
-// Controller is the active controller while its node leads the metadata quorum. Otherwise it
-// refuses everything with NOT_CONTROLLER.
+// Controller is the active controller while its node leads the metadata quorum. Otherwise it rejects all requests with
+// NOT_CONTROLLER.
 type Controller struct {
 	machine *machine
-	shard   *shard.Shard // nil if refusal is set
-	// refusal is the error that a Controller made by Refusing returns.
-	refusal error
+	shard   *shard.Shard // nil if rejectErr is set
+	// rejectErr is the error returned by a Controller created with Refusing.
+	rejectErr error
 }
 
-// Refusing returns a Controller that answers everything with the error, for nodes that have no
-// controller or cannot reach it.
-func Refusing(err error) *Controller { return &Controller{refusal: err} }
+// Refusing returns a Controller that fails every request with err. It is used by nodes that have no controller or
+// cannot reach one.
+func Refusing(err error) *Controller { return &Controller{rejectErr: err} }
 
 // IsActive reports whether this node is the active controller.
 func (c *Controller) IsActive() bool { return c.shard != nil && c.shard.Leading() }
@@ -86,27 +86,27 @@ func New(o Options) *Controller {
 		Log: o.MetadataLog, Machine: m,
 		LoadFailed: func(epoch int32, err error) {
 			o.Metrics.MetadataErrors.Inc()
-			o.Log.Error("The metadata log cannot be loaded; this node is no controller", "epoch", epoch, "err", err)
+			o.Log.Error("Failed to load the metadata log; this node cannot become the active controller", "epoch", epoch, "err", err)
 		},
 	})
 	return &Controller{machine: m, shard: m.shard}
 }
 
-// Lead tells the controller that its node leads the metadata quorum in that epoch.
+// Lead notifies the controller that its node has become the leader of the metadata quorum in epoch.
 func (c *Controller) Lead(epoch int32) {
 	if c.shard != nil {
 		c.shard.Lead(epoch)
 	}
 }
 
-// Resign tells the controller that its node no longer leads the metadata quorum.
+// Resign notifies the controller that its node is no longer the leader of the metadata quorum.
 func (c *Controller) Resign() {
 	if c.shard != nil {
 		c.shard.Resign()
 	}
 }
 
-// Close resigns for good and waits until everything has stopped.
+// Close resigns permanently and waits for the controller to stop.
 func (c *Controller) Close() {
 	if c.shard != nil {
 		c.shard.Close()
@@ -115,7 +115,7 @@ func (c *Controller) Close() {
 
 // Caller identifies the client of a request and the broker that forwarded it.
 type Caller struct {
-	// Principal and ClientID are shown in the log.
+	// Principal and ClientID identify the client in log messages.
 	Principal auth.Principal
 	ClientID  string
 	// Version is the version of the request.

@@ -12,11 +12,11 @@ func (c *Controller) ControllerRegistration(
 	return decide(c, func(d *decision) (*wire.ControllerRegistrationResponse, error) {
 		resp := &wire.ControllerRegistrationResponse{}
 		if !metadata.ControllersRegister(d.image.Feature(metadata.MetadataVersion)) {
-			f := refuse(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
+			f := reject(wire.UnsupportedVersion, "The current MetadataVersion is too old to support controller registrations.")
 			resp.ErrorCode, resp.ErrorMessage = f.parts()
 			return resp, nil
 		}
-		// A controller repeats its request until it has seen its registration.
+		// A controller retries its request until it sees its registration in the log.
 		if known := d.image.Controller(req.ControllerId); known != nil && known.IncarnationID == req.IncarnationId {
 			return resp, nil
 		}
@@ -28,7 +28,7 @@ func (c *Controller) ControllerRegistration(
 			r.Features = append(r.Features, wire.RegisterControllerRecordControllerFeature(f))
 		}
 		d.add(r)
-		d.Log.Info("Registering a controller", "controller", req.ControllerId)
+		d.Log.Info("Registering controller", "controller", req.ControllerId)
 		return resp, nil
 	})
 }

@@ -75,8 +75,7 @@ func BenchmarkLoad(b *testing.B) {
 	}
 }
 
-// TestHeartbeatCost: a heartbeat without changes does not look at partitions and writes no
-// records.
+// A heartbeat that changes nothing must not scan partitions or write records.
 func TestHeartbeatCost(t *testing.T) {
 	f := newFixture(t)
 	epochs := f.start(1)
@@ -108,7 +107,7 @@ func BenchmarkLoseBroker(b *testing.B) {
 			for b.Loop() {
 				begin := time.Now()
 				for f.beat(3, epochs[3], fence); !f.image().Broker(3).Fenced; {
-					runtime.Gosched() // later batches
+					runtime.Gosched() // let the remaining batches run
 				}
 				fencing += time.Since(begin)
 				begin = time.Now()
@@ -129,14 +128,14 @@ func (f *fixture) rejoinAll(b *testing.B, epochs []int64) {
 	for t := range f.image().Topics() {
 		topics := map[int32]*wire.AlterPartitionRequestTopicData{}
 		for id, p := range t.Partitions() {
-			asked := partitionRequest{PartitionIndex: id, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+			requested := partitionRequest{PartitionIndex: id, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 			for _, r := range p.Replicas {
-				asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: epochs[r]})
+				requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: epochs[r]})
 			}
 			if topics[p.Leader] == nil {
 				topics[p.Leader] = &wire.AlterPartitionRequestTopicData{TopicId: t.ID}
 			}
-			topics[p.Leader].Partitions = append(topics[p.Leader].Partitions, asked)
+			topics[p.Leader].Partitions = append(topics[p.Leader].Partitions, requested)
 		}
 		for leader, topic := range topics {
 			if reqs[leader] == nil {
@@ -153,8 +152,8 @@ func (f *fixture) rejoinAll(b *testing.B, epochs []int64) {
 	}
 }
 
-// TestBatchBytes: the batches written after losing a broker are much smaller than the quorum's
-// limit for an entry, and fit in a message between voters.
+// The batches written after a broker failure must be well below the quorum's entry size limit and fit into one raft
+// message.
 func TestBatchBytes(t *testing.T) {
 	const maxMessageBytes = 1 << 20
 	f := newFixture(t)
@@ -165,7 +164,7 @@ func TestBatchBytes(t *testing.T) {
 	before := len(f.log.Batches())
 	f.beat(3, epochs[3], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	for !f.image().Broker(3).Fenced {
-		runtime.Gosched() // later batches
+		runtime.Gosched() // let the remaining batches run
 	}
 	records := 0
 	for _, batch := range f.log.Batches()[before:] {

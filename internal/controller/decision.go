@@ -10,37 +10,37 @@ import (
 )
 
 const (
-	// maxRecords limits what one client request may change, as in Kafka.
+	// maxRecords limits the number of records that one client request may produce, as in Kafka.
 	maxRecords = 10_000
 	// maxNewPartitions limits the partitions that one request may create. It is checked before
 	// anything is allocated for them.
 	maxNewPartitions = 10_000
 )
 
-// decision is one decision in progress: the state it sees and the records it produces.
+// decision is one controller operation in progress: the metadata image it reads and the records it produces.
 type decision struct {
 	*machine
 	image   *metadata.Image
 	records []wire.Record
-	// caller is the client that asked for it, for the log.
+	// caller identifies the requesting client in log messages.
 	caller Caller
-	// batchLimit is the number of records that a batch of a longer task may have.
+	// batchLimit is the maximum number of records per batch for operations that span several batches.
 	batchLimit int
-	// resolved caches the settings of resolvedTopic, because most requests touch many partitions
-	// of few topics. defaults, once known, are those of a topic without configs.
+	// resolved caches the settings of resolvedTopic, because most requests touch many partitions of few topics.
+	// defaults caches the settings of topics without overrides.
 	resolvedTopic string
 	resolved      electionSettings
 	defaults      *electionSettings
-	changing      change // used again for each partition
+	changing      change // reused for each partition
 
-	// choices explains the records that are unclean elections.
+	// choices maps the record of each unclean election to a description of the candidates, for logging.
 	choices map[*wire.PartitionChangeRecord]string
-	// awaitsLogEnds is set by a requested unclean election that should wait for a reachable replica. With
-	// waitedForLogEnds, it is held all the same.
+	// awaitsLogEnds is set if a requested unclean election should wait for a reachable replica to report its log end.
+	// If waitedForLogEnds is set, the wait has timed out and the election proceeds.
 	awaitsLogEnds, waitedForLogEnds bool
 }
 
-// electionSettings are the topic settings that decide who may lead.
+// electionSettings are the topic configs that affect leader election.
 type electionSettings struct {
 	minISR  int
 	unclean bool
@@ -48,12 +48,12 @@ type electionSettings struct {
 
 func (d *decision) add(r wire.Record) { d.records = append(d.records, r) }
 
-// tooLarge refuses a request that would change too much at once.
-func (d *decision) tooLarge() *fault {
+// tooLarge returns an error if the request has produced more than maxRecords records.
+func (d *decision) tooLarge() *apiError {
 	if len(d.records) <= maxRecords {
 		return nil
 	}
-	return refuse(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
+	return reject(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
 }
 
 // encode returns the records in their stored form, in a single allocation.
@@ -87,8 +87,8 @@ func (d *decision) cluster() config.Effective {
 	return config.Effective{Static: d.Static, Cluster: d.image.Config(metadata.BrokerResource, "")}
 }
 
-// electionSettings resolves the topic's settings from the topic or the cluster, never from a
-// single broker: they have to be the same for everybody.
+// electionSettings resolves the topic's settings from the topic and cluster configs. Per-broker configs are ignored,
+// because all nodes must use the same values.
 func (d *decision) electionSettings(topic string) electionSettings {
 	if d.resolvedTopic == topic {
 		return d.resolved
@@ -110,21 +110,21 @@ func (d *decision) resolveElection(configs map[string]string) electionSettings {
 	return electionSettings{minISR, unclean}
 }
 
-// decide runs fn on the loop and waits until its answer may be sent. An error of fn refuses
-// the whole request.
+// decide runs fn on the loop and waits until its records are committed and the response may be sent. An error from fn
+// fails the whole request.
 func decide[T any](c *Controller, fn func(d *decision) (T, error)) (T, error) {
 	if c.shard == nil {
 		var zero T
-		return zero, c.refusal
+		return zero, c.rejectErr
 	}
 	metrics, rt := c.machine.Metrics, c.machine.Runtime
 	metrics.Started.Inc()
-	asked := rt.Monotonic()
+	submitted := rt.Monotonic()
 	var made *decision
-	began := asked
+	began := submitted
 	value, err := shard.Call(c.shard, func(int64) ([]shard.Record, T, error) {
 		began = rt.Monotonic()
-		metrics.Waited.Observe(began - asked)
+		metrics.Waited.Observe(began - submitted)
 		defer func() { metrics.Worked.Observe(rt.Monotonic() - began) }()
 		d, err := c.machine.decision()
 		if err != nil {

@@ -12,8 +12,8 @@ type (
 	dirResponse = wire.AssignReplicasToDirsResponseDirectoryData
 )
 
-// AssignReplicasToDirs records the directories in which a broker keeps its replicas (KIP-858).
-// A replica in a failed directory leaves the in-sync set.
+// AssignReplicasToDirs records the log directories of a broker's replicas (KIP-858). A replica in an offline directory
+// is removed from the ISR.
 func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error) {
 	return decide(c, func(d *decision) (*wire.AssignReplicasToDirsResponse, error) {
 		resp := &wire.AssignReplicasToDirsResponse{}
@@ -34,14 +34,14 @@ func (c *Controller) AssignReplicasToDirs(_ Caller, req *wire.AssignReplicasToDi
 	})
 }
 
-func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, asked *dirRequest) dirResponse {
-	dir := dirResponse{Id: asked.Id}
-	for i := range asked.Topics {
-		topic := wire.AssignReplicasToDirsResponseTopicData{TopicId: asked.Topics[i].TopicId}
-		for _, p := range asked.Topics[i].Partitions {
+func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, requested *dirRequest) dirResponse {
+	dir := dirResponse{Id: requested.Id}
+	for i := range requested.Topics {
+		topic := wire.AssignReplicasToDirsResponseTopicData{TopicId: requested.Topics[i].TopicId}
+		for _, p := range requested.Topics[i].Partitions {
 			key := partitionKey{topic.TopicId, p.PartitionIndex}
 			topic.Partitions = append(topic.Partitions, wire.AssignReplicasToDirsResponsePartitionData{
-				PartitionIndex: p.PartitionIndex, ErrorCode: d.assignReplica(done, b, asked.Id, key),
+				PartitionIndex: p.PartitionIndex, ErrorCode: d.assignReplica(done, b, requested.Id, key),
 			})
 		}
 		dir.Topics = append(dir.Topics, topic)
@@ -49,8 +49,8 @@ func (d *decision) assignDir(done map[partitionKey]bool, b *metadata.Broker, ask
 	return dir
 }
 
-// assignReplica adds the record of one assignment, or returns why there is none. What does not
-// fit into the batch is retried by the broker.
+// assignReplica adds the record for one directory assignment, or returns an error code. The broker retries assignments
+// that do not fit into the batch.
 func (d *decision) assignReplica(done map[partitionKey]bool, b *metadata.Broker, dir wire.UUID, key partitionKey) wire.ErrorCode {
 	t := d.image.TopicByID(key.topic)
 	if t == nil {

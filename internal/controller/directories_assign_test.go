@@ -8,14 +8,14 @@ import (
 )
 
 // assign reports the directory of a partition on behalf of the broker.
-func (l *life) assign(id int32, dir wire.UUID, topic wire.UUID, partitions ...int32) []wire.ErrorCode {
+func (l *partitionFixture) assign(id int32, dir wire.UUID, topic wire.UUID, partitions ...int32) []wire.ErrorCode {
 	l.t.Helper()
-	asked := wire.AssignReplicasToDirsRequestTopicData{TopicId: topic}
+	requested := wire.AssignReplicasToDirsRequestTopicData{TopicId: topic}
 	for _, p := range partitions {
-		asked.Partitions = append(asked.Partitions, wire.AssignReplicasToDirsRequestPartitionData{PartitionIndex: p})
+		requested.Partitions = append(requested.Partitions, wire.AssignReplicasToDirsRequestPartitionData{PartitionIndex: p})
 	}
 	resp, err := l.c.AssignReplicasToDirs(Caller{}, &wire.AssignReplicasToDirsRequest{BrokerId: id, BrokerEpoch: l.epochs[id],
-		Directories: []dirRequest{{Id: dir, Topics: []wire.AssignReplicasToDirsRequestTopicData{asked}}}})
+		Directories: []dirRequest{{Id: dir, Topics: []wire.AssignReplicasToDirsRequestTopicData{requested}}}})
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -30,7 +30,7 @@ func (l *life) assign(id int32, dir wire.UUID, topic wire.UUID, partitions ...in
 }
 
 func TestAssignReplicasToDirs(t *testing.T) {
-	l := newLife(t, []int32{1, 2}, "min.insync.replicas", "2")
+	l := newPartitionFixture(t, []int32{1, 2}, "min.insync.replicas", "2")
 	req := registration(1, 1)
 	req.LogDirs = []wire.UUID{{7}, {8}}
 	l.register(req)
@@ -73,7 +73,7 @@ func TestAssignReplicasToDirs(t *testing.T) {
 	l.check()
 }
 
-// TestAssignReplicasToDirsTooEarly: older record versions have no field for directories.
+// The request is rejected at a metadata.version whose records have no directory field.
 func TestAssignReplicasToDirsTooEarly(t *testing.T) {
 	f := newFixtureWith(t, func(o *Options) { o.Bootstrap = DefaultFeatures(14) })
 	resp, err := f.c.AssignReplicasToDirs(Caller{}, &wire.AssignReplicasToDirsRequest{})
@@ -106,11 +106,11 @@ func TestControllerRegistration(t *testing.T) {
 	f.check()
 }
 
-// TestDirectoryTakenOut: a replica in a missing directory may have lost everything. It does
-// not stay eligible, even after a clean shutdown.
-func TestDirectoryTakenOut(t *testing.T) {
+// A replica whose directory was removed may have lost all its data, so it does not remain eligible even after a clean
+// shutdown.
+func TestRemovedDirectoryIsNotEligible(t *testing.T) {
 	for name, c := range map[string]struct {
-		assigned wire.UUID // before the end
+		assigned wire.UUID // the replica's directory before the restart
 		dirs     []wire.UUID
 		want     string
 	}{
@@ -120,7 +120,7 @@ func TestDirectoryTakenOut(t *testing.T) {
 		"it had none yet":        {metadata.UnassignedDir, []wire.UUID{{7}}, "leader 2 epoch 1 isr [2] elr [1]"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLife(t, []int32{1, 2}, "min.insync.replicas", "2")
+			l := newPartitionFixture(t, []int32{1, 2}, "min.insync.replicas", "2")
 			l.assign(1, c.assigned, l.image().TopicByName("t").ID, 0)
 			register := func(process byte, dirs []wire.UUID) {
 				t.Helper()
@@ -138,19 +138,18 @@ func TestDirectoryTakenOut(t *testing.T) {
 	}
 }
 
-// TestEmptyLeaderIsNotElected: the only in-sync replica comes back with an empty disk. As the
-// leader it would make the others delete their records too. An operator may elect one of the
-// others.
+// If the only in-sync replica returns with an empty disk, it must not be elected, because the other replicas would
+// truncate their records. An operator may elect one of the others.
 func TestEmptyLeaderIsNotElected(t *testing.T) {
 	for name, c := range map[string]struct {
-		fenced bool // the controller has noticed the end of the process before
+		fenced bool // the controller fenced the old incarnation before the restart
 		want   string
 	}{
 		"noticed":     {true, "leader -1 epoch 1 isr []"},
 		"not noticed": {false, "leader -1 epoch 1 isr []"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLife(t, []int32{1, 2, 3})
+			l := newPartitionFixture(t, []int32{1, 2, 3})
 			topic := l.image().TopicByName("t").ID
 			l.assign(1, wire.UUID{2, 1}, topic, 0)
 			l.mustAlter(1)

@@ -1,24 +1,29 @@
-// Package controller decides every change of the cluster's metadata: topics and partitions,
-// configs, brokers, leaders, features, and blocks of producer ids. It runs on a shard over the
-// metadata log. A decision looks at the current state and returns records and a response. The
-// shard appends the records as one batch, replays them, and sends the response when they are
-// committed.
+// Package controller implements the active controller, which makes all changes to the cluster metadata: topics,
+// partitions, configs, broker registrations, leaders, features, ACLs and producer ID blocks.
 //
-// Invariants. Only machine.Replay changes replicated state, so the state is the same live,
-// after a failover and after a restart. One request makes one batch: either all its changes
-// survive or none. Only the clean-up after a broker may need several batches (work.go). Then
-// the state is valid after each of them, and the one that fences or registers the broker comes
-// last. Every leader in the metadata is registered, unfenced and not shutting down. Each new
-// process of a broker gets a higher broker epoch, and each partition a higher leader epoch,
-// before it leads again. Every replica that is in sync or eligible to lead has all
-// acknowledged records.
+// The controller is a state machine on a shard over the metadata log. Each operation, called a decision, reads the
+// current state and returns records and a response. The shard appends the records as one batch, replays them, and sends
+// the response once they are committed.
 //
-// Concurrency. The methods of Controller block until the response may be sent, and may be
-// called from anywhere except the shard's loop. Everything below them runs on the loop, one
-// decision at a time. The soft state (broker sessions) belongs to the loop too and is lost
-// with leadership. Sessions expire in session time, which stands still while this process does
-// (sessions.go).
+// The package gets its time and randomness from Options and performs no I/O. Log replication, authorization and data
+// movement are handled elsewhere.
 //
-// It reads no clock, uses only the randomness that it is given, does no I/O, does not know how
-// the log is replicated, checks no permissions, and moves no data.
+// # Invariants
+//
+//   - Only machine.Replay modifies replicated state, so the state is the same during normal operation, after a failover
+//     and after a restart.
+//   - A client request produces one batch, so its changes are atomic.
+//   - Operations on all partitions of a broker may span several batches (see work.go). The state is valid after each
+//     batch, and the record that fences or registers the broker comes last.
+//   - Every partition leader is registered, unfenced and not in controlled shutdown.
+//   - A restarted broker gets a higher broker epoch, and each of its partitions a higher leader epoch, before it leads
+//     again.
+//   - Every in-sync or eligible leader replica has all acknowledged records.
+//
+// # Concurrency
+//
+// Controller's request methods block until the response may be sent. They may be called from any goroutine except the
+// shard's loop. All other code runs on that loop, one decision at a time. Soft state, such as broker sessions, is also
+// owned by the loop and is discarded when leadership is lost. Sessions expire in session time, which does not advance
+// while the process is paused (see sessions.go).
 package controller

@@ -7,19 +7,19 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// change builds the next state of a partition: the caller sets what it wants, and record
-// elects the leader that follows from it (KIP-966).
+// change builds the next state of a partition, like Kafka's PartitionChangeBuilder. The caller sets the target state,
+// and record elects the leader that follows from it (KIP-966).
 type change struct {
 	d         *decision
 	topic     wire.UUID
 	partition int32
 	from      *metadata.Partition
 
-	// isr is the wanted in-sync set.
+	// isr is the target ISR.
 	isr []int32
-	// replicas, adding and removing are the wanted assignment (KIP-455).
+	// replicas, adding and removing are the target assignment (KIP-455).
 	replicas, adding, removing []int32
-	// recovery is the wanted leader recovery state (KIP-704).
+	// recovery is the target leader recovery state (KIP-704).
 	recovery int8
 	// moved is a replica that is now in directory dir, or metadata.NoLeader.
 	moved int32
@@ -30,22 +30,21 @@ type change struct {
 	incomplete int32
 	// wiped is a replica that lost all its records, or metadata.NoLeader.
 	wiped int32
-	// leavingBroker is a broker that may not lead, and come one that may, whatever the image says: the
-	// decision is about them and the image does not show it yet. metadata.NoLeader stands for
-	// none.
+	// leavingBroker may not lead and joiningBroker may lead, regardless of the image, which does not reflect the
+	// current decision yet. Each is metadata.NoLeader if unset.
 	leavingBroker, joiningBroker int32
-	// excludeStopping excludes all brokers that want to shut down from leading.
+	// excludeStopping prevents brokers that have requested a shutdown from becoming leader.
 	excludeStopping bool
-	// minISR is the topic's min.insync.replicas. While fewer replicas are in sync, those that
-	// leave the set stay eligible to lead.
+	// minISR is the topic's min.insync.replicas. While the ISR is smaller, replicas that leave it remain eligible to
+	// lead.
 	minISR int
 	// elr reports whether the cluster uses eligible leader replicas.
 	elr bool
-	// unclean allows a leader that may lack records if there is no other.
+	// unclean allows electing a replica that may lack records if no other is available.
 	unclean bool
-	// requested is set if an ElectLeaders request asks for an unclean election.
+	// requested is set if the unclean election was requested with ElectLeaders.
 	requested bool
-	// choice describes the replicas among which an unclean election chose.
+	// choice describes the candidates of an unclean election, for logging.
 	choice string
 	// preferred elects the first replica, if it may lead, instead of the current leader.
 	preferred bool
@@ -53,7 +52,7 @@ type change struct {
 	eligible []int32
 }
 
-// begin resets c to a change that changes nothing yet.
+// begin resets c to an empty change of the given partition.
 func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, partition int32, from *metadata.Partition) {
 	*c = change{
 		d: d, topic: topic, partition: partition, from: from,
@@ -65,8 +64,8 @@ func (c *change) begin(d *decision, settings electionSettings, topic wire.UUID, 
 	}
 }
 
-// sole reports whether the partition has a single replica. Nobody can replace it, so it stays
-// in sync whatever happens to its broker.
+// sole reports whether the partition has a single replica. That replica stays in the ISR regardless of its broker's
+// state.
 func (c *change) sole() bool { return len(c.from.Replicas) == 1 }
 
 // record returns the record of the change, or nil if nothing changes.
@@ -81,10 +80,9 @@ func (c *change) record() *wire.PartitionChangeRecord {
 	case leader != c.from.Leader:
 		c.setLeader(r, leader, unclean)
 	case containsOther(c.from.Replicas, c.replicas):
-		r.Leader = leader // a removed replica must not go on in this epoch
+		r.Leader = leader // bump the leader epoch, so that a removed replica cannot continue to fetch
 	}
-	// Without eligible replicas the last in-sync one stays in the record: nothing else tells who
-	// has the data.
+	// Without ELR, the last replica stays in the ISR, because nothing else records which replica has the data.
 	if !slices.Equal(c.isr, c.from.ISR) && (len(c.isr) > 0 || c.elr) {
 		r.Isr = notNull(c.isr)
 	}
@@ -114,8 +112,8 @@ func changesNothing(r *wire.PartitionChangeRecord) bool {
 // effectiveMinISR is min.insync.replicas, capped at the number of replicas.
 func (c *change) effectiveMinISR() int { return min(c.minISR, len(c.replicas)) }
 
-// findEligible computes the eligible replicas: none while enough replicas are in sync, else
-// everybody who was in sync or eligible and has lost nothing.
+// findEligible computes the ELR. It is empty if the ISR has at least min.insync.replicas members. Otherwise it contains
+// the former ISR and ELR members that are outside the target ISR and have not lost records.
 func (c *change) findEligible() {
 	if !c.elr || len(c.isr) >= c.effectiveMinISR() {
 		c.eligible = nil
@@ -129,14 +127,14 @@ func (c *change) findEligible() {
 	}
 }
 
-// acceptable reports whether the broker is active and its replica's directory works.
+// acceptable reports whether the broker is active and its replica's directory is online.
 func (c *change) acceptable(id int32) bool {
 	b := c.d.image.Broker(id)
 	return b != nil && id != c.leavingBroker && !(c.excludeStopping && c.d.wantsShutdown(id)) &&
 		(id == c.joiningBroker || b.Active()) && b.HasOnlineDir(c.directory(id))
 }
 
-// elect returns the leader for the wanted state, and whether it may lack records.
+// elect returns the leader for the target state, and whether the election is unclean.
 func (c *change) elect() (leader int32, unclean bool) {
 	if c.preferred && c.valid(c.replicas[0]) {
 		return c.replicas[0], false
@@ -149,7 +147,7 @@ func (c *change) elect() (leader int32, unclean bool) {
 			return b, false
 		}
 	}
-	// Unless its disk has lost something, the last leader has everything that was acknowledged.
+	// The last leader has all acknowledged records, unless its disk has lost some.
 	last := c.lastLeader()
 	lastIsBack := c.elr && len(c.isr) == 0 && len(c.eligible) == 0 && last != metadata.NoLeader && c.acceptable(last)
 	if !lastIsBack && !c.unclean {
@@ -167,14 +165,14 @@ func (c *change) lastLeader() int32 {
 	return metadata.NoLeader
 }
 
-// valid reports whether the broker may lead without losing records. Eligible replicas are
-// considered when nobody is in sync.
+// valid reports whether the broker can lead without losing records. ELR members are only considered if the ISR is
+// empty.
 func (c *change) valid(b int32) bool {
 	has := slices.Contains(c.isr, b) || len(c.isr) == 0 && slices.Contains(c.eligible, b)
 	return has && c.acceptable(b)
 }
 
-// setLeader records the leader. After an unclean election it is alone in the in-sync set.
+// setLeader records the new leader. After an unclean election, it is the only member of the ISR.
 func (c *change) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean bool) {
 	r.Leader = leader
 	switch {
@@ -190,8 +188,7 @@ func (c *change) setLeader(r *wire.PartitionChangeRecord, leader int32, unclean 
 	case slices.Contains(c.eligible, leader):
 		c.isr = []int32{leader}
 		c.eligible = slices.DeleteFunc(c.eligible, func(b int32) bool { return b == leader })
-		// The set of eligible replicas may become obsolete while nobody is in sync: from now on
-		// the leader alone is enough.
+		// The ELR is no longer needed if the new leader alone satisfies min.insync.replicas.
 		if len(c.isr) >= c.effectiveMinISR() {
 			c.eligible = nil
 		}

@@ -13,10 +13,10 @@ const (
 	electUnclean   int8 = 1
 )
 
-// ElectLeaders elects the preferred replicas or, for partitions without a leader, the most complete available replica
-// even if records are lost (KIP-183, KIP-460). Null topics mean all partitions; then only
-// those that need an election are in the response. An unclean election waits up to 5 s for running
-// brokers that have not reported their log ends.
+// ElectLeaders performs preferred or unclean leader elections (KIP-183, KIP-460). An unclean election chooses the most
+// complete available replica of a leaderless partition, even if records are lost, and waits up to 5 s for running
+// brokers to report their log ends. A null topic list means all partitions; the response then lists only those that
+// needed an election.
 func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wire.ElectLeadersResponse, error) {
 	for waitedMs := 0; ; waitedMs += uncleanRetryMs {
 		if resp, err := c.tryElections(req, waitedMs >= uncleanWaitMs); resp != nil || err != nil {
@@ -26,7 +26,8 @@ func (c *Controller) ElectLeaders(_ Caller, req *wire.ElectLeadersRequest) (*wir
 	}
 }
 
-// tryElections holds the elections. Unless it is the last attempt, it holds none and returns nil if one has to wait.
+// tryElections performs the elections. If any of them must wait and this is not the last attempt, it performs none and
+// returns nil.
 func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wire.ElectLeadersResponse, error) {
 	return decide(c, func(d *decision) (*wire.ElectLeadersResponse, error) {
 		d.waitedForLogEnds = last
@@ -35,15 +36,15 @@ func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wi
 			return resp, nil
 		}
 		if req.ElectionType != electPreferred && req.ElectionType != electUnclean {
-			f := refuse(wire.InvalidRequest, "Unknown election type %d", req.ElectionType)
+			f := reject(wire.InvalidRequest, "Unknown election type %d", req.ElectionType)
 			resp.ErrorCode = f.code
-			d.electNamed(req, resp, func(string, int32) *fault { return f })
+			d.electNamed(req, resp, func(string, int32) *apiError { return f })
 			return resp, nil
 		}
 		if req.TopicPartitions == nil {
 			d.electAll(req.ElectionType, resp)
 		} else {
-			d.electNamed(req, resp, func(topic string, id int32) *fault { return d.electOne(req.ElectionType, topic, id) })
+			d.electNamed(req, resp, func(topic string, id int32) *apiError { return d.electOne(req.ElectionType, topic, id) })
 		}
 		if d.awaitsLogEnds && !last {
 			d.records = nil
@@ -57,8 +58,10 @@ func (c *Controller) tryElections(req *wire.ElectLeadersRequest, last bool) (*wi
 	})
 }
 
-// electNamed handles every partition that the request names.
-func (d *decision) electNamed(req *wire.ElectLeadersRequest, resp *wire.ElectLeadersResponse, elect func(topic string, id int32) *fault) {
+// electNamed calls elect for each partition in the request.
+func (d *decision) electNamed(
+	req *wire.ElectLeadersRequest, resp *wire.ElectLeadersResponse, elect func(topic string, id int32) *apiError,
+) {
 	for i := range req.TopicPartitions {
 		t := &req.TopicPartitions[i]
 		row := wire.ElectLeadersResponseReplicaElectionResult{Topic: t.Topic}
@@ -82,7 +85,7 @@ func (d *decision) electAll(kind int8, resp *wire.ElectLeadersResponse) {
 	}
 }
 
-func electionResult(id int32, f *fault) wire.ElectLeadersResponsePartitionResult {
+func electionResult(id int32, f *apiError) wire.ElectLeadersResponsePartitionResult {
 	row := wire.ElectLeadersResponsePartitionResult{PartitionId: id}
 	row.ErrorCode, row.ErrorMessage = f.parts()
 	return row
@@ -97,18 +100,18 @@ func electionNotNeeded(kind int8, p *metadata.Partition) bool {
 	return p.Leader == p.Replicas[0]
 }
 
-// electOne adds the record of one election, or returns why there is none.
-func (d *decision) electOne(kind int8, topic string, id int32) *fault {
+// electOne adds the record for one election, or returns an error.
+func (d *decision) electOne(kind int8, topic string, id int32) *apiError {
 	t := d.image.TopicByName(topic)
 	if t == nil {
-		return refuse(wire.UnknownTopicOrPartition, "No such topic as %s", topic)
+		return reject(wire.UnknownTopicOrPartition, "No such topic as %s", topic)
 	}
 	p := t.Partition(id)
 	switch {
 	case p == nil:
-		return refuse(wire.UnknownTopicOrPartition, "No such partition as %s-%d", topic, id)
+		return reject(wire.UnknownTopicOrPartition, "No such partition as %s-%d", topic, id)
 	case electionNotNeeded(kind, p):
-		return refuseWithDefaultText(wire.ElectionNotNeeded)
+		return rejectWithDefaultMessage(wire.ElectionNotNeeded)
 	}
 	settings := d.electionSettings(topic)
 	var c change
@@ -121,7 +124,7 @@ func (d *decision) electOne(kind int8, topic string, id int32) *fault {
 		d.add(r)
 		return nil
 	case kind == electPreferred:
-		return refuseWithDefaultText(wire.PreferredLeaderNotAvailable)
+		return rejectWithDefaultMessage(wire.PreferredLeaderNotAvailable)
 	}
-	return refuseWithDefaultText(wire.EligibleLeadersNotAvailable)
+	return rejectWithDefaultMessage(wire.EligibleLeadersNotAvailable)
 }

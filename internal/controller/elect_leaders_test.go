@@ -7,7 +7,7 @@ import (
 )
 
 // elect requests an election and returns the result.
-func (l *life) elect(kind int8, topic string, partition int32) wire.ErrorCode {
+func (l *partitionFixture) elect(kind int8, topic string, partition int32) wire.ErrorCode {
 	l.t.Helper()
 	req := &wire.ElectLeadersRequest{ElectionType: kind}
 	req.TopicPartitions = []wire.ElectLeadersRequestTopicPartitions{{Topic: topic, Partitions: []int32{partition}}}
@@ -18,7 +18,7 @@ func (l *life) elect(kind int8, topic string, partition int32) wire.ErrorCode {
 	return resp.ReplicaElectionResults[0].PartitionResult[0].ErrorCode
 }
 
-func (l *life) mustBe(what, want string) {
+func (l *partitionFixture) mustBe(what, want string) {
 	l.t.Helper()
 	if got := l.state(); got != want {
 		l.t.Errorf("%s: %s, want %s", what, got, want)
@@ -26,7 +26,7 @@ func (l *life) mustBe(what, want string) {
 }
 
 func TestElectPreferredLeader(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	if code := l.elect(electPreferred, "t", 0); code != wire.ElectionNotNeeded {
 		t.Errorf("at the preferred leader: %s", code.Name())
 	}
@@ -48,7 +48,7 @@ func TestElectPreferredLeader(t *testing.T) {
 }
 
 func TestElectUncleanLeader(t *testing.T) {
-	l := newLife(t, []int32{1, 2})
+	l := newPartitionFixture(t, []int32{1, 2})
 	if code := l.elect(electUnclean, "t", 0); code != wire.ElectionNotNeeded {
 		t.Errorf("with a leader: %s", code.Name())
 	}
@@ -57,7 +57,7 @@ func TestElectUncleanLeader(t *testing.T) {
 	if code := l.elect(electUnclean, "t", 0); code != wire.EligibleLeadersNotAvailable {
 		t.Errorf("without any broker: %s", code.Name())
 	}
-	l.unfence(2) // which has left the ISR first
+	l.unfence(2) // this broker left the ISR first
 	l.mustBe("the broker out of sync is back", "leader -1 epoch 1 isr [] elr [1] last [1]")
 	if code := l.elect(electPreferred, "t", 0); code != wire.PreferredLeaderNotAvailable {
 		t.Errorf("a preferred election never loses records: %s", code.Name())
@@ -69,8 +69,8 @@ func TestElectUncleanLeader(t *testing.T) {
 	l.check()
 }
 
-func TestElectLeadersRefusals(t *testing.T) {
-	l := newLife(t, []int32{1, 2})
+func TestElectLeadersErrors(t *testing.T) {
+	l := newPartitionFixture(t, []int32{1, 2})
 	if code := l.elect(electPreferred, "nope", 0); code != wire.UnknownTopicOrPartition {
 		t.Errorf("unknown topic: %s", code.Name())
 	}
@@ -85,7 +85,7 @@ func TestElectLeadersRefusals(t *testing.T) {
 // TestElectAllLeaders requests elections for all partitions. The response only contains those
 // that needed one.
 func TestElectAllLeaders(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	l.create("calm", 1, 1)
 	l.fence(1)
 	l.unfence(1)

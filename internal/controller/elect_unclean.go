@@ -11,25 +11,27 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// An unclean election chooses the replica with the highest leader epoch and end offset (the idea of KIP-966's unclean
-// recovery). A log is only stable while its partition has no leader, so the partition first becomes leaderless, its
-// brokers then report their log ends, and the election follows. The reports are soft state: brokers repeat them.
+// An unclean election chooses the replica with the highest leader epoch and end offset, similar to unclean recovery in
+// KIP-966. Logs are only stable while the partition has no leader, so the partition first becomes leaderless, its
+// brokers then report their log ends, and the election follows. The reports are soft state, which brokers resend
+// periodically.
 
 const (
 	// uncleanWaitMs is how long an unclean election waits for replicas that have not reported or cannot lead yet.
 	uncleanWaitMs = 5000
-	// longUncleanWaitMs replaces it if the best replica so far is empty, or if the topic does not allow unclean elections.
+	// longUncleanWaitMs applies instead if the best replica so far is empty, or if the topic does not allow unclean
+	// elections.
 	longUncleanWaitMs = 15_000
-	// uncleanRetryMs is how often a waiting election is reconsidered.
+	// uncleanRetryMs is the interval at which a pending election is retried.
 	uncleanRetryMs = 500
 )
 
-// uncleanElection is what is known about a partition during one leaderless epoch.
+// uncleanElection is the election state of a partition during one leaderless epoch.
 type uncleanElection struct {
 	leaderEpoch int32
 	reports     map[int32]logEndReport // by broker
-	// The wait began at sinceMs, when the process with the broker epoch firstCandidate could have been elected. It starts
-	// again if that process is gone.
+	// sinceMs is when the wait began, that is, when the broker incarnation with epoch firstCandidate became electable.
+	// The wait restarts if that incarnation is no longer electable.
 	sinceMs, firstCandidate int64
 	warned                  bool
 }
@@ -40,8 +42,8 @@ type logEndReport struct {
 	end         int64
 }
 
-// ReportLogEnds records where a broker's logs of leaderless partitions end, and holds the elections that waited for that.
-// Entries for other partitions or epochs are ignored, so the memory is bounded by the number of replicas.
+// ReportLogEnds records a broker's log ends for leaderless partitions and triggers the elections that were waiting for
+// them. Entries for other partitions or epochs are ignored, so memory use is bounded by the number of replicas.
 func (c *Controller) ReportLogEnds(_ Caller, req *wire.ReportLogEndsRequest) (*wire.ReportLogEndsResponse, error) {
 	if len(req.Partitions) > wire.MaxLogEnds {
 		return &wire.ReportLogEndsResponse{ErrorCode: wire.InvalidRequest}, nil
@@ -93,7 +95,7 @@ func (d *decision) forgetUncleanElections() {
 // uncleanTimer is the key of the timer for waiting elections.
 type uncleanTimer struct{}
 
-// retryElectionsSoon reconsiders the leaderless partitions after uncleanRetryMs at the latest.
+// retryElectionsSoon schedules another election attempt for the leaderless partitions within uncleanRetryMs.
 func (m *machine) retryElectionsSoon() {
 	if m.retryingElections {
 		return
@@ -117,7 +119,7 @@ type contender struct {
 	log         logEndReport
 }
 
-// empty reports whether the replica is known to have nothing.
+// empty reports whether the replica has reported an empty log.
 func (a *contender) empty() bool { return a.reported && a.log.end <= 0 }
 
 // beats reports whether a is a better leader than b. A log of unknown length ranks between empty logs and all others.
@@ -142,7 +144,8 @@ func (a *contender) String() string {
 	return text
 }
 
-// reportsLogEnds reports whether there is a choice between replicas, and one of their brokers reports log ends.
+// reportsLogEnds reports whether the partition has several replicas and at least one of their brokers supports
+// ReportLogEnds.
 func (c *change) reportsLogEnds() bool {
 	return len(c.replicas) > 1 && slices.ContainsFunc(c.replicas, func(id int32) bool {
 		b := c.d.image.Broker(id)
@@ -150,7 +153,7 @@ func (c *change) reportsLogEnds() bool {
 	})
 }
 
-// contenders returns the replicas that are registered and whose directory works, in the order that breaks ties.
+// contenders returns the replicas on registered brokers and online directories, in tie-breaking order.
 func (c *change) contenders(e *uncleanElection) []*contender {
 	var all []*contender
 	for _, id := range c.replicas {
@@ -172,8 +175,9 @@ func (c *change) contenders(e *uncleanElection) []*contender {
 	return all
 }
 
-// electUnclean chooses among replicas that may lack records. It is called if the topic or the request allows that, or if
-// the last leader is back and nobody is known to be complete. It returns metadata.NoLeader to wait.
+// electUnclean chooses among replicas that may lack records. It is called if the topic or the request allows an unclean
+// election, or if the last leader has returned and no replica is known to be complete. It returns metadata.NoLeader if
+// the election must wait.
 func (c *change) electUnclean(lastIsBack bool) int32 {
 	first := slices.IndexFunc(c.replicas, c.acceptable)
 	switch {
@@ -208,7 +212,7 @@ func (c *change) electUnclean(lastIsBack bool) int32 {
 func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender) bool {
 	known, missing, missingReachable, outranked := 0, false, false, false
 	for _, a := range all {
-		settled := a.reported || a.legacy && a.electable // nothing more will be learned about it
+		settled := a.reported || a.legacy && a.electable // no further report is expected
 		better := a.reported && !a.electable && a.beats(best)
 		if settled {
 			known++
@@ -217,7 +221,7 @@ func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender)
 		missing = missing || !settled || better
 		missingReachable = missingReachable || a.reachable && (!settled || better)
 	}
-	if c.requested { // the operator has given up on brokers that are down
+	if c.requested { // an explicit request does not wait for brokers that are down
 		c.d.awaitsLogEnds = c.d.awaitsLogEnds || missingReachable
 		return missingReachable && !c.d.waitedForLogEnds
 	}
@@ -235,15 +239,15 @@ func (c *change) mustWait(e *uncleanElection, all []*contender, best *contender)
 		c.d.retryElectionsSoon()
 		return true
 	}
-	// Without permission to lose records, compare at least as many logs as an acknowledged record was in, and never trust
-	// an empty log alone: its directory may have been deleted.
+	// If unclean elections are disabled, require reports from at least min.insync.replicas logs, and never elect based
+	// on a single empty log, whose directory may have been deleted.
 	if c.unclean || !outranked && known >= c.effectiveMinISR() && (known > 1 || !best.empty()) {
 		return false
 	}
 	if !e.warned {
 		e.warned = true
-		c.d.Log.Warn("A partition stays without a leader, because the available replicas may lack acknowledged records. Start the other "+
-			"replicas, or accept the loss with kafka-leader-election --election-type unclean",
+		c.d.Log.Warn("Partition remains offline because the available replicas may lack acknowledged records. Start the other replicas, or "+
+			"accept the data loss with kafka-leader-election --election-type unclean",
 			"topic", c.d.image.TopicByID(c.topic).Name, "partition", c.partition, "replicas", describeContenders(all))
 	}
 	return true
@@ -257,14 +261,14 @@ func describeContenders(all []*contender) string {
 	return strings.Join(texts, "; ")
 }
 
-// logUncleanElections logs the choices among the decision's records.
+// logUncleanElections logs a warning for each unclean election in the decision's records.
 func (d *decision) logUncleanElections() {
 	if len(d.choices) == 0 {
 		return
 	}
 	for _, record := range d.records {
 		if r, ok := record.(*wire.PartitionChangeRecord); ok && d.choices[r] != "" {
-			d.Log.Warn("Unclean leader election: records that the new leader lacks are lost", "topic", d.image.TopicByID(r.TopicId).Name,
+			d.Log.Warn("Unclean leader election: records missing from the new leader are lost", "topic", d.image.TopicByID(r.TopicId).Name,
 				"partition", r.PartitionId, "leader", r.Leader, "replicas", d.choices[r])
 		}
 	}

@@ -6,13 +6,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Each test in this file is a bug in Kafka that involved the controller.
+// Each test in this file guards against a controller bug that occurred in Kafka.
 
-// TestKIP106StaleReplicaIsNotElected: a leader is disconnected from its followers, becomes the
-// only member of the ISR, keeps acknowledging records, and dies. A follower lacks these
-// records and must not be elected.
+// A leader is partitioned from its followers, becomes the only ISR member, keeps acknowledging records, and dies. The
+// followers lack these records and must not be elected.
 func TestKIP106StaleReplicaIsNotElected(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	l.mustAlter(1)
 	l.fence(1)
 	l.mustBe("the leader is dead", "leader -1 epoch 1 isr [] elr [1] last [1]")
@@ -27,11 +26,10 @@ func TestKIP106StaleReplicaIsNotElected(t *testing.T) {
 	l.mustBe("the leader is back", "leader 1 epoch 2 isr [1]")
 }
 
-// TestKIP966LastReplicaStanding: the last in-sync replica loses unsynced records in a power
-// failure. With min.insync.replicas=2 it could not acknowledge records alone, so the replicas
-// that left the ISR before may lead.
+// The last in-sync replica loses unsynced records in a power failure. With min.insync.replicas=2 it could not have
+// acknowledged records alone, so the replicas that left the ISR last may lead.
 func TestKIP966LastReplicaStanding(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
 	l.mustAlter(2, 1)
 	l.fence(1)
 	l.mustBe("one is left", "leader 2 epoch 1 isr [2] elr [1]")
@@ -43,10 +41,9 @@ func TestKIP966LastReplicaStanding(t *testing.T) {
 	l.mustBe("so is the one that has everything", "leader 1 epoch 3 isr [1]")
 }
 
-// TestKAFKA13916FencedReplicaJoins: a leader that does not know yet that a follower is fenced
-// tries to add it to the ISR.
+// A leader that does not know yet that a follower is fenced must not be able to add it to the ISR.
 func TestKAFKA13916FencedReplicaJoins(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	l.mustAlter(1, 2)
 	epoch := l.image().TopicByName("t").Partition(0).PartitionEpoch
 	l.fence(3)
@@ -61,11 +58,10 @@ func TestKAFKA13916FencedReplicaJoins(t *testing.T) {
 	l.mustBe("all are gone", "leader -1 epoch 1 isr [] elr [1] last [1]")
 }
 
-// TestKAFKA14139EmptyDiskJoins: a follower restarts with an empty disk while an AlterPartition
-// request of its leader is in transit. The request contains its old broker epoch and is
-// rejected.
+// A follower restarts with an empty disk while its leader's AlterPartition request is in flight. The request contains
+// the old broker epoch and must be rejected.
 func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	l.mustAlter(1, 2)
 	seen := l.epochs[3]
 	l.restart(3, false)
@@ -80,10 +76,9 @@ func TestKAFKA14139EmptyDiskJoins(t *testing.T) {
 	l.mustAlter(1, 2, 3) // after it has caught up with its new epoch
 }
 
-// TestKIP841ShuttingDownReplicaJoins: a broker that is shutting down has left all ISRs and
-// must not rejoin any, because the leader would wait for it.
+// A broker in controlled shutdown has left all ISRs and must not rejoin any, because the leader would wait for it.
 func TestKIP841ShuttingDownReplicaJoins(t *testing.T) {
-	l := newLife(t, []int32{2, 1, 3})
+	l := newPartitionFixture(t, []int32{2, 1, 3})
 	l.beat(2, l.epochs[2], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
 	l.mustBe("it shuts down", "leader 1 epoch 1 isr [1 3]")
 	if _, code := l.alterISR([]int32{1, 3, 2}); code != wire.IneligibleReplica {
@@ -91,10 +86,10 @@ func TestKIP841ShuttingDownReplicaJoins(t *testing.T) {
 	}
 }
 
-// TestKAFKA13587RecoveryIsKnown: after an unclean election, the metadata shows that the leader
-// may lack records until it reports the end of its recovery.
+// After an unclean election, the metadata shows that the leader may lack records until it reports the end of its
+// recovery.
 func TestKAFKA13587RecoveryIsKnown(t *testing.T) {
-	l := newLife(t, []int32{1, 2})
+	l := newPartitionFixture(t, []int32{1, 2})
 	l.fence(2)
 	l.fence(1)
 	l.unfence(2)
@@ -109,10 +104,10 @@ func TestKAFKA13587RecoveryIsKnown(t *testing.T) {
 	l.mustBe("recovered", "leader 2 epoch 4 isr [2]")
 }
 
-// TestKAFKA13091ChangeIsSentAgain: a leader that did not get the response retries its change.
-// It is not applied twice, and the leader learns that its state is outdated.
+// A leader that missed the response retries its ISR change. The change must not be applied twice, and the leader must
+// learn that its state is stale.
 func TestKAFKA13091ChangeIsSentAgain(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	var lost wire.AlterPartitionRequest
 	if _, code := l.alterISR([]int32{1, 2}, func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 		r.Topics = []wire.AlterPartitionRequestTopicData{{TopicId: l.image().TopicByName("t").ID, Partitions: []partitionRequest{*p}}}
@@ -127,9 +122,9 @@ func TestKAFKA13091ChangeIsSentAgain(t *testing.T) {
 	}
 }
 
-// TestZombieLeader: a leader that was suspended and replaced requests its old ISR.
+// A leader that was paused and replaced must not be able to restore its old ISR.
 func TestZombieLeader(t *testing.T) {
-	l := newLife(t, []int32{1, 2, 3})
+	l := newPartitionFixture(t, []int32{1, 2, 3})
 	zombie := func(r *wire.AlterPartitionRequest, p *partitionRequest) {
 		r.BrokerId, r.BrokerEpoch, p.LeaderEpoch = 1, l.epochs[1], 0
 	}

@@ -22,17 +22,17 @@ func TestNotTheController(t *testing.T) {
 	}
 }
 
-// TestRefusedAppend: nothing has changed, and the client retries with another controller.
-func TestRefusedAppend(t *testing.T) {
+// If the log rejects the append, nothing changes and the client gets an error.
+func TestRejectedAppend(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
-	for refusal, want := range map[error]wire.ErrorCode{
+	for rejectErr, want := range map[error]wire.ErrorCode{
 		shard.ErrNotLeader: wire.NotController, shard.ErrStaleEpoch: wire.NotController, shard.ErrStorage: wire.KafkaStorageError,
 		shard.ErrTooLarge: wire.PolicyViolation, // a retry does not help
 	} {
-		f.log.FailAppends(refusal)
+		f.log.FailAppends(rejectErr)
 		if _, err := f.c.CreateTopics(Caller{}, oneTopic("t")); !errors.Is(err, want) {
-			t.Errorf("%v: err = %v, want %v", refusal, err, want.Name())
+			t.Errorf("%v: err = %v, want %v", rejectErr, err, want.Name())
 		}
 		f.log.FailAppends(nil)
 		if f.image().TopicByName("t") != nil {
@@ -42,8 +42,7 @@ func TestRefusedAppend(t *testing.T) {
 	f.check()
 }
 
-// TestUnknownOutcome: the leadership was lost before the commit. The topic may or may not
-// exist, and the error code must say so.
+// If leadership is lost before the commit, the topic may or may not exist, and the error code must reflect that.
 func TestUnknownOutcome(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
@@ -67,9 +66,8 @@ func TestUnknownOutcome(t *testing.T) {
 	}
 }
 
-// TestAnswerWaitsForWhatItSaw: the second request depends on a topic created by the first, so
-// it is not answered before that is committed.
-func TestAnswerWaitsForWhatItSaw(t *testing.T) {
+// A response that depends on a topic created by an earlier request is delayed until that topic is committed.
+func TestResponseWaitsForUncommittedDependency(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
 	f.log.Hold()
@@ -99,7 +97,7 @@ func TestAnswerWaitsForWhatItSaw(t *testing.T) {
 	}
 }
 
-// TestDamagedLog: a controller does not become active if it cannot read its log.
+// A controller that cannot read its log does not become active.
 func TestDamagedLog(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)

@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// AutoTopic returns the request that creates a missing topic: an internal one with its
-// coordinator's settings, any other with the cluster's defaults.
+// AutoTopic returns the CreateTopics entry for an automatically created topic. Internal topics use their coordinator's
+// settings, and other topics use the cluster defaults.
 func AutoTopic(name string, static *config.Static) wire.CreateTopicsRequestCreatableTopic {
 	t := wire.CreateTopicsRequestCreatableTopic{Name: name, NumPartitions: -1, ReplicationFactor: -1}
 	switch name {

@@ -6,10 +6,9 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// removeBroker removes the broker from the in-sync sets and leaderships of the matching partitions,
-// because its process or directory is gone. An intact replica stays eligible to lead; one that
-// is not intact may lack acknowledged records. It returns true if they do not all fit into the
-// batch.
+// removeBroker removes the broker from the ISRs and leaderships of the matching partitions, because its process or
+// directory is unavailable. If intact is set, its replicas remain eligible to lead; otherwise they may lack
+// acknowledged records. It returns true if the changes do not all fit into the batch.
 func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadata.Partition) bool) (more bool) {
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || !intact && slices.Contains(p.ELR, broker)
@@ -27,9 +26,8 @@ func (d *decision) removeBroker(broker int32, intact bool, match func(p *metadat
 	})
 }
 
-// removeWipedReplicas is leave for replicas whose directory is gone. They have no records left and are
-// not even kept as the last leader: elected, such a replica would make the others delete their
-// data.
+// removeWipedReplicas is like removeBroker, for replicas whose directory no longer exists. Such a replica is not even
+// kept as the last known leader, because electing it would make the other replicas truncate their data.
 func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Partition) bool) (more bool) {
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		has := p.Leader == broker || slices.Contains(p.ISR, broker) || slices.Contains(p.ELR, broker) || slices.Contains(p.LastKnownELR, broker)
@@ -44,9 +42,8 @@ func (d *decision) removeWipedReplicas(broker int32, match func(p *metadata.Part
 	})
 }
 
-// electForLeaderless elects the broker for the leaderless partitions that it may lead. The broker is
-// unfenced, or becomes so with this decision. It returns true if they do not all fit into the
-// batch.
+// electForLeaderless elects the broker as leader of the leaderless partitions for which it is eligible. The broker must
+// be unfenced already or by this decision. It returns true if the changes do not all fit into the batch.
 func (d *decision) electForLeaderless(broker int32) (more bool) {
 	return d.changePartitionsOf(broker, func(p *metadata.Partition) bool {
 		return p.Leader == metadata.NoLeader
@@ -67,7 +64,7 @@ func (d *decision) changePartitions(match func(p *metadata.Partition) bool, prep
 	return false
 }
 
-// changePartitionsOf is changePartitions for the replicas of one broker.
+// changePartitionsOf is like changePartitions, but only visits the partitions of one broker.
 func (d *decision) changePartitionsOf(broker int32, match func(p *metadata.Partition) bool, prepare func(c *change)) (more bool) {
 	d.partitionsOf(broker, func(t *metadata.Topic, id int32, p *metadata.Partition) bool {
 		more = match(p) && !d.changePartition(t, id, p, prepare)

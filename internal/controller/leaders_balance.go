@@ -13,13 +13,13 @@ const (
 	leaderlessKey        = "unclean.leader.election.interval.ms"
 )
 
-// maxElectionsPerBatch limits the elections in one batch of the two timers, as in Kafka, so
-// that clients do not all look for new leaders at once.
+// maxElectionsPerBatch limits the number of preferred leader elections per batch, as in Kafka, so that clients do not
+// all refresh their metadata at the same time.
 const maxElectionsPerBatch = 1000
 
-// rebalanceDelayMs is how long no preferred replica may have rejoined an in-sync set before
-// leaderships move back. A returning broker brings back all its partitions within that time,
-// and a flapping one moves nothing.
+// rebalanceDelayMs is the quiet period after the last preferred replica rejoined an ISR before leadership moves back.
+// It lets a restarted broker catch up on all its partitions first, and prevents a flapping broker from causing
+// elections.
 const rebalanceDelayMs = 5000
 
 // Timer keys.
@@ -37,8 +37,8 @@ func (m *machine) beginBalance() {
 	}
 }
 
-// schedulePreferred notes that a preferred replica is in sync again but does not lead. Kafka's
-// controller would notice at its next check, up to five minutes later.
+// schedulePreferred schedules preferred leader elections after a preferred replica has rejoined an ISR. Kafka's
+// controller instead waits for its next periodic check, up to five minutes later.
 func (m *machine) schedulePreferred() {
 	if !m.Static.Bool(rebalanceKey) {
 		return

@@ -15,7 +15,7 @@ func newBalance(t *testing.T, settings ...string) *fixture {
 	f := newFixture(t, append(settings, "broker.session.timeout.ms=86400000")...)
 	epochs := f.start(2)
 	f.create("t", 8, 2)
-	w := &life{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
+	w := &partitionFixture{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
 	w.fence(1)
 	w.unfence(1)
 	_, err := decide(f.c, func(d *decision) (int, error) {
@@ -81,8 +81,7 @@ func TestPreferredLeadersComeBack(t *testing.T) {
 	}
 }
 
-// TestUncleanElectionIsAllowed: an offline partition gets a leader as soon as its topic allows
-// unclean elections.
+// An offline partition gets a leader as soon as its topic allows unclean elections.
 func TestUncleanElectionIsAllowed(t *testing.T) {
 	for name, resource := range map[string]metadata.Resource{
 		"by the topic":   {Type: metadata.TopicResource, Name: "t"},
@@ -90,7 +89,7 @@ func TestUncleanElectionIsAllowed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l := newLife(t, []int32{1, 2})
+				l := newPartitionFixture(t, []int32{1, 2})
 				l.fence(2)
 				l.fence(1)
 				l.unfence(2)
@@ -106,7 +105,7 @@ func TestUncleanElectionIsAllowed(t *testing.T) {
 	}
 }
 
-// Part E of the lab: a broker comes back, catches up, and is soon the leader again.
+// A restarted broker regains its preferred leaderships shortly after it has caught up.
 func TestPreferredLeadersComeBackOnceInSync(t *testing.T) {
 	for name, c := range map[string]struct {
 		settings []string
@@ -122,7 +121,7 @@ func TestPreferredLeadersComeBackOnceInSync(t *testing.T) {
 				f := newFixture(t, append(c.settings, "broker.session.timeout.ms=86400000")...)
 				epochs := f.start(2)
 				f.create("t", 1, 2)
-				l := &life{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
+				l := &partitionFixture{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
 				preferred := f.image().TopicByName("t").Partition(0).PreferredReplica()
 				l.fence(preferred)
 				l.unfence(preferred)
@@ -138,14 +137,14 @@ func TestPreferredLeadersComeBackOnceInSync(t *testing.T) {
 	}
 }
 
-// TestLeaderlessPartitionsAreLookedAt: the periodic check finds partitions for which no other
-// event has led to an election (unclean.leader.election.interval.ms).
-func TestLeaderlessPartitionsAreLookedAt(t *testing.T) {
+// The periodic check (unclean.leader.election.interval.ms) elects leaders for partitions that no other event has
+// triggered an election for.
+func TestPeriodicCheckElectsLeaders(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, "unclean.leader.election.interval.ms=7000", "broker.session.timeout.ms=86400000")
 		epochs := f.start(2)
 		f.create("t", 1, 2)
-		w := &life{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
+		w := &partitionFixture{fixture: f, epochs: map[int32]int64{1: epochs[1], 2: epochs[2]}}
 		w.fence(2)
 		w.fence(1)
 		w.unfence(2)

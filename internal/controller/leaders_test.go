@@ -7,22 +7,21 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// life simulates the brokers of a cluster with one partition, whose replicas are on brokers 1,
-// 2 and 3 in this order.
-type life struct {
+// partitionFixture simulates the brokers of a cluster with one partition, t-0.
+type partitionFixture struct {
 	*fixture
 	epochs map[int32]int64
-	number map[int32]byte // of the process
+	number map[int32]byte // incarnation number, by broker
 }
 
-func newLife(t *testing.T, replicas []int32, configs ...string) *life {
-	return newLifeOf(t, 3, replicas, configs...)
+func newPartitionFixture(t *testing.T, replicas []int32, configs ...string) *partitionFixture {
+	return newPartitionFixtureOf(t, 3, replicas, configs...)
 }
 
-// newLifeOf is like newLife, with more brokers.
-func newLifeOf(t *testing.T, brokers int, replicas []int32, configs ...string) *life {
+// newPartitionFixtureOf is like newPartitionFixture, with more brokers.
+func newPartitionFixtureOf(t *testing.T, brokers int, replicas []int32, configs ...string) *partitionFixture {
 	t.Helper()
-	l := &life{fixture: newFixture(t), epochs: map[int32]int64{}, number: map[int32]byte{}}
+	l := &partitionFixture{fixture: newFixture(t), epochs: map[int32]int64{}, number: map[int32]byte{}}
 	for id, epoch := range l.start(brokers)[1:] {
 		l.epochs[int32(id)+1] = epoch
 		l.number[int32(id)+1] = 1
@@ -37,11 +36,12 @@ func newLifeOf(t *testing.T, brokers int, replicas []int32, configs ...string) *
 	return l
 }
 
-func (l *life) state() string { return partitionState(l.image().TopicByName("t").Partition(0)) }
+func (l *partitionFixture) state() string {
+	return partitionState(l.image().TopicByName("t").Partition(0))
+}
 
-// restart registers a new process of the broker. It only knows its previous epoch if it is
-// intact.
-func (l *life) restart(id int32, intact bool) {
+// restart registers a new incarnation of the broker, which sends its previous epoch only if intact is set.
+func (l *partitionFixture) restart(id int32, intact bool) {
 	l.number[id]++
 	req := registration(id, l.number[id])
 	if intact {
@@ -54,14 +54,14 @@ func (l *life) restart(id int32, intact bool) {
 	l.epochs[id] = resp.BrokerEpoch
 }
 
-func (l *life) fence(id int32) {
+func (l *partitionFixture) fence(id int32) {
 	l.beat(id, l.epochs[id], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 }
 
-func (l *life) unfence(id int32) { l.beat(id, l.epochs[id]) }
+func (l *partitionFixture) unfence(id int32) { l.beat(id, l.epochs[id]) }
 
 // rejoin adds the broker to the ISR again, as its leader will request.
-func (l *life) rejoin(isr ...int32) {
+func (l *partitionFixture) rejoin(isr ...int32) {
 	l.t.Helper()
 	_, err := decide(l.c, func(d *decision) (int, error) {
 		t := d.image.TopicByName("t")
@@ -76,12 +76,11 @@ func (l *life) rejoin(isr ...int32) {
 	}
 }
 
-// TestLeaders shows a partition while brokers fail and return: the ISR, the eligible replicas,
-// the leader and its epoch.
+// TestLeaders checks a partition's ISR, ELR, leader and leader epoch as brokers fail and return.
 func TestLeaders(t *testing.T) {
 	type step struct {
 		what string
-		do   func(l *life)
+		do   func(l *partitionFixture)
 		want string
 	}
 	for name, c := range map[string]struct {
@@ -92,64 +91,64 @@ func TestLeaders(t *testing.T) {
 		// With one replica the ISR does not change. The new process gets a new leader epoch,
 		// whether it has lost anything or not.
 		"alone": {[]int32{1}, nil, []step{
-			{"created", func(l *life) {}, "leader 1 epoch 0 isr [1]"},
-			{"intact process", func(l *life) { l.restart(1, true) }, "leader -1 epoch 1 isr [1]"},
-			{"unfenced", func(l *life) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
-			{"process that lost", func(l *life) { l.restart(1, false) }, "leader -1 epoch 3 isr [1]"},
-			{"unfenced", func(l *life) { l.unfence(1) }, "leader 1 epoch 4 isr [1]"},
-			{"fenced", func(l *life) { l.fence(1) }, "leader -1 epoch 5 isr [1]"},
-			{"process after the fence", func(l *life) { l.restart(1, false) }, "leader -1 epoch 5 isr [1]"},
-			{"unfenced", func(l *life) { l.unfence(1) }, "leader 1 epoch 6 isr [1]"},
+			{"created", func(l *partitionFixture) {}, "leader 1 epoch 0 isr [1]"},
+			{"intact process", func(l *partitionFixture) { l.restart(1, true) }, "leader -1 epoch 1 isr [1]"},
+			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
+			{"process that lost", func(l *partitionFixture) { l.restart(1, false) }, "leader -1 epoch 3 isr [1]"},
+			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 4 isr [1]"},
+			{"fenced", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 5 isr [1]"},
+			{"process after the fence", func(l *partitionFixture) { l.restart(1, false) }, "leader -1 epoch 5 isr [1]"},
+			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 6 isr [1]"},
 		}},
 		"large in-sync set": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
-			{"leader restarts", func(l *life) { l.restart(1, true) }, "leader 2 epoch 1 isr [2 3]"},
-			{"unfenced", func(l *life) { l.unfence(1) }, "leader 2 epoch 1 isr [2 3]"},
-			{"rejoins", func(l *life) { l.rejoin(2, 3, 1) }, "leader 2 epoch 1 isr [2 3 1]"},
-			{"follower restarts", func(l *life) { l.restart(3, false) }, "leader 2 epoch 1 isr [2 1]"},
+			{"leader restarts", func(l *partitionFixture) { l.restart(1, true) }, "leader 2 epoch 1 isr [2 3]"},
+			{"unfenced", func(l *partitionFixture) { l.unfence(1) }, "leader 2 epoch 1 isr [2 3]"},
+			{"rejoins", func(l *partitionFixture) { l.rejoin(2, 3, 1) }, "leader 2 epoch 1 isr [2 3 1]"},
+			{"follower restarts", func(l *partitionFixture) { l.restart(3, false) }, "leader 2 epoch 1 isr [2 1]"},
 		}},
 		// If there are fewer than min.insync.replicas, replicas that leave the ISR stay eligible.
 		"intact ones stay eligible": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
-			{"one leaves", func(l *life) { l.fence(3) }, "leader 1 epoch 0 isr [1 2]"},
-			{"another leaves", func(l *life) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
-			{"the last leaves", func(l *life) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
-			{"intact process", func(l *life) { l.restart(2, true) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
-			{"is elected", func(l *life) { l.unfence(2) }, "leader 2 epoch 2 isr [2] elr [1]"},
-			{"another comes", func(l *life) { l.unfence(1) }, "leader 2 epoch 2 isr [2] elr [1]"},
-			{"rejoins", func(l *life) { l.rejoin(2, 1) }, "leader 2 epoch 2 isr [2 1]"},
+			{"one leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2]"},
+			{"another leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
+			{"the last leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
+			{"intact process", func(l *partitionFixture) { l.restart(2, true) }, "leader -1 epoch 1 isr [] elr [1 2] last [1]"},
+			{"is elected", func(l *partitionFixture) { l.unfence(2) }, "leader 2 epoch 2 isr [2] elr [1]"},
+			{"another comes", func(l *partitionFixture) { l.unfence(1) }, "leader 2 epoch 2 isr [2] elr [1]"},
+			{"rejoins", func(l *partitionFixture) { l.rejoin(2, 1) }, "leader 2 epoch 2 isr [2 1]"},
 		}},
 		"those that lost something do not": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
-			{"two leave", func(l *life) { l.fence(3); l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
-			{"one lost", func(l *life) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
-			{"the last leaves", func(l *life) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
-			{"it may not lead", func(l *life) { l.unfence(2); l.unfence(3) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
-			{"the eligible one may", func(l *life) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
+			{"two leave", func(l *partitionFixture) { l.fence(3); l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
+			{"one lost", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
+			{"the last leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
+			{"it may not lead", func(l *partitionFixture) { l.unfence(2); l.unfence(3) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
+			{"the eligible one may", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1]"},
 		}},
 		// No replica is certain to have everything, so the last leader is the best choice.
 		"the last leader leads with what is left": {[]int32{1, 2}, []string{"min.insync.replicas", "2"}, []step{
-			{"one leaves", func(l *life) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
-			{"and lost", func(l *life) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
-			{"the leader lost as well", func(l *life) { l.restart(1, false) }, "leader -1 epoch 1 isr [] last [1]"},
-			{"the other may not lead", func(l *life) { l.unfence(2) }, "leader -1 epoch 1 isr [] last [1]"},
-			{"the last leader may", func(l *life) { l.unfence(1) }, "leader 1 epoch 2 isr [1] recovering"},
+			{"one leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1] elr [2]"},
+			{"and lost", func(l *partitionFixture) { l.restart(2, false) }, "leader 1 epoch 0 isr [1]"},
+			{"the leader lost as well", func(l *partitionFixture) { l.restart(1, false) }, "leader -1 epoch 1 isr [] last [1]"},
+			{"the other may not lead", func(l *partitionFixture) { l.unfence(2) }, "leader -1 epoch 1 isr [] last [1]"},
+			{"the last leader may", func(l *partitionFixture) { l.unfence(1) }, "leader 1 epoch 2 isr [1] recovering"},
 		}},
 		"unclean election": {[]int32{1, 2}, []string{"min.insync.replicas", "1", "unclean.leader.election.enable", "true"}, []step{
-			{"one leaves", func(l *life) { l.fence(2) }, "leader 1 epoch 0 isr [1]"},
-			{"the leader leaves", func(l *life) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
-			{"the other leads", func(l *life) { l.unfence(2) }, "leader 2 epoch 2 isr [2] recovering"},
+			{"one leaves", func(l *partitionFixture) { l.fence(2) }, "leader 1 epoch 0 isr [1]"},
+			{"the leader leaves", func(l *partitionFixture) { l.fence(1) }, "leader -1 epoch 1 isr [] elr [1] last [1]"},
+			{"the other leads", func(l *partitionFixture) { l.unfence(2) }, "leader 2 epoch 2 isr [2] recovering"},
 		}},
 		"enough eligible replicas clear": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "3"}, []step{
-			{"one leaves", func(l *life) { l.fence(3) }, "leader 1 epoch 0 isr [1 2] elr [3]"},
-			{"smaller set", func(l *life) {
+			{"one leaves", func(l *partitionFixture) { l.fence(3) }, "leader 1 epoch 0 isr [1 2] elr [3]"},
+			{"smaller set", func(l *partitionFixture) {
 				l.alter(metadata.Resource{Type: metadata.TopicResource, Name: "t"}, "min.insync.replicas", "2")
 			}, "leader 1 epoch 0 isr [1 2]"},
-			{"the leader leaves", func(l *life) { l.fence(1) }, "leader 2 epoch 1 isr [2] elr [1]"},
-			{"cluster's set", func(l *life) {
+			{"the leader leaves", func(l *partitionFixture) { l.fence(1) }, "leader 2 epoch 1 isr [2] elr [1]"},
+			{"cluster's set", func(l *partitionFixture) {
 				l.alter(metadata.Resource{Type: metadata.BrokerResource}, "min.insync.replicas", "2")
 			}, "leader 2 epoch 1 isr [2]"},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLife(t, c.replicas, c.configs...)
+			l := newPartitionFixture(t, c.replicas, c.configs...)
 			for i, s := range c.steps {
 				s.do(l)
 				if got := l.state(); got != s.want {
@@ -161,7 +160,7 @@ func TestLeaders(t *testing.T) {
 	}
 }
 
-// TestLeadersWithoutELR: below metadata.version 4.1 the last in-sync replica stays in the ISR.
+// Below metadata.version 4.1, the last in-sync replica stays in the ISR.
 func TestLeadersWithoutELR(t *testing.T) {
 	f := newFixture(t)
 	_, err := decide(f.c, func(d *decision) (int, error) {

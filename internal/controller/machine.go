@@ -22,8 +22,8 @@ type machine struct {
 	editor *metadata.Editor
 	head   *metadata.Image
 	end    int64
-	// fencedAt has the offset of the last record that left each broker fenced. The broker may be
-	// unfenced once it has seen that record.
+	// fencedAt maps each broker to the offset of the last record that fenced or registered it. The broker may be
+	// unfenced once it has replayed that record.
 	fencedAt map[int32]int64
 	// brokerIndex is derived from the image, nil until it is needed.
 	brokerIndex *brokerIndex
@@ -31,14 +31,14 @@ type machine struct {
 	// Soft state, lost with leadership.
 	sessions map[int32]*session
 	clock    sessionClock
-	// watching reports whether the session timer runs. It need not while no session can expire.
+	// watching reports whether the session timer is running. It is stopped while no session can expire.
 	watching bool
-	// uncleanElections has the reported log ends; retryingElections is set while uncleanTimer runs.
+	// uncleanElections holds the reported log ends. retryingElections is set while uncleanTimer is pending.
 	uncleanElections  map[partitionKey]*uncleanElection
 	retryingElections bool
-	// batchRecords is the number of records that a batch of work may have.
+	// batchRecords is the maximum number of records in one batch of work.
 	batchRecords int
-	// indexFrom is the number of partitions from which the index is kept.
+	// indexFrom is the partition count at which brokerIndex is enabled.
 	indexFrom int
 }
 
@@ -87,7 +87,7 @@ func (m *machine) Replay(offset int64, stored shard.Record) error {
 	return nil
 }
 
-// image returns the head state. Its epoch means nothing to decisions.
+// image returns the latest state, including uncommitted records. Its epoch is not set.
 func (m *machine) image() *metadata.Image {
 	if m.head == nil {
 		m.head, _ = m.editor.Publish(m.end, 0)
@@ -95,7 +95,7 @@ func (m *machine) image() *metadata.Image {
 	return m.head
 }
 
-// decision begins a decision. There are none until Loaded has written the first records.
+// decision starts a new decision. It returns shard.ErrLoading until the bootstrap records have been written.
 func (m *machine) decision() (*decision, error) {
 	image := m.image()
 	if image.Feature(metadata.MetadataVersion) == 0 {
@@ -117,11 +117,11 @@ func (m *machine) Loaded(int64) {
 	m.shard.Submit(func(int64) shard.Result { return shard.Result{Done: m.becameActive} }, nil)
 }
 
-// becameActive tells the owner that this node is the active controller.
+// becameActive calls Options.Active, unless leadership was lost in the meantime.
 func (m *machine) becameActive(err error) {
 	switch {
 	case err != nil:
-		m.Log.Warn("The controller lost its leadership before it became active", "err", err)
+		m.Log.Warn("Controller lost leadership before becoming active", "err", err)
 	case m.Active != nil:
 		m.Active()
 	}

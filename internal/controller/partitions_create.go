@@ -5,8 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// CreatePartitions adds partitions to topics, in one batch (KIP-195). Refusals are in the
-// response, by topic.
+// CreatePartitions adds partitions to topics, in one batch (KIP-195). Errors are reported per topic in the response.
 func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsRequest) (*wire.CreatePartitionsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreatePartitionsResponse, error) {
 		d.caller = caller
@@ -30,21 +29,21 @@ func (c *Controller) CreatePartitions(caller Caller, req *wire.CreatePartitionsR
 }
 
 // tooManyAdditional checks the total of new partitions before anything is allocated for them.
-func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *fault {
+func (d *decision) tooManyAdditional(req *wire.CreatePartitionsRequest) *apiError {
 	total := 0
 	for i := range req.Topics {
-		asked := &req.Topics[i]
-		if t := d.image.TopicByName(asked.Name); t != nil {
-			total += max(0, int(asked.Count)-t.PartitionCount())
+		requested := &req.Topics[i]
+		if t := d.image.TopicByName(requested.Name); t != nil {
+			total += max(0, int(requested.Count)-t.PartitionCount())
 		}
 	}
 	if total > maxNewPartitions {
-		return refuse(wire.PolicyViolation, "Excessively large number of additional partitions per request.")
+		return reject(wire.PolicyViolation, "Excessively large number of additional partitions per request.")
 	}
 	return nil
 }
 
-func partitionsResult(name string, f *fault) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
+func partitionsResult(name string, f *apiError) wire.CreatePartitionsResponseCreatePartitionsTopicResult {
 	code, text := f.parts()
 	return wire.CreatePartitionsResponseCreatePartitionsTopicResult{Name: name, ErrorCode: code, ErrorMessage: text}
 }
@@ -55,52 +54,51 @@ func (d *decision) createPartitions(req *wire.CreatePartitionsRequest, resp *wir
 		count[req.Topics[i].Name]++
 	}
 	for i := range req.Topics {
-		asked := &req.Topics[i]
-		switch n := count[asked.Name]; {
-		case n < 0: // already answered
+		requested := &req.Topics[i]
+		switch n := count[requested.Name]; {
+		case n < 0: // duplicate that was already reported
 			continue
 		case n > 1:
-			count[asked.Name] = -1
-			resp.Results = append(resp.Results, partitionsResult(asked.Name, refuse(wire.InvalidRequest, "Duplicate topic name.")))
+			count[requested.Name] = -1
+			resp.Results = append(resp.Results, partitionsResult(requested.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
 			continue
 		}
 		before := len(d.records)
-		f := d.addPartitions(asked)
+		f := d.addPartitions(requested)
 		if f != nil {
 			d.records = d.records[:before]
 		}
-		resp.Results = append(resp.Results, partitionsResult(asked.Name, f))
+		resp.Results = append(resp.Results, partitionsResult(requested.Name, f))
 	}
 }
 
-func (d *decision) addPartitions(asked *wire.CreatePartitionsRequestCreatePartitionsTopic) *fault {
-	t := d.image.TopicByName(asked.Name)
+func (d *decision) addPartitions(requested *wire.CreatePartitionsRequestCreatePartitionsTopic) *apiError {
+	t := d.image.TopicByName(requested.Name)
 	if t == nil {
-		return refuseWithoutText(wire.UnknownTopicOrPartition)
+		return rejectWithoutMessage(wire.UnknownTopicOrPartition)
 	}
-	has, want := t.PartitionCount(), int(asked.Count)
+	has, want := t.PartitionCount(), int(requested.Count)
 	switch {
-	case want > has && coordinates(t.Name):
-		// Kafka allows it, and then most groups lose their state: their hash leads to another
-		// partition.
-		return refuse(wire.InvalidPartitions, "The number of partitions of %s cannot be changed: which of them has the state of a group or a "+
-			"transactional id follows from their number, and what is stored would not be found any more.", t.Name)
+	case want > has && isCoordinatorTopic(t.Name):
+		// Kafka allows this, but most groups then lose their state because their IDs hash to a different partition.
+		return reject(wire.InvalidPartitions, "The number of partitions of %s cannot be changed: group IDs and transactional IDs are "+
+			"mapped to partitions by the partition count, so existing state would no longer be found.", t.Name)
 	case want == has:
-		return refuse(wire.InvalidPartitions, "Topic already has %d partition(s).", has)
+		return reject(wire.InvalidPartitions, "Topic already has %d partition(s).", has)
 	case want < has:
-		return refuse(wire.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, has, want)
-	case asked.Assignments != nil && len(asked.Assignments) != want-has:
-		return refuse(wire.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), but only %d assignment(s) were specified.",
-			want-has, len(asked.Assignments))
+		return reject(wire.InvalidPartitions, "The topic %s currently has %d partition(s); %d would not be an increase.", t.Name, has, want)
+	case requested.Assignments != nil && len(requested.Assignments) != want-has:
+		return reject(wire.InvalidReplicaAssignment, "Attempted to add %d additional partition(s), but only %d assignment(s) were specified.",
+			want-has, len(requested.Assignments))
 	}
 	if has == 0 {
-		return refuseWithoutText(wire.UnknownServerError) // no request creates such a topic: the log comes from elsewhere
+		return rejectWithoutMessage(wire.UnknownServerError) // brolga never creates a topic without partitions
 	}
 	if f := checkPartitionNames(t.Name, want); f != nil {
 		return f
 	}
 	replicas := reassignedSize(t.Partition(0))
-	added, f := d.assignAdditional(asked, has, want-has, replicas)
+	added, f := d.assignAdditional(requested, has, want-has, replicas)
 	if f != nil {
 		return f
 	}
@@ -111,14 +109,14 @@ func (d *decision) addPartitions(asked *wire.CreatePartitionsRequestCreatePartit
 }
 
 func (d *decision) assignAdditional(
-	asked *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int,
-) ([]assignment, *fault) {
-	if asked.Assignments == nil {
+	requested *wire.CreatePartitionsRequestCreatePartitionsTopic, first, n, replicas int,
+) ([]assignment, *apiError) {
+	if requested.Assignments == nil {
 		return d.place(n, replicas)
 	}
 	added := make([]assignment, n)
 	for i := range added {
-		a, f := d.clientAssignment(first+i, asked.Assignments[i].BrokerIds, replicas)
+		a, f := d.clientAssignment(first+i, requested.Assignments[i].BrokerIds, replicas)
 		if f != nil {
 			return nil, f
 		}
@@ -127,9 +125,9 @@ func (d *decision) assignAdditional(
 	return added, nil
 }
 
-// coordinates reports whether coordinators keep state in the topic. An id's partition there
-// depends on the number of partitions.
-func coordinates(topic string) bool {
+// isCoordinatorTopic reports whether coordinators store their state in the topic. Keys are mapped to its partitions by
+// the partition count.
+func isCoordinatorTopic(topic string) bool {
 	switch topic {
 	case metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic:
 		return true

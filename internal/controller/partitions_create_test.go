@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestCoordinatorsTopicsDoNotGrow: the number of partitions determines where a group's offsets
-// are stored, so most of them would be lost.
-func TestCoordinatorsTopicsDoNotGrow(t *testing.T) {
+// Adding partitions to a coordinator topic is rejected, because the partition count determines where a group's offsets
+// are stored.
+func TestCoordinatorTopicsCannotBeExpanded(t *testing.T) {
 	for _, name := range []string{metadata.OffsetsTopic, metadata.TransactionTopic, metadata.ShareStateTopic} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)

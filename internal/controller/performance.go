@@ -18,21 +18,21 @@ import (
 // EventPerformanceMonitor.
 type performance struct {
 	log *slog.Logger
-	// A decision that takes longer than always is logged immediately
-	// (controller.performance.always.log.threshold.ms). period is the interval of summaries
-	// (controller.performance.sample.period.ms). It is 0 unless configured, which disables them.
-	always, period time.Duration
+	// A decision that takes longer than logThreshold is logged immediately
+	// (controller.performance.always.log.threshold.ms). period is the interval between summaries
+	// (controller.performance.sample.period.ms); it is 0, which disables them, unless configured.
+	logThreshold, period time.Duration
 
-	mu      sync.Mutex
-	begun   time.Duration // of the period
-	events  int
-	total   time.Duration
-	slowest time.Duration
-	name    string // of the slowest
+	mu          sync.Mutex
+	periodStart time.Duration // start of the current period
+	events      int
+	total       time.Duration
+	slowest     time.Duration
+	name        string // name of the slowest event
 }
 
 func newPerformance(static *config.Static, log *slog.Logger) *performance {
-	p := &performance{log: log, always: time.Duration(static.Long("controller.performance.always.log.threshold.ms")) * time.Millisecond}
+	p := &performance{log: log, logThreshold: time.Duration(static.Long("controller.performance.always.log.threshold.ms")) * time.Millisecond}
 	if key := "controller.performance.sample.period.ms"; static.IsSet(key) {
 		p.period = time.Duration(static.Long(key)) * time.Millisecond
 	}
@@ -42,7 +42,7 @@ func newPerformance(static *config.Static, log *slog.Logger) *performance {
 // observe adds a decision with these start and end times.
 func (p *performance) observe(name string, began, ended time.Duration) {
 	took := ended - began
-	if took > p.always {
+	if took > p.logThreshold {
 		p.log.Error(fmt.Sprintf("Exceptionally slow controller event %s took %d ms.", name, took.Milliseconds()))
 	}
 	if p.period == 0 {
@@ -50,13 +50,13 @@ func (p *performance) observe(name string, began, ended time.Duration) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if over := ended - p.begun; over >= p.period {
+	if over := ended - p.periodStart; over >= p.period {
 		if p.events > 0 {
 			p.log.Info(fmt.Sprintf("In the last %d ms period, %d controller events were completed, which took an average of %.2f ms each. "+
 				"The slowest event was %s, which took %.2f ms.",
 				over.Milliseconds(), p.events, ms(p.total)/float64(p.events), p.name, ms(p.slowest)))
 		}
-		p.begun, p.events, p.total, p.slowest = ended, 0, 0, 0
+		p.periodStart, p.events, p.total, p.slowest = ended, 0, 0, 0
 	}
 	p.events++
 	p.total += took
@@ -79,9 +79,8 @@ func eventOf[T any]() string {
 // noOpKey is the key of the timer for no-op records.
 type noOpKey struct{}
 
-// beginNoOps periodically writes a record that changes nothing, so that readers of the
-// metadata log see that it is alive (KIP-835). brolga's nodes know that without such records,
-// so they are only written if configured.
+// beginNoOps periodically writes a NoOpRecord, so that readers can see the metadata log advancing (KIP-835). brolga's
+// nodes do not depend on these records, so they are only written if the interval is configured.
 func (m *machine) beginNoOps() {
 	const key = "metadata.max.idle.interval.ms"
 	if !m.Static.IsSet(key) || m.Static.Long(key) == 0 {

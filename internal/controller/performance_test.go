@@ -12,8 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestPerformance: slow operations are logged immediately, and a summary is logged for each
-// period.
+// Slow operations are logged immediately, and a summary is logged for each period.
 func TestPerformance(t *testing.T) {
 	static, err := config.Load(config.Standalone(), []string{
 		"controller.performance.always.log.threshold.ms=100", "controller.performance.sample.period.ms=1000"})
@@ -42,7 +41,7 @@ func TestPerformance(t *testing.T) {
 	}
 }
 
-// TestNoOps: no-op records, which only show that the log is advancing, are written on request.
+// NoOpRecords are written only if metadata.max.idle.interval.ms is configured.
 func TestNoOps(t *testing.T) {
 	for setting, want := range map[string]int64{"": 0, "metadata.max.idle.interval.ms=0": 0, "metadata.max.idle.interval.ms=500": 20} {
 		synctest.Test(t, func(t *testing.T) {

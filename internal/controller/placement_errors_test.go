@@ -7,38 +7,41 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestTopicsWithFewBrokers: which new topics a cluster accepts while brokers are fenced,
-// shutting down or cordoned, and Kafka's error messages for the others.
+// TestTopicsWithFewBrokers checks topic creation, including Kafka's error messages, while brokers are fenced, shutting
+// down or cordoned.
 func TestTopicsWithFewBrokers(t *testing.T) {
 	const onlyTwo = "Unable to replicate the partition 3 time(s): " +
 		"The target replication factor of 3 cannot be reached because only 2 broker(s) " +
 		"are registered or some brokers have all their log directories cordoned."
-	fence := func(ids ...int32) func(l *life) {
-		return func(l *life) {
+	fence := func(ids ...int32) func(l *partitionFixture) {
+		return func(l *partitionFixture) {
 			for _, id := range ids {
 				l.fence(id)
 			}
 		}
 	}
-	shutDown := func(l *life) { l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }) }
-	cordon := func(l *life) {
+	shutDown := func(l *partitionFixture) {
+		l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true })
+	}
+	cordon := func(l *partitionFixture) {
 		l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.CordonedLogDirs = []wire.UUID{{2, 1}} })
 	}
 	for name, c := range map[string]struct {
-		before           func(l *life)
+		before           func(l *partitionFixture)
 		replicas         int16
 		clientAssignment []int32
 		code             wire.ErrorCode
 		want             string // the error, or the replicas and the ISR
 	}{
-		"too few":       {func(l *life) { l.unregister(3) }, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
+		"too few":       {func(l *partitionFixture) { l.unregister(3) }, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
 		"one is fenced": {fence(3), 3, nil, wire.None, "3 of 3, 2 in sync"},
 		"all are fenced": {fence(1, 2, 3), 1, nil, wire.InvalidReplicationFactor, "Unable to replicate the partition 1 time(s): " +
 			"All brokers are currently fenced, or have all their log directories cordoned."},
 		"one shuts down":               {shutDown, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
 		"one shuts down, two are left": {shutDown, 2, nil, wire.None, "2 of 2, 2 in sync"},
-		"one is gone in order":         {func(l *life) { shutDown(l); l.fence(1); fence(1)(l) }, 2, nil, wire.None, "2 of 2, 2 in sync"},
-		"one is cordoned":              {cordon, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
+		"one is gone in order": {func(l *partitionFixture) { shutDown(l); l.fence(1); fence(1)(l) }, 2, nil, wire.None,
+			"2 of 2, 2 in sync"},
+		"one is cordoned": {cordon, 3, nil, wire.InvalidReplicationFactor, onlyTwo},
 		"on a fenced one": {fence(3), -1, []int32{3}, wire.InvalidReplicaAssignment,
 			"All brokers specified in the manual partition assignment for partition 0 are fenced or in controlled shutdown."},
 		"on one that shuts down": {shutDown, -1, []int32{1}, wire.InvalidReplicaAssignment,
@@ -48,7 +51,7 @@ func TestTopicsWithFewBrokers(t *testing.T) {
 			"The manual partition assignment includes broker 1, but all its log directories are cordoned."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLife(t, []int32{1, 2, 3})
+			l := newPartitionFixture(t, []int32{1, 2, 3})
 			c.before(l)
 			topic := newTopic{Name: "new", NumPartitions: 1, ReplicationFactor: c.replicas}
 			if c.clientAssignment != nil {

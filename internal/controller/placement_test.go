@@ -30,9 +30,8 @@ func brokerImage(t rapid.TB, racks map[int32]string, fencedIDs ...int32) *metada
 	return image
 }
 
-// TestPlacementRules: in any cluster the replicas of a partition are on different brokers, the
-// leader is unfenced, fenced brokers come last within a rack, and no rack has two replicas
-// while another could have one.
+// TestPlacementRules verifies that a partition's replicas are on different brokers, the leader is unfenced, fenced
+// brokers come last within a rack, and no rack has two replicas while another usable rack has none.
 func TestPlacementRules(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		racks := map[int32]string{}
@@ -87,8 +86,7 @@ func checkPlaced(t *rapid.T, placed []int32, replicas int, racks map[int32]strin
 	}
 }
 
-// TestPlacementIsEven: on average, leaders and replicas are evenly distributed over the
-// brokers, with and without racks.
+// On average, leaders and replicas are distributed evenly over the brokers, with and without racks.
 func TestPlacementIsEven(t *testing.T) {
 	for name, racks := range map[string]map[int32]string{
 		"no racks":    {1: "", 2: "", 3: ""},
@@ -124,8 +122,8 @@ func checkEven(t *testing.T, what string, counts map[int32]int, want int) {
 	}
 }
 
-// TestPlacementBeginsAnywhere: topics with one partition are not all on the same broker.
-func TestPlacementBeginsAnywhere(t *testing.T) {
+// Single-partition topics must not all be placed on the same broker.
+func TestPlacementStartsAtRandomBroker(t *testing.T) {
 	f := newFixture(t)
 	f.start(3)
 	leads := map[int32]int{}

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// producerIDBlock is the number of producer ids that a broker gets at once.
+// producerIDBlock is the number of producer IDs in one allocation.
 const producerIDBlock = 1000
 
 // AllocateProducerIDs assigns a broker the next block of producer ids (KIP-730).

@@ -11,11 +11,11 @@ import (
 type acknowledged struct {
 	committed int
 	has       map[int32]int
-	// uncleanAllowed is set once somebody has requested or allowed an unclean election.
+	// uncleanAllowed is set once an unclean election has been requested or enabled.
 	uncleanAllowed bool
 }
 
-func (w *world) dataOf(key partitionKey) *acknowledged {
+func (w *model) dataOf(key partitionKey) *acknowledged {
 	d := w.data[key]
 	if d == nil {
 		d = &acknowledged{has: map[int32]int{}}
@@ -27,7 +27,7 @@ func (w *world) dataOf(key partitionKey) *acknowledged {
 func (d *acknowledged) catchUp(leader, follower int32) { d.has[follower] = d.has[leader] }
 
 // write acknowledges a record if enough replicas are in sync.
-func (w *world) write(name string) {
+func (w *model) write(name string) {
 	key, p := w.partition(name)
 	if p == nil || p.Leader == metadata.NoLeader {
 		return
@@ -42,7 +42,7 @@ func (w *world) write(name string) {
 	}
 }
 
-func (w *world) minISR(name string, p *metadata.Partition) int {
+func (w *model) minISR(name string, p *metadata.Partition) int {
 	settings, err := decide(w.c, func(d *decision) (int32, error) { return int32(d.electionSettings(name).minISR), nil })
 	if err != nil {
 		w.t.Fatal(err)
@@ -50,8 +50,8 @@ func (w *world) minISR(name string, p *metadata.Partition) int {
 	return min(int(settings), len(p.Replicas))
 }
 
-// lose removes part of all data of a broker.
-func (w *world) lose(id int32) {
+// lose discards some or all of a broker's data.
+func (w *model) lose(id int32) {
 	left := w.number(0, 3)
 	for _, d := range w.data {
 		d.has[id] = min(d.has[id], left)
@@ -59,7 +59,7 @@ func (w *world) lose(id int32) {
 }
 
 // uncleanAllowed marks the topic's partitions, which may now lose records.
-func (w *world) uncleanAllowed(name string) {
+func (w *model) uncleanAllowed(name string) {
 	if t := w.image().TopicByName(name); t != nil {
 		for id := range t.Partitions() {
 			w.dataOf(partitionKey{t.ID, id}).uncleanAllowed = true
@@ -67,17 +67,17 @@ func (w *world) uncleanAllowed(name string) {
 	}
 }
 
-// dataRules: every replica that is in sync or eligible has all acknowledged records.
-// Exceptions are partitions that never had more than one replica, and those whose leader is
-// marked as recovering, after the loss of all copies or an unclean election.
-func (w *world) dataRules(key partitionKey, p *metadata.Partition) {
+// checkData verifies that every ISR and ELR member has all acknowledged records. The exceptions are partitions that
+// never had more than one replica, and those whose leader is recovering after the loss of all copies or an unclean
+// election.
+func (w *model) checkData(key partitionKey, p *metadata.Partition) {
 	d := w.dataOf(key)
 	switch {
 	case len(p.Replicas) == 1:
 		d.committed = min(d.committed, d.has[p.Replicas[0]])
 		return
 	case p.LeaderRecoveryState == metadata.Recovering:
-		w.recoveryIsNeeded(d, key, p)
+		w.checkUncleanElection(d, key, p)
 		for _, id := range p.ISR { // one at most
 			d.committed = min(d.committed, d.has[id])
 		}
@@ -89,9 +89,9 @@ func (w *world) dataRules(key partitionKey, p *metadata.Partition) {
 	}
 }
 
-// recoveryIsNeeded: an unclean election only happens if it is allowed, or if no replica is in
-// sync or eligible. In the latter case the last leader is elected.
-func (w *world) recoveryIsNeeded(d *acknowledged, key partitionKey, p *metadata.Partition) {
+// checkUncleanElection verifies that an unclean election only happens if it is allowed, or if the ISR and ELR are empty
+// and the last leader is elected.
+func (w *model) checkUncleanElection(d *acknowledged, key partitionKey, p *metadata.Partition) {
 	was, ok := w.seen[key]
 	if !ok || p.Leader == metadata.NoLeader || was.Leader == p.Leader || was.LeaderRecoveryState == metadata.Recovering || d.uncleanAllowed {
 		return

@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// worldBrokers is the number of broker ids in a world.
-const worldBrokers = 5
+// modelBrokers is the number of broker IDs in the model.
+const modelBrokers = 5
 
 // TestRandomOperations runs random requests, broker failures, writes and controller failovers.
 // After each step the metadata must be consistent, and no replica that lacks acknowledged
@@ -22,28 +22,28 @@ func TestRandomOperations(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		f := newFixture(t, "num.partitions=2")
 		seed := rapid.Uint64().Draw(rt, "seed")
-		w := &world{
+		w := &model{
 			fixture: f, rt: rt, rand: rand.New(rand.NewPCG(seed, 1)), epochs: map[int32]int64{}, process: map[int32]byte{},
 			seen: map[partitionKey]metadata.Partition{}, data: map[partitionKey]*acknowledged{},
 		}
-		for id := range int32(worldBrokers) {
+		for id := range int32(modelBrokers) {
 			w.registerAny(id + 1)
 			w.beat(id+1, w.epochs[id+1])
 		}
 		w.create("t0", 3, 3, "min.insync.replicas", "2")
 		w.limitBatches([]int{maxRecords, 1, 2, 5}[w.number(0, 3)])
-		w.keepHeld([]int{indexFromPartitions, 0}[w.number(0, 1)])
+		w.enableIndex([]int{indexFromPartitions, 0}[w.number(0, 1)])
 		for i := range 200 - rapid.IntRange(0, 199).Draw(rt, "fewer steps") {
 			rt.Logf("step %d: %s", i, w.step())
 			w.runUntilIdle()
-			w.rules()
+			w.checkInvariants()
 		}
 		f.check()
 		f.c.Close()
 	})
 }
 
-type world struct {
+type model struct {
 	*fixture
 	rt *rapid.T
 	// rand selects the steps. rapid prefers small numbers, which would make the runs too short.
@@ -58,9 +58,9 @@ type world struct {
 
 // step performs a random action. Broker events and the progress of followers are more frequent
 // than new topics.
-func (w *world) step() string {
+func (w *model) step() string {
 	name := fmt.Sprint("t", w.number(0, 2))
-	id := int32(w.number(1, worldBrokers))
+	id := int32(w.number(1, modelBrokers))
 	operations := []struct {
 		weight int
 		what   string
@@ -68,14 +68,14 @@ func (w *world) step() string {
 	}{
 		{2, "create", func() { w.createAny(name) }},
 		{1, "delete", func() {
-			w.ask(w.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{name}}))
+			w.checkResponse(w.c.DeleteTopics(Caller{Version: 5}, &wire.DeleteTopicsRequest{TopicNames: []string{name}}))
 		}},
 		{1, "grow", func() { w.growAny(name) }},
 		{3, "configure", func() { w.configureAny(name) }},
 		{5, "register", func() { w.registerAny(id) }},
 		{18, "beat", func() { w.beatAny(id) }},
 		{2, "die", func() { w.dieAny(id) }},
-		{1, "unregister", func() { w.ask(w.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: id})) }},
+		{1, "unregister", func() { w.checkResponse(w.c.UnregisterBroker(Caller{}, &wire.UnregisterBrokerRequest{BrokerId: id})) }},
 		{1, "failover", w.failover},
 		{12, "write", func() { w.write(name) }},
 		{16, "alter", func() { w.alterAny(name) }},
@@ -98,7 +98,7 @@ func (w *world) step() string {
 
 // runUntilIdle waits until nothing is running, because each batch of a longer operation adds
 // to the log.
-func (w *world) runUntilIdle() {
+func (w *model) runUntilIdle() {
 	for quiet, end := 0, int64(-1); quiet < 2; {
 		w.image()
 		if now := w.log.End(); now != end {
@@ -109,32 +109,32 @@ func (w *world) runUntilIdle() {
 	}
 }
 
-func (w *world) number(low, high int) int {
+func (w *model) number(low, high int) int {
 	return low + w.rand.IntN(high-low+1)
 }
 
-func pick(w *world, list []string) string { return list[w.rand.IntN(len(list))] }
+func pick(w *model, list []string) string { return list[w.rand.IntN(len(list))] }
 
 // once returns true once in n times.
-func (w *world) once(n int) bool { return w.number(1, n) == n }
+func (w *model) once(n int) bool { return w.number(1, n) == n }
 
-func (w *world) createAny(name string) {
+func (w *model) createAny(name string) {
 	topic := newTopic{
 		Name: name, NumPartitions: int32(w.number(-1, 3)), ReplicationFactor: int16(w.number(-1, 4)),
 	}
 	if w.once(2) {
 		topic.Configs = topicConfigs("min.insync.replicas", fmt.Sprint(w.number(0, 3)))
 	}
-	w.ask(w.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []newTopic{topic}, ValidateOnly: w.once(6)}))
+	w.checkResponse(w.c.CreateTopics(Caller{}, &wire.CreateTopicsRequest{Topics: []newTopic{topic}, ValidateOnly: w.once(6)}))
 }
 
-func (w *world) growAny(name string) {
-	w.ask(w.c.CreatePartitions(Caller{}, &wire.CreatePartitionsRequest{
+func (w *model) growAny(name string) {
+	w.checkResponse(w.c.CreatePartitions(Caller{}, &wire.CreatePartitionsRequest{
 		Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: name, Count: int32(w.number(0, 5))}},
 	}))
 }
 
-func (w *world) configureAny(name string) {
+func (w *model) configureAny(name string) {
 	key := pick(w, []string{"retention.ms", "min.insync.replicas", "min.insync.replicas", "unclean.leader.election.enable"})
 	value := pick(w, []string{"1", "2", "3", "true", "false", ""})
 	resource := metadata.Resource{Type: metadata.TopicResource, Name: name}
@@ -146,7 +146,7 @@ func (w *world) configureAny(name string) {
 
 // registerAny starts a new process of a random broker. If it is not intact, it has lost part
 // of its data.
-func (w *world) registerAny(id int32) {
+func (w *model) registerAny(id int32) {
 	w.process[id]++
 	req := registration(id, w.process[id])
 	if w.number(0, 2) > 0 {
@@ -169,7 +169,7 @@ func (w *world) registerAny(id int32) {
 	w.epochs[id] = resp.BrokerEpoch
 }
 
-func (w *world) beatAny(id int32) {
+func (w *model) beatAny(id int32) {
 	if w.process[id] == 0 {
 		return
 	}
@@ -182,14 +182,14 @@ func (w *world) beatAny(id int32) {
 }
 
 // dieAny ends the process of a random broker in a way that others can detect.
-func (w *world) dieAny(id int32) {
+func (w *model) dieAny(id int32) {
 	w.c.BrokerConnectionLost(id, w.epochs[id])
 	if w.once(2) {
 		w.c.BrokerProcessDead(id, w.epochs[id])
 	}
 }
 
-func (w *world) failover() {
+func (w *model) failover() {
 	w.lead++
 	w.c.Resign()
 	w.c.Lead(10 + w.lead)
@@ -197,7 +197,7 @@ func (w *world) failover() {
 }
 
 // partition returns a random partition of the topic, or nil.
-func (w *world) partition(name string) (partitionKey, *metadata.Partition) {
+func (w *model) partition(name string) (partitionKey, *metadata.Partition) {
 	t := w.image().TopicByName(name)
 	if t == nil {
 		return partitionKey{}, nil
@@ -207,25 +207,25 @@ func (w *world) partition(name string) (partitionKey, *metadata.Partition) {
 }
 
 // alterAny makes a leader request a random ISR. Replicas that are added have caught up.
-func (w *world) alterAny(name string) {
+func (w *model) alterAny(name string) {
 	key, p := w.partition(name)
 	if p == nil || p.Leader == metadata.NoLeader {
 		return
 	}
-	asked := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+	requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 	var members []int32
 	for _, id := range p.Replicas {
 		if id == p.Leader || w.number(0, 2) > 0 {
 			members = append(members, id)
-			asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, isrMember{BrokerId: id, BrokerEpoch: w.epochs[id]})
+			requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: id, BrokerEpoch: w.epochs[id]})
 		}
 	}
 	if w.once(10) {
-		asked.PartitionEpoch--
+		requested.PartitionEpoch--
 	}
 	resp, err := w.c.AlterPartition(Caller{Version: 3}, &wire.AlterPartitionRequest{
 		BrokerId: p.Leader, BrokerEpoch: w.epochs[p.Leader],
-		Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{asked}}},
+		Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{requested}}},
 	})
 	if err != nil || resp.ErrorCode != wire.None {
 		w.rt.Fatalf("%+v, %v", resp, err)
@@ -244,43 +244,45 @@ func (w *world) alterAny(name string) {
 	}
 }
 
-func (w *world) reassignAny(name string) {
+func (w *model) reassignAny(name string) {
 	key, p := w.partition(name)
 	if p == nil {
 		return
 	}
-	asked := reassignable{PartitionIndex: key.partition}
+	requested := reassignable{PartitionIndex: key.partition}
 	if !w.once(3) {
-		asked.Replicas = []int32{}
-		for _, id := range w.rand.Perm(worldBrokers)[:w.number(0, 4)] {
-			asked.Replicas = append(asked.Replicas, int32(id)+1)
+		requested.Replicas = []int32{}
+		for _, id := range w.rand.Perm(modelBrokers)[:w.number(0, 4)] {
+			requested.Replicas = append(requested.Replicas, int32(id)+1)
 		}
 	}
-	w.ask(w.c.AlterPartitionReassignments(Caller{}, &wire.AlterPartitionReassignmentsRequest{
+	w.checkResponse(w.c.AlterPartitionReassignments(Caller{}, &wire.AlterPartitionReassignmentsRequest{
 		AllowReplicationFactorChange: !w.once(4),
-		Topics:                       []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: name, Partitions: []reassignable{asked}}},
+		Topics: []wire.AlterPartitionReassignmentsRequestReassignableTopic{
+			{Name: name, Partitions: []reassignable{requested}},
+		},
 	}))
 }
 
-func (w *world) electAny(name string) {
+func (w *model) electAny(name string) {
 	req := &wire.ElectLeadersRequest{ElectionType: electPreferred}
 	if w.once(4) {
 		req.ElectionType = electUnclean
 		w.uncleanAllowed(name)
 	}
 	req.TopicPartitions = []wire.ElectLeadersRequestTopicPartitions{{Topic: name, Partitions: []int32{0, 1}}}
-	w.ask(w.c.ElectLeaders(Caller{}, req))
+	w.checkResponse(w.c.ElectLeaders(Caller{}, req))
 }
 
-// ask checks that a response has no error for the whole request. Other errors are allowed.
-func (w *world) ask(_ any, err error) {
+// checkResponse fails the test if the whole request failed. Per-item errors are allowed.
+func (w *model) checkResponse(_ any, err error) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// rules checks what must hold after each request.
-func (w *world) rules() {
+// checkInvariants checks the invariants that must hold after each request.
+func (w *model) checkInvariants() {
 	image := w.image()
 	for resource := range image.Configs() {
 		if resource.Type == metadata.TopicResource && image.TopicByName(resource.Name) == nil {
@@ -293,14 +295,14 @@ func (w *world) rules() {
 		}
 		for id, p := range t.Partitions() {
 			key := partitionKey{t.ID, id}
-			w.partitionRules(image, key, p)
-			w.dataRules(key, p)
+			w.checkPartition(image, key, p)
+			w.checkData(key, p)
 			w.seen[key] = *p
 		}
 	}
 }
 
-func (w *world) partitionRules(image *metadata.Image, key partitionKey, p *metadata.Partition) {
+func (w *model) checkPartition(image *metadata.Image, key partitionKey, p *metadata.Partition) {
 	state := fmt.Sprintf("%v on %v adding %v removing %v: %s", key, p.Replicas, p.AddingReplicas, p.RemovingReplicas, partitionState(p))
 	active := func(id int32) bool { b := image.Broker(id); return b != nil && b.Active() }
 	electable := slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(p.ISR, id) || slices.Contains(p.ELR, id) })

@@ -12,9 +12,9 @@ type (
 	reassigned   = wire.AlterPartitionReassignmentsResponseReassignablePartitionResponse
 )
 
-// AlterPartitionReassignments assigns new replicas to partitions, or cancels a reassignment
-// (KIP-455, KIP-860). Refusals are in the response, by partition. New replicas are added at
-// once; the old ones are removed by the AlterPartition that brings the last new one in sync.
+// AlterPartitionReassignments starts or cancels partition reassignments (KIP-455, KIP-860). Errors are reported per
+// partition in the response. New replicas are added immediately; old ones are removed by the AlterPartition request
+// that adds the last new replica to the ISR.
 func (c *Controller) AlterPartitionReassignments(
 	_ Caller, req *wire.AlterPartitionReassignmentsRequest,
 ) (*wire.AlterPartitionReassignmentsResponse, error) {
@@ -22,49 +22,49 @@ func (c *Controller) AlterPartitionReassignments(
 		resp := &wire.AlterPartitionReassignmentsResponse{AllowReplicationFactorChange: req.AllowReplicationFactorChange}
 		done := make(map[partitionKey]bool)
 		for i := range req.Topics {
-			asked := &req.Topics[i]
-			row := wire.AlterPartitionReassignmentsResponseReassignableTopicResponse{Name: asked.Name}
-			for j := range asked.Partitions {
-				p := &asked.Partitions[j]
-				f := d.reassignOnce(done, asked.Name, p, req.AllowReplicationFactorChange)
+			requested := &req.Topics[i]
+			row := wire.AlterPartitionReassignmentsResponseReassignableTopicResponse{Name: requested.Name}
+			for j := range requested.Partitions {
+				p := &requested.Partitions[j]
+				f := d.reassignOnce(done, requested.Name, p, req.AllowReplicationFactorChange)
 				result := reassigned{PartitionIndex: p.PartitionIndex}
 				result.ErrorCode, result.ErrorMessage = f.parts()
 				row.Partitions = append(row.Partitions, result)
 			}
 			resp.Responses = append(resp.Responses, row)
 		}
-		d.Log.Info("Altering reassignments", "changedPartitions", len(d.records))
+		d.Log.Info("Altering partition reassignments", "changedPartitions", len(d.records))
 		return resp, nil
 	})
 }
 
-// reassignOnce adds the record of one change, or returns why it is refused. A second change of
-// the same partition would not see the first.
-func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, asked *reassignable, mayResize bool) *fault {
+// reassignOnce adds the record for one reassignment, or returns an error. A partition may only appear once per request,
+// because a second change would not see the first.
+func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, requested *reassignable, mayResize bool) *apiError {
 	t := d.image.TopicByName(topic)
 	if t == nil {
-		return refuse(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
+		return reject(wire.UnknownTopicOrPartition, "Unable to find a topic named %s.", topic)
 	}
-	p := t.Partition(asked.PartitionIndex)
-	key := partitionKey{t.ID, asked.PartitionIndex}
+	p := t.Partition(requested.PartitionIndex)
+	key := partitionKey{t.ID, requested.PartitionIndex}
 	switch {
 	case p == nil:
-		return refuse(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, asked.PartitionIndex)
+		return reject(wire.UnknownTopicOrPartition, "Unable to find partition %s:%d.", topic, requested.PartitionIndex)
 	case done[key]:
-		return refuse(wire.InvalidRequest, "The partition appears in the request more than once.")
+		return reject(wire.InvalidRequest, "The partition appears in the request more than once.")
 	case d.full():
-		return refuse(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
+		return reject(wire.PolicyViolation, "Unable to perform excessively large batch operation.")
 	}
 	done[key] = true
 	settings := d.electionSettings(topic)
 	var c change
-	c.begin(d, settings, t.ID, asked.PartitionIndex, p)
-	var f *fault
-	if asked.Replicas == nil {
+	c.begin(d, settings, t.ID, requested.PartitionIndex, p)
+	var f *apiError
+	if requested.Replicas == nil {
 		c.unclean = settings.unclean
 		f = c.cancelReassignment(topic)
 	} else {
-		f = c.reassign(asked.Replicas, mayResize)
+		f = c.reassign(requested.Replicas, mayResize)
 	}
 	if f != nil {
 		return f
@@ -75,15 +75,14 @@ func (d *decision) reassignOnce(done map[partitionKey]bool, topic string, asked 
 	return nil
 }
 
-// reassign makes target the replicas; those to be removed stay until the others are in sync.
-// Replicas that an earlier reassignment was adding still count as added, so that cancelling
-// restores the original list.
-func (c *change) reassign(target []int32, mayResize bool) *fault {
+// reassign starts a reassignment to target. Replicas to be removed stay until the target replicas are in sync. Replicas
+// that an earlier reassignment was adding still count as added, so that canceling restores the original list.
+func (c *change) reassign(target []int32, mayResize bool) *apiError {
 	if f := c.d.checkReplicas(target, 0); f != nil {
 		return f
 	}
 	if size := reassignedSize(c.from); !mayResize && len(target) != size {
-		return refuse(wire.InvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(target))
+		return reject(wire.InvalidReplicationFactor, "The replication factor is changed from %d to %d", size, len(target))
 	}
 	removing := slices.Sorted(slices.Values(difference(c.from.Replicas, target)))
 	added := slices.Sorted(slices.Values(difference(target, c.from.Replicas)))
@@ -100,22 +99,22 @@ func reassignedSize(p *metadata.Partition) int {
 
 // cancelReassignment restores the original replicas. If only added replicas are in sync or
 // eligible, that loses records.
-func (c *change) cancelReassignment(topic string) *fault {
+func (c *change) cancelReassignment(topic string) *apiError {
 	if !c.from.Reassigning() {
-		return refuseWithDefaultText(wire.NoReassignmentInProgress)
+		return rejectWithDefaultMessage(wire.NoReassignmentInProgress)
 	}
 	c.replicas = difference(c.from.Replicas, c.from.AddingReplicas)
 	c.isr = difference(c.from.ISR, c.from.AddingReplicas)
 	c.adding, c.removing = nil, nil
 	switch {
-	case len(c.replicas) == 0: // no request creates such a partition: the log comes from elsewhere
-		return refuse(wire.InvalidReplicaAssignment, "Invalid replica assignment: addingReplicas contains all replicas.")
+	case len(c.replicas) == 0: // brolga never creates such a partition
+		return reject(wire.InvalidReplicaAssignment, "Invalid replica assignment: addingReplicas contains all replicas.")
 	case len(c.isr) > 0 || len(difference(c.from.ELR, c.from.AddingReplicas)) > 0:
 		return nil
 	case len(c.from.ISR) == 0 && len(c.from.ELR) == 0 && c.lastLeader() != metadata.NoLeader:
 		return nil
 	case !c.unclean:
-		return refuse(wire.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because it would require "+
+		return reject(wire.InvalidReplicaAssignment, "Unable to revert partition assignment for %s:%d because it would require "+
 			"an unclean leader election.", topic, c.partition)
 	case c.elr && c.reportsLogEnds():
 		return nil // the partition has no leader until the unclean election has compared the logs

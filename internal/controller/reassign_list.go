@@ -18,9 +18,9 @@ func (c *Controller) ListPartitionReassignments(
 			}
 			return resp, nil
 		}
-		for _, asked := range req.Topics {
-			if t := d.image.TopicByName(asked.Name); t != nil {
-				listReassigning(resp, t, asked.PartitionIndexes)
+		for _, requested := range req.Topics {
+			if t := d.image.TopicByName(requested.Name); t != nil {
+				listReassigning(resp, t, requested.PartitionIndexes)
 			}
 		}
 		return resp, nil

@@ -9,9 +9,11 @@ import (
 )
 
 // reassign requests other replicas for the partition. Without any it cancels the reassignment.
-func (l *life) reassign(replicas ...int32) *reassigned { return l.reassignIn("t", true, replicas...) }
+func (l *partitionFixture) reassign(replicas ...int32) *reassigned {
+	return l.reassignIn("t", true, replicas...)
+}
 
-func (l *life) reassignIn(topic string, mayResize bool, replicas ...int32) *reassigned {
+func (l *partitionFixture) reassignIn(topic string, mayResize bool, replicas ...int32) *reassigned {
 	l.t.Helper()
 	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: mayResize}
 	req.Topics = []wire.AlterPartitionReassignmentsRequestReassignableTopic{{Name: topic, Partitions: []reassignable{{Replicas: replicas}}}}
@@ -22,7 +24,7 @@ func (l *life) reassignIn(topic string, mayResize bool, replicas ...int32) *reas
 	return &resp.Responses[0].Partitions[0]
 }
 
-func (l *life) mustReassign(replicas ...int32) {
+func (l *partitionFixture) mustReassign(replicas ...int32) {
 	l.t.Helper()
 	if got := l.reassign(replicas...); got.ErrorCode != wire.None {
 		l.t.Fatalf("reassign to %v: %s %s", replicas, got.ErrorCode.Name(), *got.ErrorMessage)
@@ -30,7 +32,7 @@ func (l *life) mustReassign(replicas ...int32) {
 }
 
 // assigned formats the partition with its replicas.
-func (l *life) assigned() string {
+func (l *partitionFixture) assigned() string {
 	p := l.image().TopicByName("t").Partition(0)
 	s := fmt.Sprintf("%v", p.Replicas)
 	if len(p.AddingReplicas) > 0 {
@@ -45,10 +47,10 @@ func (l *life) assigned() string {
 func TestReassign(t *testing.T) {
 	type step struct {
 		what string
-		do   func(l *life)
+		do   func(l *partitionFixture)
 		want string
 	}
-	newLeader := func(l *life, isr ...int32) {
+	newLeader := func(l *partitionFixture, isr ...int32) {
 		if _, code := l.alterISR(isr); code != wire.NewLeaderElected {
 			l.t.Errorf("the leader is told %s", code.Name())
 		}
@@ -59,72 +61,74 @@ func TestReassign(t *testing.T) {
 		steps    []step
 	}{
 		"move": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(3, 4, 5) }, "[3 4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 3]"},
-			{"one is in sync", func(l *life) { l.mustAlter(1, 2, 3, 4) }, "[3 4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 3 4]"},
-			{"all are", func(l *life) { newLeader(l, 1, 2, 3, 4, 5) }, "[3 4 5] leader 3 epoch 1 isr [3 4 5]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(3, 4, 5) }, "[3 4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 3]"},
+			{"one is in sync", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) },
+				"[3 4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 3 4]"},
+			{"all are", func(l *partitionFixture) { newLeader(l, 1, 2, 3, 4, 5) }, "[3 4 5] leader 3 epoch 1 isr [3 4 5]"},
 		}},
 		"a removed follower": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(1, 2, 4) }, "[1 2 4 3] adding [4] removing [3] leader 1 epoch 0 isr [1 2 3]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(1, 2, 4) }, "[1 2 4 3] adding [4] removing [3] leader 1 epoch 0 isr [1 2 3]"},
 			// The leader epoch increases, because the removed replica must not fetch in it any
 			// more.
-			{"done", func(l *life) { l.mustAlter(1, 2, 3, 4) }, "[1 2 4] leader 1 epoch 1 isr [1 2 4]"},
+			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) }, "[1 2 4] leader 1 epoch 1 isr [1 2 4]"},
 		}},
 		"other order": {[]int32{1, 2, 3}, nil, []step{
-			{"at once", func(l *life) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
-			{"the same again", func(l *life) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
+			{"at once", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
+			{"the same again", func(l *partitionFixture) { l.mustReassign(3, 1, 2) }, "[3 1 2] leader 1 epoch 0 isr [1 2 3]"},
 		}},
 		"fewer": {[]int32{1, 2, 3}, nil, []step{
-			{"at once", func(l *life) { l.mustReassign(2) }, "[2] leader 2 epoch 1 isr [2]"},
+			{"at once", func(l *partitionFixture) { l.mustReassign(2) }, "[2] leader 2 epoch 1 isr [2]"},
 		}},
 		"fewer, of which none is in sync": {[]int32{1, 2, 3}, nil, []step{
-			{"alone", func(l *life) { l.mustAlter(1) }, "[1 2 3] leader 1 epoch 0 isr [1]"},
-			{"begun", func(l *life) { l.mustReassign(2) }, "[2 1 3] removing [1 3] leader 1 epoch 0 isr [1]"},
-			{"done", func(l *life) { newLeader(l, 1, 2) }, "[2] leader 2 epoch 1 isr [2]"},
+			{"alone", func(l *partitionFixture) { l.mustAlter(1) }, "[1 2 3] leader 1 epoch 0 isr [1]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(2) }, "[2 1 3] removing [1 3] leader 1 epoch 0 isr [1]"},
+			{"done", func(l *partitionFixture) { newLeader(l, 1, 2) }, "[2] leader 2 epoch 1 isr [2]"},
 		}},
 		"more": {[]int32{1}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(1, 2, 3) }, "[1 2 3] adding [2 3] leader 1 epoch 0 isr [1]"},
-			{"done", func(l *life) { l.mustAlter(1, 2, 3) }, "[1 2 3] leader 1 epoch 0 isr [1 2 3]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(1, 2, 3) }, "[1 2 3] adding [2 3] leader 1 epoch 0 isr [1]"},
+			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3) }, "[1 2 3] leader 1 epoch 0 isr [1 2 3]"},
 		}},
 		"cancel": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(4, 5) }, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [1 2 3]"},
-			{"one is in sync", func(l *life) {
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 5) }, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [1 2 3]"},
+			{"one is in sync", func(l *partitionFixture) {
 				l.mustAlter(4, 1, 2, 3)
 			}, "[4 5 1 2 3] adding [4 5] removing [1 2 3] leader 1 epoch 0 isr [4 1 2 3]"},
-			{"taken back", func(l *life) { l.mustReassign() }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
+			{"taken back", func(l *partitionFixture) { l.mustReassign() }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
 		}},
 		"cancel when a new one leads": {[]int32{1, 2}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(4, 5) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2]"},
-			{"one is in sync", func(l *life) { l.mustAlter(1, 2, 4) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 4]"},
-			{"the leader goes", func(l *life) { l.fence(1) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 4 epoch 1 isr [2 4]"},
-			{"taken back", func(l *life) { l.mustReassign() }, "[1 2] leader 2 epoch 2 isr [2]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 5) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2]"},
+			{"one is in sync", func(l *partitionFixture) { l.mustAlter(1, 2, 4) },
+				"[4 5 1 2] adding [4 5] removing [1 2] leader 1 epoch 0 isr [1 2 4]"},
+			{"the leader goes", func(l *partitionFixture) { l.fence(1) }, "[4 5 1 2] adding [4 5] removing [1 2] leader 4 epoch 1 isr [2 4]"},
+			{"taken back", func(l *partitionFixture) { l.mustReassign() }, "[1 2] leader 2 epoch 2 isr [2]"},
 		}},
 		"another target on the way": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(4, 5, 1) }, "[4 5 1 2 3] adding [4 5] removing [2 3] leader 1 epoch 0 isr [1 2 3]"},
-			{"other", func(l *life) { l.mustReassign(4, 2, 1) }, "[4 2 1 3 5] adding [4 5] removing [3 5] leader 1 epoch 0 isr [1 2 3]"},
-			{"done", func(l *life) { l.mustAlter(1, 2, 3, 4) }, "[4 2 1] leader 1 epoch 1 isr [1 2 4]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 5, 1) }, "[4 5 1 2 3] adding [4 5] removing [2 3] leader 1 epoch 0 isr [1 2 3]"},
+			{"other", func(l *partitionFixture) { l.mustReassign(4, 2, 1) }, "[4 2 1 3 5] adding [4 5] removing [3 5] leader 1 epoch 0 isr [1 2 3]"},
+			{"done", func(l *partitionFixture) { l.mustAlter(1, 2, 3, 4) }, "[4 2 1] leader 1 epoch 1 isr [1 2 4]"},
 		}},
 		"another target, then cancelled": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2 3]"},
-			{"other", func(l *life) { l.mustReassign(5, 2, 3) }, "[5 2 3 1 4] adding [4 5] removing [1 4] leader 1 epoch 0 isr [1 2 3]"},
-			{"taken back", func(l *life) { l.mustReassign() }, "[2 3 1] leader 1 epoch 1 isr [1 2 3]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2 3]"},
+			{"other", func(l *partitionFixture) { l.mustReassign(5, 2, 3) }, "[5 2 3 1 4] adding [4 5] removing [1 4] leader 1 epoch 0 isr [1 2 3]"},
+			{"taken back", func(l *partitionFixture) { l.mustReassign() }, "[2 3 1] leader 1 epoch 1 isr [1 2 3]"},
 		}},
 		"back where it began": {[]int32{1, 2, 3}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2 3]"},
-			{"back", func(l *life) { l.mustReassign(1, 2, 3) }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(4, 2, 3) }, "[4 2 3 1] adding [4] removing [1] leader 1 epoch 0 isr [1 2 3]"},
+			{"back", func(l *partitionFixture) { l.mustReassign(1, 2, 3) }, "[1 2 3] leader 1 epoch 1 isr [1 2 3]"},
 		}},
 		// Fencing a broker also ends the reassignment if the remaining replicas are all in sync.
 		"ends when a removed one is fenced": {[]int32{1, 2}, nil, []step{
-			{"begun", func(l *life) { l.mustReassign(2, 3) }, "[2 3 1] adding [3] removing [1] leader 1 epoch 0 isr [1 2]"},
-			{"fenced", func(l *life) { l.fence(1) }, "[2 3 1] adding [3] removing [1] leader 2 epoch 1 isr [2]"},
-			{"done", func(l *life) { l.mustAlter(2, 3) }, "[2 3] leader 2 epoch 2 isr [2 3]"},
+			{"begun", func(l *partitionFixture) { l.mustReassign(2, 3) }, "[2 3 1] adding [3] removing [1] leader 1 epoch 0 isr [1 2]"},
+			{"fenced", func(l *partitionFixture) { l.fence(1) }, "[2 3 1] adding [3] removing [1] leader 2 epoch 1 isr [2]"},
+			{"done", func(l *partitionFixture) { l.mustAlter(2, 3) }, "[2 3] leader 2 epoch 2 isr [2 3]"},
 		}},
 		"smallest set with fewer replicas": {[]int32{1, 2, 3}, []string{"min.insync.replicas", "2"}, []step{
-			{"one is left", func(l *life) { l.mustAlter(1) }, "[1 2 3] leader 1 epoch 0 isr [1] elr [2 3]"},
-			{"fewer", func(l *life) { l.mustReassign(1) }, "[1] leader 1 epoch 1 isr [1]"},
+			{"one is left", func(l *partitionFixture) { l.mustAlter(1) }, "[1 2 3] leader 1 epoch 0 isr [1] elr [2 3]"},
+			{"fewer", func(l *partitionFixture) { l.mustReassign(1) }, "[1] leader 1 epoch 1 isr [1]"},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLifeOf(t, 5, c.replicas, c.configs...)
+			l := newPartitionFixtureOf(t, 5, c.replicas, c.configs...)
 			for i, s := range c.steps {
 				s.do(l)
 				if got := l.assigned(); got != s.want {
@@ -138,7 +142,7 @@ func TestReassign(t *testing.T) {
 
 func TestInvalidReassignmentIsRejected(t *testing.T) {
 	for name, c := range map[string]struct {
-		before    func(l *life)
+		before    func(l *partitionFixture)
 		topic     string
 		mayResize bool
 		replicas  []int32
@@ -154,9 +158,10 @@ func TestInvalidReassignmentIsRejected(t *testing.T) {
 			"The manual partition assignment includes an empty replica list."},
 		"nothing to undo": {nil, "t", true, nil, wire.NoReassignmentInProgress, wire.NoReassignmentInProgress.Error()},
 		"other size":      {nil, "t", false, []int32{4, 5}, wire.InvalidReplicationFactor, "The replication factor is changed from 3 to 2"},
-		"other size than the target": {func(l *life) { l.mustReassign(4, 5) }, "t", false, []int32{3, 4, 5}, wire.InvalidReplicationFactor,
+		"other size than the target": {func(l *partitionFixture) { l.mustReassign(4, 5) }, "t", false, []int32{3, 4, 5},
+			wire.InvalidReplicationFactor,
 			"The replication factor is changed from 2 to 3"},
-		"only new ones are in sync": {func(l *life) {
+		"only new ones are in sync": {func(l *partitionFixture) {
 			l.mustReassign(4, 5)
 			l.mustAlter(1, 4)
 			l.fence(1)
@@ -164,7 +169,7 @@ func TestInvalidReassignmentIsRejected(t *testing.T) {
 			"Unable to revert partition assignment for t:0 because it would require an unclean leader election."},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLifeOf(t, 5, []int32{1, 2, 3})
+			l := newPartitionFixtureOf(t, 5, []int32{1, 2, 3})
 			if c.before != nil {
 				c.before(l)
 			}
@@ -180,10 +185,9 @@ func TestInvalidReassignmentIsRejected(t *testing.T) {
 	}
 }
 
-// TestCancelUncleanly: if unclean elections are allowed, cancelling may result in a leader
-// that has to recover.
+// If unclean elections are allowed, canceling a reassignment may result in a recovering leader.
 func TestCancelUncleanly(t *testing.T) {
-	l := newLifeOf(t, 5, []int32{2, 1}, "unclean.leader.election.enable", "true")
+	l := newPartitionFixtureOf(t, 5, []int32{2, 1}, "unclean.leader.election.enable", "true")
 	l.mustReassign(4, 5)
 	if _, code := l.alterISR([]int32{2, 4}); code != wire.None {
 		t.Fatal(code.Name())
@@ -198,10 +202,9 @@ func TestCancelUncleanly(t *testing.T) {
 	l.check()
 }
 
-// TestReassignSamePartitionTwice: the second reassignment in a request would not know the
-// result of the first.
+// A second reassignment of the same partition in one request is rejected.
 func TestReassignSamePartitionTwice(t *testing.T) {
-	l := newLifeOf(t, 5, []int32{1, 2, 3})
+	l := newPartitionFixtureOf(t, 5, []int32{1, 2, 3})
 	req := &wire.AlterPartitionReassignmentsRequest{AllowReplicationFactorChange: true,
 		Topics: []wire.AlterPartitionReassignmentsRequestReassignableTopic{
 			{Name: "t", Partitions: []reassignable{{Replicas: []int32{4, 5}}, {Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}}}},
@@ -219,10 +222,9 @@ func TestReassignSamePartitionTwice(t *testing.T) {
 	}
 }
 
-// TestGrowWhileReassigning: new partitions get the final number of replicas, not the temporary
-// one.
+// Partitions added during a reassignment get the target replication factor, not the temporary one.
 func TestGrowWhileReassigning(t *testing.T) {
-	l := newLifeOf(t, 5, []int32{1, 2})
+	l := newPartitionFixtureOf(t, 5, []int32{1, 2})
 	l.mustReassign(3, 4)
 	resp, err := l.c.CreatePartitions(Caller{}, &wire.CreatePartitionsRequest{
 		Topics: []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: "t", Count: 2}},
@@ -236,18 +238,18 @@ func TestGrowWhileReassigning(t *testing.T) {
 }
 
 func TestListReassignments(t *testing.T) {
-	l := newLifeOf(t, 5, []int32{1, 2, 3})
+	l := newPartitionFixtureOf(t, 5, []int32{1, 2, 3})
 	l.create("quiet", 2, 1)
 	l.mustReassign(3, 4)
-	type asked = wire.ListPartitionReassignmentsRequestListPartitionReassignmentsTopics
+	type requested = wire.ListPartitionReassignmentsRequestListPartitionReassignmentsTopics
 	for name, c := range map[string]struct {
-		topics []asked
+		topics []requested
 		want   string
 	}{
 		"all":     {nil, "[{t [{0 [3 4 1 2] [4] [1 2]}]}]"},
-		"named":   {[]asked{{Name: "t", PartitionIndexes: []int32{0, 7}}, {Name: "nope"}}, "[{t [{0 [3 4 1 2] [4] [1 2]}]}]"},
-		"another": {[]asked{{Name: "quiet", PartitionIndexes: []int32{0, 1}}}, "[]"},
-		"none":    {[]asked{}, "[]"},
+		"named":   {[]requested{{Name: "t", PartitionIndexes: []int32{0, 7}}, {Name: "nope"}}, "[{t [{0 [3 4 1 2] [4] [1 2]}]}]"},
+		"another": {[]requested{{Name: "quiet", PartitionIndexes: []int32{0, 1}}}, "[]"},
+		"none":    {[]requested{}, "[]"},
 	} {
 		resp, err := l.c.ListPartitionReassignments(Caller{}, &wire.ListPartitionReassignmentsRequest{Topics: c.topics})
 		if got := fmt.Sprint(resp.Topics); err != nil || got != c.want {
@@ -256,9 +258,9 @@ func TestListReassignments(t *testing.T) {
 	}
 }
 
-// TestNewReplicasDirectories: if a broker has a single directory, the replica must be there.
+// A new replica on a broker with a single directory is assigned to that directory.
 func TestNewReplicasDirectories(t *testing.T) {
-	l := newLifeOf(t, 4, []int32{1, 2})
+	l := newPartitionFixtureOf(t, 4, []int32{1, 2})
 	two := registration(3, 2)
 	two.LogDirs = []wire.UUID{{2, 3}, {2, 3, 1}}
 	resp, err := l.c.BrokerRegistration(Caller{InProcess: true}, two)

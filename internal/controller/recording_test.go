@@ -20,19 +20,19 @@ const recordingFile = "testdata/kafka-4.4.0.txt"
 // otherwise default settings.
 var kafkaAddress = flag.String("kafka", "", "address of a Kafka to record "+recordingFile+" from")
 
-// exchange is a request. It gets the topic ids from earlier responses.
+// exchange is one request of the recording. It takes topic IDs from earlier responses.
 type exchange struct {
 	name    string
 	version int16
 	request func(topicID func(name string) wire.UUID) wire.Request
 }
 
-// TestAnswersAreKafkas sends a list of requests, one after the other, and compares the
-// responses with those of a real Kafka.
-func TestAnswersAreKafkas(t *testing.T) {
-	ask := askController
+// TestResponsesMatchKafka sends a sequence of requests and compares the responses with those recorded from Apache
+// Kafka.
+func TestResponsesMatchKafka(t *testing.T) {
+	ask := controllerRoundTrip
 	if *kafkaAddress != "" {
-		ask = askKafka
+		ask = kafkaRoundTrip
 	}
 	answer := ask(t)
 	ids := map[string]wire.UUID{}
@@ -75,9 +75,9 @@ func compareSections(t *testing.T, got, want string) {
 	}
 }
 
-type answerFunc func(req wire.Request, version int16) wire.Message
+type roundTripFunc func(req wire.Request, version int16) wire.Message
 
-func askController(t *testing.T) answerFunc {
+func controllerRoundTrip(t *testing.T) roundTripFunc {
 	f := newFixture(t, "num.partitions=2", "log.retention.hours=100")
 	f.start(1)
 	t.Cleanup(f.check)
@@ -117,7 +117,7 @@ func overTheWire(t *testing.T, resp wire.Message, key, version int16) wire.Messa
 	return seen
 }
 
-func askKafka(t *testing.T) answerFunc {
+func kafkaRoundTrip(t *testing.T) roundTripFunc {
 	conn, err := net.Dial("tcp", *kafkaAddress)
 	if err != nil {
 		t.Fatal(err)

@@ -42,12 +42,12 @@ func size(t testing.TB, name string, otherwise int) int {
 	return n
 }
 
-// TestScale goes through the life of a large cluster. The limits are CPU time per affected
-// partition or broker, several times the usual value. So they fail if the cost of a step
-// depends on the size of the cluster. They apply with BROLGA_TEST_FULL=1 and in `make bench-controller`.
+// TestScale runs a large cluster through its life cycle. The limits are CPU time per affected partition or broker, set
+// to several times the usual value, so they fail if the cost of a step grows with the cluster size. They are enforced
+// with BROLGA_TEST_FULL=1 and in `make bench-controller`.
 func TestScale(t *testing.T) {
 	const µs = time.Microsecond
-	// Nothing happens by itself, no matter how long a step takes.
+	// Disable session expiry and rebalancing, so that slow steps trigger no background work.
 	s := &scale{fixture: newFixture(t, "broker.session.timeout.ms=86400000", "auto.leader.rebalance.enable=false"),
 		brokers: size(t, "BROKERS", 100), partitions: size(t, "PARTITIONS", 20_000)}
 	rack := s.partitions * scaleReplicas / scaleRacks
@@ -56,8 +56,8 @@ func TestScale(t *testing.T) {
 	s.step("create all partitions", s.partitions, "partition", 40*µs, s.createAll)
 	mine := len(s.replicasOf(1))
 	s.step("heartbeats of all brokers", s.brokers, "heartbeat", 100*µs, s.beatAll)
-	s.step("look for a broker's partitions, the first time", s.partitions, "partition", 10*µs, func() { s.look(1, mine) })
-	s.step("… and again", mine, "replica of it", 40*µs, func() { s.look(1, mine) })
+	s.step("look for a broker's partitions, the first time", s.partitions, "partition", 10*µs, func() { s.lookUp(1, mine) })
+	s.step("… and again", mine, "replica of it", 40*µs, func() { s.lookUp(1, mine) })
 	s.step("lose a broker", mine, "replica of it", 100*µs, func() { s.lose(1) })
 	s.step("it comes back, into all in-sync sets", mine, "replica of it", 200*µs, func() { s.rejoin(1) })
 	s.step("its leaderships come back", mine/scaleReplicas, "leadership", 300*µs, s.preferAll)
@@ -116,8 +116,8 @@ func usage(t testing.TB) (u syscall.Rusage) {
 	return u
 }
 
-// look finds a broker's partitions in the same way as decisions do, and returns their number.
-func (s *scale) look(broker int32, want int) {
+// lookUp finds a broker's partitions in the same way as decisions do, and checks their number.
+func (s *scale) lookUp(broker int32, want int) {
 	found, err := decide(s.c, func(d *decision) (n int, err error) {
 		d.partitionsOf(broker, func(*metadata.Topic, int32, *metadata.Partition) bool { n++; return true })
 		return n, nil
@@ -188,7 +188,7 @@ func (s *scale) replicasOf(broker int32) (all []partitionKey) {
 func (s *scale) lose(broker int32) {
 	s.beat(broker, s.epochs[broker], func(r *wire.BrokerHeartbeatRequest) { r.WantFence = true })
 	for !s.image().Broker(broker).Fenced {
-		runtime.Gosched() // later batches
+		runtime.Gosched() // let the remaining batches run
 	}
 }
 
@@ -233,9 +233,9 @@ func (s *scale) joinISRs(keys []partitionKey) {
 	reqs := map[int32]*wire.AlterPartitionRequest{}
 	for _, key := range keys {
 		p := image.TopicByID(key.topic).Partition(key.partition)
-		asked := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+		requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for _, r := range p.Replicas {
-			asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
+			requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
 		}
 		req := reqs[p.Leader]
 		if req == nil {
@@ -246,7 +246,7 @@ func (s *scale) joinISRs(keys []partitionKey) {
 			req.Topics = append(req.Topics, wire.AlterPartitionRequestTopicData{TopicId: key.topic})
 		}
 		topic := &req.Topics[len(req.Topics)-1]
-		topic.Partitions = append(topic.Partitions, asked)
+		topic.Partitions = append(topic.Partitions, requested)
 	}
 	for leader, req := range reqs {
 		resp, err := s.c.AlterPartition(Caller{Version: 3}, req)
@@ -266,7 +266,7 @@ func (s *scale) joinISRs(keys []partitionKey) {
 func (s *scale) preferAll() {
 	s.c.runOnLoop(func(m *machine) { m.begin((*decision).preferLeaders) })
 	for !s.balanced() {
-		runtime.Gosched() // later batches
+		runtime.Gosched() // let the remaining batches run
 	}
 }
 
@@ -326,17 +326,17 @@ func free(p *metadata.Partition, from, brokers int32) int32 {
 	}
 }
 
-// joinMoved is like joinISRs for partitions whose reassignment thereby ends.
+// joinMoved is like joinISRs, for partitions whose reassignment completes as a result.
 func (s *scale) joinMoved(keys []partitionKey) {
 	image := s.image()
 	for _, key := range keys {
 		p := image.TopicByID(key.topic).Partition(key.partition)
-		asked := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
+		requested := partitionRequest{PartitionIndex: key.partition, LeaderEpoch: p.LeaderEpoch, PartitionEpoch: p.PartitionEpoch}
 		for _, r := range p.Replicas {
-			asked.NewIsrWithEpochs = append(asked.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
+			requested.NewIsrWithEpochs = append(requested.NewIsrWithEpochs, isrMember{BrokerId: r, BrokerEpoch: s.epochs[r]})
 		}
 		req := &wire.AlterPartitionRequest{BrokerId: p.Leader, BrokerEpoch: s.epochs[p.Leader],
-			Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{asked}}}}
+			Topics: []wire.AlterPartitionRequestTopicData{{TopicId: key.topic, Partitions: []partitionRequest{requested}}}}
 		if resp, err := s.c.AlterPartition(Caller{Version: 3}, req); err != nil || resp.ErrorCode != wire.None {
 			s.t.Fatalf("leader %d: %+v, %v", p.Leader, resp, err)
 		}

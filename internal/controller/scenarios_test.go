@@ -13,8 +13,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 )
 
-// TestScenarios plays the stories in testdata/scenarios and compares what happens with
-// what they say. After a change that was meant, -rewrite writes them anew:
+// TestScenarios runs the data-driven scenarios in testdata/scenarios. After an intended change, regenerate the expected
+// output with:
 //
 //	go test ./internal/controller -run TestScenarios -rewrite
 func TestScenarios(t *testing.T) {
@@ -32,20 +32,20 @@ func TestScenarios(t *testing.T) {
 }
 
 // scenario is a controller with five brokers and one partition.
-type scenario struct{ *life }
+type scenario struct{ *partitionFixture }
 
-// command carries out one line of a story. The answer is the state of the partition, after
-// the error code if the request was refused.
+// command executes one scenario command. The output is the partition state, preceded by the error code if the request
+// was rejected.
 //
-//	topic 1 2 3 [min.insync.replicas=2]     one partition with replicas on these brokers
-//	fence 1                                 the broker was silent for a session
-//	heartbeat 1                             it is back, and up to date
-//	restart 1 [lost=true]                   another process registers; it may have lost records
-//	shutdown 1                              the broker asks whether it may stop
-//	alter-isr 1 2 [epoch=0]                 the leader (of that epoch) asks for this ISR
+//	topic 1 2 3 [min.insync.replicas=2]     create one partition with replicas on these brokers
+//	fence 1                                 expire the broker's session
+//	heartbeat 1                             send a heartbeat from a caught-up broker
+//	restart 1 [lost=true]                   register a new incarnation, which may have lost records
+//	shutdown 1                              request a controlled shutdown
+//	alter-isr 1 2 [epoch=0]                 request this ISR as the leader (of that epoch)
 //	elect preferred, elect unclean          kafka-leader-election
-//	reassign 3 4 5                          kafka-reassign-partitions; without brokers it cancels
-//	config min.insync.replicas=2            kafka-configs, for the topic
+//	reassign 3 4 5                          kafka-reassign-partitions; cancels if no brokers are given
+//	config min.insync.replicas=2            kafka-configs for the topic
 func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	t.Helper()
 	code := wire.None
@@ -57,7 +57,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 				configs = append(configs, arg.Key, arg.Vals[0])
 			}
 		}
-		s.life = newLifeOf(t, 5, brokers(t, d), configs...)
+		s.partitionFixture = newPartitionFixtureOf(t, 5, brokers(t, d), configs...)
 	case "fence":
 		s.fence(brokers(t, d)[0])
 	case "heartbeat":
@@ -92,7 +92,7 @@ func (s *scenario) command(t *testing.T, d *datadriven.TestData) string {
 	return s.partition()
 }
 
-// partition is the partition as the metadata has it.
+// partition formats the current partition state.
 func (s *scenario) partition() string {
 	p := s.image().TopicByName("t").Partition(0)
 	text := fmt.Sprintf("leader %d, epoch %d, ISR %v", p.Leader, p.LeaderEpoch, p.ISR)
@@ -111,7 +111,7 @@ func (s *scenario) partition() string {
 	return text
 }
 
-// brokers are the ids in a command.
+// brokers returns the broker IDs in a command's arguments.
 func brokers(t *testing.T, d *datadriven.TestData) []int32 {
 	t.Helper()
 	var ids []int32

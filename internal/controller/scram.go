@@ -37,19 +37,19 @@ func (c *Controller) AlterUserScramCredentials(
 		changes := make(scramChanges, len(req.Deletions)+len(req.Upsertions))
 		for i := range req.Deletions {
 			del := &req.Deletions[i]
-			changes.add(del.Name, func() (wire.Record, *fault) { return d.removeScram(del) })
+			changes.add(del.Name, func() (wire.Record, *apiError) { return d.removeScram(del) })
 		}
 		for i := range req.Upsertions {
 			up := &req.Upsertions[i]
-			changes.add(up.Name, func() (wire.Record, *fault) { return d.storeScram(up) })
+			changes.add(up.Name, func() (wire.Record, *apiError) { return d.storeScram(up) })
 		}
 		resp := &wire.AlterUserScramCredentialsResponse{}
 		for _, user := range scramUsers(req) {
 			change := changes[user]
-			if change.fault == nil {
+			if change.err == nil {
 				d.add(change.record)
 			}
-			code, text := change.fault.parts()
+			code, text := change.err.parts()
 			resp.Results = append(resp.Results, wire.AlterUserScramCredentialsResponseAlterUserScramCredentialsResult{
 				User: user, ErrorCode: code, ErrorMessage: text,
 			})
@@ -64,21 +64,22 @@ func (c *Controller) AlterUserScramCredentials(
 	})
 }
 
-// scramChange is the result for one user: a record or a refusal.
+// scramChange is the result for one user: either a record or an error.
 type scramChange struct {
 	record wire.Record
-	fault  *fault
+	err    *apiError
 }
 
 type scramChanges map[string]scramChange
 
-// add prepares a user's change. The first refusal stays, and a second change refuses both.
-func (s scramChanges) add(user string, prepare func() (wire.Record, *fault)) {
+// add prepares a user's change. An earlier error for the user is preserved, and a second change for the same user fails
+// both.
+func (s scramChanges) add(user string, prepare func() (wire.Record, *apiError)) {
 	earlier, twice := s[user]
 	switch {
-	case earlier.fault != nil:
+	case earlier.err != nil:
 	case twice:
-		s[user] = scramChange{fault: refuse(wire.DuplicateResource, "A user credential cannot be altered twice in the same request")}
+		s[user] = scramChange{err: reject(wire.DuplicateResource, "A user credential cannot be altered twice in the same request")}
 	default:
 		record, f := prepare()
 		s[user] = scramChange{record, f}
@@ -104,20 +105,20 @@ func scramUsers(req *wire.AlterUserScramCredentialsRequest) []string {
 	return users
 }
 
-// checkScram refuses invalid users and mechanisms.
-func (d *decision) checkScram(user string, mechanism int8) *fault {
+// checkScram rejects invalid user names and mechanisms.
+func (d *decision) checkScram(user string, mechanism int8) *apiError {
 	switch {
 	case !metadata.ScramSupported(d.image.Feature(metadata.MetadataVersion)):
-		return refuse(wire.UnsupportedVersion, "The current metadata.version does not support SCRAM")
+		return reject(wire.UnsupportedVersion, "The current metadata.version does not support SCRAM")
 	case user == "":
-		return refuse(wire.UnacceptableCredential, "Username must not be empty")
+		return reject(wire.UnacceptableCredential, "Username must not be empty")
 	case scramHash(mechanism) == nil:
-		return refuse(wire.UnsupportedSaslMechanism, "Unknown SCRAM mechanism")
+		return reject(wire.UnsupportedSaslMechanism, "Unknown SCRAM mechanism")
 	}
 	return nil
 }
 
-func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCredentialDeletion) (wire.Record, *fault) {
+func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCredentialDeletion) (wire.Record, *apiError) {
 	if f := d.checkScram(del.Name, del.Mechanism); f != nil {
 		return nil, f
 	}
@@ -126,22 +127,22 @@ func (d *decision) removeScram(del *wire.AlterUserScramCredentialsRequestScramCr
 			return &wire.RemoveUserScramCredentialRecord{Name: del.Name, Mechanism: del.Mechanism}, nil
 		}
 	}
-	return nil, refuse(wire.ResourceNotFound, "Attempt to delete a user credential that does not exist")
+	return nil, reject(wire.ResourceNotFound, "Attempt to delete a user credential that does not exist")
 }
 
-// storeScram derives from the salted password, which is not kept, what a server needs to check
-// a client's proof (RFC 5802, section 3).
-func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCredentialUpsertion) (wire.Record, *fault) {
+// storeScram derives the stored key and the server key from the salted password, which is not stored (RFC 5802, section
+// 3).
+func (d *decision) storeScram(up *wire.AlterUserScramCredentialsRequestScramCredentialUpsertion) (wire.Record, *apiError) {
 	f := d.checkScram(up.Name, up.Mechanism)
 	switch {
 	case f != nil:
 		return nil, f
 	case up.Iterations < minScramIterations:
-		return nil, refuse(wire.UnacceptableCredential, "Too few iterations")
+		return nil, reject(wire.UnacceptableCredential, "Too few iterations")
 	case up.Iterations > maxScramIterations:
-		return nil, refuse(wire.UnacceptableCredential, "Too many iterations")
+		return nil, reject(wire.UnacceptableCredential, "Too many iterations")
 	case len(up.SaltedPassword) == 0:
-		return nil, refuse(wire.UnacceptableCredential, "The salted password must not be empty")
+		return nil, reject(wire.UnacceptableCredential, "The salted password must not be empty")
 	}
 	newHash := scramHash(up.Mechanism)
 	keyed := func(text string) []byte {

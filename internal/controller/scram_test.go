@@ -54,7 +54,7 @@ func TestScramCredentialIsDerived(t *testing.T) {
 	}
 }
 
-func TestScramCredentialsAreRefused(t *testing.T) {
+func TestInvalidScramCredentialsAreRejected(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
 	f.alterScram(nil, upsertion("known", 1, 4096))

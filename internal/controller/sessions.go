@@ -15,10 +15,10 @@ const (
 )
 
 const (
-	// defaultSessionMs is a third of Kafka's default.
+	// defaultSessionMs is the default session timeout, a third of Kafka's default.
 	defaultSessionMs = 3000
-	// newControllerSessionMs is the session that a new controller gives to brokers it has not heard from yet,
-	// unless a session is configured.
+	// newControllerSessionMs is the initial session timeout after a controller failover, unless a timeout is
+	// configured.
 	newControllerSessionMs = 2000
 	// sessionTickMs is how often sessions are checked.
 	sessionTickMs = 100
@@ -26,7 +26,7 @@ const (
 	stallMs = 250
 )
 
-// session is what the controller knows about a broker process from its heartbeats.
+// session is the heartbeat state of one broker incarnation.
 type session struct {
 	epoch int64
 	// local marks the broker in this process: its session never expires.
@@ -37,16 +37,16 @@ type session struct {
 	fencing bool
 	// metadataOffset is the last offset that the broker reported, -1 if none.
 	metadataOffset int64
-	// shutdownOffset is the last record that moved a leadership away from the broker, -1 until all
-	// are moved.
+	// shutdownOffset is the offset of the last record that moved a leadership off the broker, or -1 until all have been
+	// moved.
 	shutdownOffset int64
-	// shutdownAskedMs is when the broker first asked to shut down, in session time.
-	shutdownAskedMs int64
-	loss            connectionLoss
+	// shutdownRequestedMs is the session time of the broker's first shutdown request.
+	shutdownRequestedMs int64
+	loss                connectionLoss
 }
 
-// sessionClock counts only the time in which this process could receive heartbeats. During a
-// stall they wait in sockets and queues, so that time says nothing about the brokers.
+// sessionClock counts only the time during which this process could receive heartbeats. While the process is stalled,
+// heartbeats wait in sockets and queues, so that time must not count against the brokers.
 type sessionClock struct {
 	seenMs, nowMs int64
 }
@@ -69,8 +69,8 @@ func (m *machine) sessionNow() int64 {
 	return m.clock.nowMs
 }
 
-// sessionTimeoutMs is the session of a broker that has just been heard from. If a longer
-// heartbeat interval is configured, it covers three of them.
+// sessionTimeoutMs returns the session timeout. If only the heartbeat interval is configured, the timeout covers at
+// least three intervals.
 func (m *machine) sessionTimeoutMs() int64 {
 	switch {
 	case m.Static.IsSet(sessionTimeoutKey):
@@ -81,7 +81,7 @@ func (m *machine) sessionTimeoutMs() int64 {
 	return defaultSessionMs
 }
 
-// newControllerTimeoutMs is the first session under a new controller.
+// newControllerTimeoutMs returns the initial session timeout after a controller failover.
 func (m *machine) newControllerTimeoutMs() int64 {
 	timeout := m.sessionTimeoutMs()
 	if m.Static.IsSet(sessionTimeoutKey) || timeout > defaultSessionMs {
@@ -123,13 +123,13 @@ func (m *machine) renewSession(broker int32, s *session) {
 	m.watchSessions()
 }
 
-// sessionAlive reports whether the broker's current process has a session that lasts.
+// sessionAlive reports whether the broker's current incarnation has an unexpired session.
 func (m *machine) sessionAlive(b *metadata.Broker) bool {
 	s := m.sessions[b.ID]
 	return s != nil && s.epoch == b.Epoch && s.alive(m.sessionNow())
 }
 
-// alive reports whether the session lasts at that session time.
+// alive reports whether the session is unexpired at session time nowMs.
 func (s *session) alive(nowMs int64) bool { return s.local || s.deadlineMs > nowMs }
 
 // sessionTick is the key of the session timer.
@@ -137,7 +137,7 @@ type sessionTick struct{}
 
 // watchSessions starts the session timer if any session can expire.
 func (m *machine) watchSessions() {
-	if m.watching || !m.sessionsCanEnd() {
+	if m.watching || !m.sessionsCanExpire() {
 		return
 	}
 	m.watching = true
@@ -145,7 +145,7 @@ func (m *machine) watchSessions() {
 	m.shard.Schedule(sessionTick{}, sessionTickMs, m.checkSessions)
 }
 
-func (m *machine) sessionsCanEnd() bool {
+func (m *machine) sessionsCanExpire() bool {
 	for _, s := range m.sessions {
 		if !s.local && s.deadlineMs > 0 {
 			return true
@@ -159,7 +159,7 @@ func (m *machine) sessionsCanEnd() bool {
 func (m *machine) checkSessions(int64) shard.Result {
 	m.watching = false
 	if stalled := m.clock.advance(m.Runtime.MonotonicMs()); stalled > 0 {
-		m.Log.Warn("The controller was held up; every session lasts that much longer", "stalledMs", stalled)
+		m.Log.Warn("Controller was stalled; extending all broker sessions by the duration of the stall", "stalledMs", stalled)
 	}
 	var ended []int32
 	for id, s := range m.sessions {

@@ -10,16 +10,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// watch is a cluster whose brokers send heartbeats or are silent. Broker 1 is in the
-// controller's process.
-type watch struct {
+// sessionFixture is a cluster in which the test controls the heartbeats. Broker 1 runs in the controller's process.
+type sessionFixture struct {
 	*fixture
 	epochs []int64
 	probed []int32
 }
 
-func newWatch(t *testing.T, brokers int, settings ...string) *watch {
-	w := &watch{}
+func newSessionFixture(t *testing.T, brokers int, settings ...string) *sessionFixture {
+	w := &sessionFixture{}
 	w.fixture = newFixtureWith(t, func(o *Options) {
 		o.Probe = func(id int32, _ int64, _ []metadata.Endpoint) { w.probed = append(w.probed, id) }
 	}, settings...)
@@ -29,7 +28,7 @@ func newWatch(t *testing.T, brokers int, settings ...string) *watch {
 }
 
 // local sends a heartbeat of the broker in this process.
-func (w *watch) local() {
+func (w *sessionFixture) local() {
 	req := &wire.BrokerHeartbeatRequest{BrokerId: 1, BrokerEpoch: w.epochs[1], CurrentMetadataOffset: w.log.End() - 1}
 	if _, err := w.c.BrokerHeartbeat(Caller{Broker: 1, InProcess: true}, req); err != nil {
 		w.t.Fatal(err)
@@ -37,7 +36,7 @@ func (w *watch) local() {
 }
 
 // live advances the time while these brokers send heartbeats.
-func (w *watch) live(d time.Duration, brokers ...int32) {
+func (w *sessionFixture) live(d time.Duration, brokers ...int32) {
 	for past := time.Duration(0); past < d; past += 100 * time.Millisecond {
 		time.Sleep(100 * time.Millisecond)
 		synctest.Wait()
@@ -49,9 +48,9 @@ func (w *watch) live(d time.Duration, brokers ...int32) {
 	}
 }
 
-func (w *watch) fenced(id int32) bool { return w.image().Broker(id).Fenced }
+func (w *sessionFixture) fenced(id int32) bool { return w.image().Broker(id).Fenced }
 
-func (w *watch) mustBe(what string, fenced ...int32) {
+func (w *sessionFixture) mustBe(what string, fenced ...int32) {
 	w.t.Helper()
 	var got []int32
 	for b := range w.image().Brokers() {
@@ -71,7 +70,7 @@ func (w *watch) mustBe(what string, fenced ...int32) {
 
 func TestSilentBrokersAreFenced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatch(t, 3)
+		w := newSessionFixture(t, 3)
 		topic := w.create("t", 6, 3)
 		w.live(2800*time.Millisecond, 2)
 		w.mustBe("before the end of the session")
@@ -92,11 +91,10 @@ func TestSilentBrokersAreFenced(t *testing.T) {
 	})
 }
 
-// TestAFencedBrokerMustHaveSeenItsFence before it leads again (as in Kafka's
-// BrokerHeartbeatManager: the offset of its own record).
-func TestAFencedBrokerMustHaveSeenItsFence(t *testing.T) {
+// As in Kafka's BrokerHeartbeatManager, a broker is unfenced only after it has replayed the record that fenced it.
+func TestUnfencingRequiresCaughtUpBroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatch(t, 2)
+		w := newSessionFixture(t, 2)
 		seen := w.log.End() - 1
 		w.live(4 * time.Second)
 		w.mustBe("silent", 2)
@@ -110,8 +108,7 @@ func TestAFencedBrokerMustHaveSeenItsFence(t *testing.T) {
 	})
 }
 
-// TestSessionTimeouts: the configured timeout applies, and a longer heartbeat interval extends
-// the session.
+// A configured session timeout applies, and a longer heartbeat interval extends the default timeout.
 func TestSessionTimeouts(t *testing.T) {
 	for _, c := range []struct {
 		settings []string
@@ -125,7 +122,7 @@ func TestSessionTimeouts(t *testing.T) {
 		{[]string{"broker.heartbeat.interval.ms=100"}, 3 * time.Second, 2 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			w := newWatch(t, 2, c.settings...)
+			w := newSessionFixture(t, 2, c.settings...)
 			w.live(c.session - 200*time.Millisecond)
 			w.mustBe("before the end of the session")
 			w.live(400 * time.Millisecond)
@@ -143,8 +140,7 @@ func TestSessionTimeouts(t *testing.T) {
 	}
 }
 
-// TestStalledController: while this process is suspended, it receives no heartbeats. That says
-// nothing about the brokers.
+// Time during which the controller process is paused must not count against broker sessions.
 func TestStalledController(t *testing.T) {
 	var c sessionClock
 	for _, step := range []struct{ at, now, stalled int64 }{
@@ -158,13 +154,12 @@ func TestStalledController(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsInTheQueueCount: heartbeats that wait behind a long operation are processed
-// before sessions expire.
+// Heartbeats that are queued behind a long operation are processed before sessions expire.
 func TestHeartbeatsInTheQueueCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatch(t, 2)
+		w := newSessionFixture(t, 2)
 		w.live(2700 * time.Millisecond)
-		long, answered := make(chan struct{}), make(chan struct{})
+		long, seen := make(chan struct{}), make(chan struct{})
 		w.c.shard.Submit(func(int64) shard.Result {
 			go close(long)
 			time.Sleep(300 * time.Millisecond) // the loop is blocked, but not the process
@@ -173,45 +168,45 @@ func TestHeartbeatsInTheQueueCount(t *testing.T) {
 		<-long
 		go func() {
 			w.beat(2, w.epochs[2])
-			close(answered)
+			close(seen)
 		}()
-		<-answered
+		<-seen
 		w.live(500 * time.Millisecond)
 		w.mustBe("after the heartbeat")
 	})
 }
 
 func TestLostConnections(t *testing.T) {
-	lose := func(w *watch, ids ...int32) {
+	lose := func(w *sessionFixture, ids ...int32) {
 		for _, id := range ids {
 			w.c.BrokerConnectionLost(id, w.epochs[id])
 		}
 	}
 	for name, c := range map[string]struct {
 		brokers int
-		do      func(w *watch)
+		do      func(w *sessionFixture)
 		alive   []int32 // send heartbeats afterwards
 		wait    time.Duration
 		want    []int32
 	}{
-		"shorter session": {3, func(w *watch) { lose(w, 3) }, []int32{2}, 1200 * time.Millisecond, []int32{3}},
-		"not at once":     {3, func(w *watch) { lose(w, 3) }, []int32{2}, 800 * time.Millisecond, nil},
-		"heard of again":  {3, func(w *watch) { lose(w, 3); w.beat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
-		"of an old process": {3, func(w *watch) { w.c.BrokerConnectionLost(3, w.epochs[3]-1) }, []int32{2},
+		"shorter session": {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 1200 * time.Millisecond, []int32{3}},
+		"not at once":     {3, func(w *sessionFixture) { lose(w, 3) }, []int32{2}, 800 * time.Millisecond, nil},
+		"heard of again":  {3, func(w *sessionFixture) { lose(w, 3); w.beat(3, w.epochs[3]) }, []int32{2}, 2700 * time.Millisecond, nil},
+		"of an old process": {3, func(w *sessionFixture) { w.c.BrokerConnectionLost(3, w.epochs[3]-1) }, []int32{2},
 			2700 * time.Millisecond, nil},
-		"of this process": {3, func(w *watch) { lose(w, 1) }, []int32{2, 3}, 5 * time.Second, nil},
-		"of most":         {3, func(w *watch) { lose(w, 2, 3) }, nil, 2700 * time.Millisecond, nil},
-		"of most, longer": {3, func(w *watch) { lose(w, 2, 3) }, nil, 3300 * time.Millisecond, []int32{2, 3}},
-		"of most, but not at the same time": {3, func(w *watch) { lose(w, 2); w.live(1100*time.Millisecond, 3); lose(w, 3) }, nil,
+		"of this process": {3, func(w *sessionFixture) { lose(w, 1) }, []int32{2, 3}, 5 * time.Second, nil},
+		"of most":         {3, func(w *sessionFixture) { lose(w, 2, 3) }, nil, 2700 * time.Millisecond, nil},
+		"of most, longer": {3, func(w *sessionFixture) { lose(w, 2, 3) }, nil, 3300 * time.Millisecond, []int32{2, 3}},
+		"of most, but not at the same time": {3, func(w *sessionFixture) { lose(w, 2); w.live(1100*time.Millisecond, 3); lose(w, 3) }, nil,
 			1200 * time.Millisecond, []int32{2, 3}},
-		"the third time": {3, func(w *watch) {
+		"the third time": {3, func(w *sessionFixture) {
 			for range 3 {
 				lose(w, 3)
 				w.beat(3, w.epochs[3])
 			}
 			lose(w, 3)
 		}, []int32{2}, 2700 * time.Millisecond, nil},
-		"the third time, a minute later": {3, func(w *watch) {
+		"the third time, a minute later": {3, func(w *sessionFixture) {
 			for range 2 {
 				lose(w, 3)
 				w.beat(3, w.epochs[3])
@@ -219,18 +214,20 @@ func TestLostConnections(t *testing.T) {
 			w.live(time.Minute, 2, 3)
 			lose(w, 3)
 		}, []int32{2}, 1200 * time.Millisecond, []int32{3}},
-		"proof of death":     {3, func(w *watch) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond, []int32{3}},
-		"proof without loss": {3, func(w *watch) { w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond, nil},
-		"proof that came too late": {3, func(w *watch) {
+		"proof of death": {3, func(w *sessionFixture) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond,
+			[]int32{3}},
+		"proof without loss": {3, func(w *sessionFixture) { w.c.BrokerProcessDead(3, w.epochs[3]) }, nil, 100 * time.Millisecond, nil},
+		"proof that came too late": {3, func(w *sessionFixture) {
 			lose(w, 3)
 			w.beat(3, w.epochs[3])
 			w.c.BrokerProcessDead(3, w.epochs[3])
 		}, nil, 100 * time.Millisecond, nil},
-		"proof for an old process": {3, func(w *watch) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]-1) }, nil, 100 * time.Millisecond, nil},
+		"proof for an old process": {3, func(w *sessionFixture) { lose(w, 3); w.c.BrokerProcessDead(3, w.epochs[3]-1) }, nil,
+			100 * time.Millisecond, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWatch(t, c.brokers)
+				w := newSessionFixture(t, c.brokers)
 				c.do(w)
 				w.live(c.wait, c.alive...)
 				w.mustBe(name, c.want...)
@@ -239,10 +236,10 @@ func TestLostConnections(t *testing.T) {
 	}
 }
 
-// TestProbe: every lost connection leads to a probe, even if the session is not shortened.
+// Every lost connection triggers a probe, even if the session is not shortened.
 func TestProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatch(t, 3)
+		w := newSessionFixture(t, 3)
 		for _, id := range []int32{2, 3, 1} {
 			w.c.BrokerConnectionLost(id, w.epochs[id])
 		}
@@ -252,11 +249,10 @@ func TestProbe(t *testing.T) {
 	})
 }
 
-// TestRegistrationAfterDeath: once a process is known to be dead, the next one can register
-// immediately.
+// Once a broker process is known to be dead, its successor can register immediately.
 func TestRegistrationAfterDeath(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWatch(t, 2)
+		w := newSessionFixture(t, 2)
 		w.c.BrokerConnectionLost(2, w.epochs[2])
 		resp, err := w.c.BrokerRegistration(Caller{Broker: 2}, registration(2, 2))
 		if err != nil || resp.ErrorCode != wire.DuplicateBrokerRegistration {

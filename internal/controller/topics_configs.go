@@ -10,7 +10,7 @@ import (
 
 // newTopicConfigs checks the configs of a new topic and returns their records. If a key is
 // given twice, the last value wins.
-func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, *fault) {
+func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCreatableTopic) ([]wire.Record, *apiError) {
 	resource := metadata.Resource{Type: metadata.TopicResource, Name: t.Name}
 	a := newAlteration(resource, nil)
 	var null []string
@@ -22,7 +22,7 @@ func (d *decision) newTopicConfigs(caller Caller, t *wire.CreateTopicsRequestCre
 		}
 	}
 	if len(null) > 0 {
-		return nil, refuse(wire.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
+		return nil, reject(wire.InvalidConfig, "Null value not supported for topic configs: %s", strings.Join(null, ","))
 	}
 	if len(a.changes) == 0 {
 		return nil, nil
@@ -71,9 +71,9 @@ func (m *machine) topicDefs() []config.Def {
 	return m.topicKeys
 }
 
-// inherited returns the value of a config that the topic does not set, and its source: this
-// node's dynamic config, the cluster's, the file, or the default. At each level the nearest
-// broker config that stands for the topic's counts.
+// inherited returns the value and source of a config that the topic does not override. It checks this node's dynamic
+// config, the cluster-wide config, the static config and the default, in that order. At each level, the first broker
+// synonym that is set wins.
 func (d *decision) inherited(def config.Def) (string, config.Source) {
 	node := d.image.Config(metadata.BrokerResource, brokerName(d.NodeID))
 	cluster := d.image.Config(metadata.BrokerResource, "")
@@ -90,8 +90,8 @@ func (d *decision) inherited(def config.Def) (string, config.Source) {
 				continue
 			}
 			// For a single key, TopicValue also converts hours into milliseconds.
-			value, _ := config.TopicValue(def, nil, func(asked string) (string, bool) {
-				if asked != key {
+			value, _ := config.TopicValue(def, nil, func(name string) (string, bool) {
+				if name != key {
 					return "", false
 				}
 				return level.lookup(key)

@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// CreateTopics creates topics with their configs and partitions, in one batch (KIP-4, KIP-464,
-// KIP-525). Refusals are in the response, by topic.
+// CreateTopics creates topics with their configs and partitions, in one batch (KIP-4, KIP-464, KIP-525). Errors are
+// reported per topic in the response.
 func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
 	return decide(c, func(d *decision) (*wire.CreateTopicsResponse, error) {
 		d.caller = caller
@@ -31,7 +31,7 @@ func (c *Controller) CreateTopics(caller Caller, req *wire.CreateTopicsRequest) 
 
 // tooManyPartitions checks the total of requested partitions before anything is allocated for
 // them.
-func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *fault {
+func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *apiError {
 	total := 0
 	for i := range req.Topics {
 		switch t := &req.Topics[i]; {
@@ -44,12 +44,12 @@ func tooManyPartitions(req *wire.CreateTopicsRequest, defaultPartitions int) *fa
 		}
 	}
 	if total > maxNewPartitions {
-		return refuse(wire.PolicyViolation, "Excessively large number of partitions per request.")
+		return reject(wire.PolicyViolation, "Excessively large number of partitions per request.")
 	}
 	return nil
 }
 
-func topicResult(name string, f *fault) wire.CreateTopicsResponseCreatableTopicResult {
+func topicResult(name string, f *apiError) wire.CreateTopicsResponseCreatableTopicResult {
 	code, text := f.parts()
 	return wire.CreateTopicsResponseCreatableTopicResult{
 		Name: name, ErrorCode: code, ErrorMessage: text,
@@ -57,8 +57,7 @@ func topicResult(name string, f *fault) wire.CreateTopicsResponseCreatableTopicR
 	}
 }
 
-// createTopics answers in the order of the request; duplicate names and the reserved metadata
-// topic come last.
+// createTopics adds results in request order, except that duplicate names and the reserved metadata topic come last.
 func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, resp *wire.CreateTopicsResponse) {
 	count := make(map[string]int, len(req.Topics))
 	for i := range req.Topics {
@@ -68,12 +67,12 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 	for i := range req.Topics {
 		t := &req.Topics[i]
 		switch {
-		case count[t.Name] < 0: // already answered
+		case count[t.Name] < 0: // duplicate that was already reported
 		case count[t.Name] > 1:
 			count[t.Name] = -1
-			last = append(last, topicResult(t.Name, refuse(wire.InvalidRequest, "Duplicate topic name.")))
+			last = append(last, topicResult(t.Name, reject(wire.InvalidRequest, "Duplicate topic name.")))
 		case t.Name == metadata.ClusterMetadataTopic:
-			last = append(last, topicResult(t.Name, refuse(wire.InvalidRequest,
+			last = append(last, topicResult(t.Name, reject(wire.InvalidRequest,
 				"Creation of internal topic %s is prohibited.", t.Name)))
 		default:
 			before := len(d.records)
@@ -90,7 +89,7 @@ func (d *decision) createTopics(caller Caller, req *wire.CreateTopicsRequest, re
 
 func (d *decision) createTopic(
 	caller Caller, t *wire.CreateTopicsRequestCreatableTopic,
-) (wire.CreateTopicsResponseCreatableTopicResult, *fault) {
+) (wire.CreateTopicsResponseCreatableTopicResult, *apiError) {
 	var none wire.CreateTopicsResponseCreatableTopicResult
 	if f := d.checkNewName(t.Name); f != nil {
 		return none, f
@@ -120,17 +119,16 @@ func (d *decision) createTopic(
 	return result, nil
 }
 
-// assign returns replicas for the partitions of a new topic: those that the request names, or
-// chosen ones.
-func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *fault) {
+// assign returns the replica assignment for a new topic, either from the request or by automatic placement.
+func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
 	if len(t.Assignments) > 0 {
 		return d.assignManually(t)
 	}
 	if t.ReplicationFactor < -1 || t.ReplicationFactor == 0 {
-		return nil, refuse(wire.InvalidReplicationFactor, "Replication factor must be larger than 0, or -1 to use the default value.")
+		return nil, reject(wire.InvalidReplicationFactor, "Replication factor must be larger than 0, or -1 to use the default value.")
 	}
 	if t.NumPartitions < -1 || t.NumPartitions == 0 {
-		return nil, refuse(wire.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.")
+		return nil, reject(wire.InvalidPartitions, "Number of partitions was set to an invalid non-positive value.")
 	}
 	partitions, replicas := int(t.NumPartitions), int(t.ReplicationFactor)
 	if partitions == -1 {
@@ -141,37 +139,37 @@ func (d *decision) assign(t *wire.CreateTopicsRequestCreatableTopic) ([]assignme
 	}
 	placed, f := d.place(partitions, replicas)
 	if f != nil {
-		return nil, refuse(f.code, "Unable to replicate the partition %d time(s): %s", replicas, *f.text)
+		return nil, reject(f.code, "Unable to replicate the partition %d time(s): %s", replicas, *f.text)
 	}
 	return placed, nil
 }
 
-func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *fault) {
+func (d *decision) assignManually(t *wire.CreateTopicsRequestCreatableTopic) ([]assignment, *apiError) {
 	if t.ReplicationFactor != -1 {
-		return nil, refuse(wire.InvalidRequest, "A manual partition assignment was specified, but replication factor was not set to -1.")
+		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but replication factor was not set to -1.")
 	}
 	if t.NumPartitions != -1 {
-		return nil, refuse(wire.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
+		return nil, reject(wire.InvalidRequest, "A manual partition assignment was specified, but numPartitions was not set to -1.")
 	}
 	byID := make(map[int32]assignment, len(t.Assignments))
 	replicas := 0
-	for _, asked := range t.Assignments {
-		if _, twice := byID[asked.PartitionIndex]; twice {
-			return nil, refuse(wire.InvalidReplicaAssignment,
-				"Found multiple manual partition assignments for partition %d", asked.PartitionIndex)
+	for _, requested := range t.Assignments {
+		if _, twice := byID[requested.PartitionIndex]; twice {
+			return nil, reject(wire.InvalidReplicaAssignment,
+				"Found multiple manual partition assignments for partition %d", requested.PartitionIndex)
 		}
-		a, f := d.clientAssignment(int(asked.PartitionIndex), asked.BrokerIds, replicas)
+		a, f := d.clientAssignment(int(requested.PartitionIndex), requested.BrokerIds, replicas)
 		if f != nil {
 			return nil, f
 		}
-		byID[asked.PartitionIndex] = a
+		byID[requested.PartitionIndex] = a
 		replicas = len(a.replicas)
 	}
 	partitions := make([]assignment, len(byID))
 	for i := range partitions {
 		a, ok := byID[int32(i)]
 		if !ok {
-			return nil, refuse(wire.InvalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence")
+			return nil, reject(wire.InvalidReplicaAssignment, "partitions should be a consecutive 0-based integer sequence")
 		}
 		partitions[i] = a
 	}

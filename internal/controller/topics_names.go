@@ -8,16 +8,16 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// checkNewName returns why a topic of that name cannot be created.
-func (d *decision) checkNewName(name string) *fault {
-	if why := metadata.TopicNameFault(name); why != "" {
-		return refuse(wire.InvalidTopicException, "%s", why)
+// checkNewName returns an error if a topic with this name cannot be created.
+func (d *decision) checkNewName(name string) *apiError {
+	if reason := metadata.TopicNameFault(name); reason != "" {
+		return reject(wire.InvalidTopicException, "%s", reason)
 	}
 	if d.image.TopicByName(name) != nil {
-		return refuse(wire.TopicAlreadyExists, "Topic '%s' already exists.", name)
+		return reject(wire.TopicAlreadyExists, "Topic '%s' already exists.", name)
 	}
 	if other := colliding(d.image, "", name); other != "" {
-		return refuse(wire.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other)
+		return reject(wire.InvalidTopicException, "Topic '%s' collides with existing topic: %s", name, other)
 	}
 	return nil
 }
@@ -25,22 +25,21 @@ func (d *decision) checkNewName(name string) *fault {
 // maxFileName is the longest file name that file systems allow, in bytes.
 const maxFileName = 255
 
-// checkPartitionNames refuses a topic whose last partition could not be stored: the
-// directory's name is the topic's name and the partition number. Kafka creates such topics,
-// and then their brokers fail to start.
-func checkPartitionNames(topic string, partitions int) *fault {
+// checkPartitionNames rejects a topic if the directory name of its last partition, topic-partition, would be too long.
+// Kafka creates such topics, and their brokers then fail to start.
+func checkPartitionNames(topic string, partitions int) *apiError {
 	length := len(topic) + len("-") + len(strconv.Itoa(partitions-1))
 	if length <= maxFileName {
 		return nil
 	}
-	return refuse(wire.InvalidPartitions, "A topic whose name has %d characters cannot have %d partitions: "+
-		"the directory of the last one would need a name of %d characters, and file systems take %d.",
+	return reject(wire.InvalidPartitions, "A topic with a name of %d characters cannot have %d partitions: the directory name of the "+
+		"last partition would have %d characters, but the file system limit is %d.",
 		len(topic), partitions, length, maxFileName)
 }
 
-// colliding returns an existing topic whose name starts with prefix and continues like rest,
-// except that dots and underscores are the same: metrics cannot tell them apart. Topics are
-// sorted by name, so each spelling is one look-up, and no second index is needed.
+// colliding returns an existing topic whose name is prefix followed by rest, treating dots and underscores in rest as
+// equal because metric names do not distinguish them. Topics are sorted by name, so each variant takes one lookup and
+// no second index is needed.
 func colliding(image *metadata.Image, prefix, rest string) string {
 	i := strings.IndexAny(rest, "._")
 	if i < 0 {

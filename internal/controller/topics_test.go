@@ -27,20 +27,20 @@ func TestColliding(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		asked := name.Draw(t, "name")
+		requested := name.Draw(t, "name")
 		want := false
 		for n := range taken {
-			want = want || metadata.MetricName(n) == metadata.MetricName(asked)
+			want = want || metadata.MetricName(n) == metadata.MetricName(requested)
 		}
-		got := colliding(image, "", asked)
-		if (got != "") != want || want && (!taken[got] || metadata.MetricName(got) != metadata.MetricName(asked)) {
-			t.Fatalf("%q among %v: %q", asked, taken, got)
+		got := colliding(image, "", requested)
+		if (got != "") != want || want && (!taken[got] || metadata.MetricName(got) != metadata.MetricName(requested)) {
+			t.Fatalf("%q among %v: %q", requested, taken, got)
 		}
 	})
 }
 
-// TestCollidingIsQuick: a name that consists only of dots and underscores has 2^249 variants,
-// but the search only follows those for which topics exist.
+// A name that consists only of dots and underscores has 2^249 variants, so the search must only follow prefixes of
+// existing topics.
 func TestCollidingIsQuick(t *testing.T) {
 	image, _, err := metadata.Empty().Apply([]wire.Record{
 		&wire.TopicRecord{Name: strings.Repeat("_", 249), TopicId: wire.UUID{1}},
@@ -54,8 +54,7 @@ func TestCollidingIsQuick(t *testing.T) {
 	}
 }
 
-// TestTopicsOfOneBatch: all topics of a request and their configs are in one batch, in the
-// same order as in Kafka.
+// All topics of a request and their configs are written in one batch, in the same order as in Kafka.
 func TestTopicsOfOneBatch(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
@@ -87,7 +86,7 @@ func TestTopicsOfOneBatch(t *testing.T) {
 	f.check()
 }
 
-// TestDeletedTopicLeavesNothing: neither its configs nor its name.
+// Deleting a topic removes its configs and frees its name.
 func TestDeletedTopicLeavesNothing(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
@@ -142,7 +141,7 @@ func TestDeleteByNameAndIDOfTheSameTopic(t *testing.T) {
 	}
 }
 
-// TestLargestRequests: requests at the limits work.
+// Requests that are exactly at the size limits succeed.
 func TestLargestRequests(t *testing.T) {
 	f := newFixture(t)
 	f.start(1)
@@ -193,8 +192,8 @@ func TestReassignmentsAreListed(t *testing.T) {
 	}
 	type topics = wire.ListPartitionReassignmentsRequestListPartitionReassignmentsTopics
 	for name, c := range map[string]struct {
-		asked []topics
-		want  int
+		requested []topics
+		want      int
 	}{
 		"all":        {nil, 1},
 		"none":       {[]topics{}, 0},
@@ -202,7 +201,7 @@ func TestReassignmentsAreListed(t *testing.T) {
 		"others":     {[]topics{{Name: "moving", PartitionIndexes: []int32{0, 2}}, {Name: "still", PartitionIndexes: []int32{0}}}, 0},
 		"of nowhere": {[]topics{{Name: "nope", PartitionIndexes: []int32{0}}}, 0},
 	} {
-		resp, err := f.c.ListPartitionReassignments(Caller{}, &wire.ListPartitionReassignmentsRequest{Topics: c.asked})
+		resp, err := f.c.ListPartitionReassignments(Caller{}, &wire.ListPartitionReassignmentsRequest{Topics: c.requested})
 		if err != nil || len(resp.Topics) != c.want {
 			t.Errorf("%s: %+v, %v", name, resp, err)
 			continue
@@ -267,9 +266,8 @@ func load(t *testing.T, settings ...string) *config.Static {
 	return static
 }
 
-// TestPartitionsThatNoDiskCanHold: the name of a partition's directory contains the topic and
-// the partition number, and must not be too long.
-func TestPartitionsThatNoDiskCanHold(t *testing.T) {
+// A topic is rejected if the directory name of its last partition would exceed the file system limit.
+func TestOverlongDirectoryNameIsRejected(t *testing.T) {
 	long := strings.Repeat("x", 249)
 	if f := checkPartitionNames(long, 100_000); f != nil {
 		t.Errorf("100,000 partitions: %s", *f.text)

@@ -16,11 +16,11 @@ const (
 	unsafeDowngrade int8 = 3
 )
 
-// UpdateFeatures changes the finalised levels of features, all or none (KIP-584, KIP-778,
-// KIP-1022).
+// UpdateFeatures atomically changes finalized feature levels (KIP-584, KIP-778, KIP-1022).
 func (c *Controller) UpdateFeatures(_ Caller, req *wire.UpdateFeaturesRequest) (*wire.UpdateFeaturesResponse, error) {
 	if i := slices.IndexFunc(req.FeatureUpdates, isKRaftUpgrade); i >= 0 && !req.ValidateOnly {
-		// The quorum's change comes first, because it may fail after the validation, and the others cannot be undone then.
+		// Upgrade kraft.version first, because it can fail even after validation and the other updates cannot be
+		// undone.
 		resp, err := c.updateFeatures(req, true)
 		if err != nil || resp.ErrorCode != wire.None {
 			return resp, err
@@ -66,10 +66,10 @@ func (c *Controller) updateFeatures(req *wire.UpdateFeaturesRequest, validateOnl
 	})
 }
 
-// updateFeature adds the records of one update, or returns why it is refused.
-func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, proposed map[string]int16) *fault {
-	invalid := func(reason string) *fault {
-		return refuse(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", u.MaxVersionLevel, u.Feature, reason)
+// updateFeature adds the records for one feature update, or returns an error.
+func (d *decision) updateFeature(u *wire.UpdateFeaturesRequestFeatureUpdateKey, proposed map[string]int16) *apiError {
+	invalid := func(reason string) *apiError {
+		return reject(wire.InvalidUpdateVersion, "Invalid update version %d for feature %s. %s", u.MaxVersionLevel, u.Feature, reason)
 	}
 	current := d.image.Feature(u.Feature)
 	if u.Feature == metadata.KRaftVersion && d.Quorum != nil && d.Quorum.Dynamic() {
@@ -136,19 +136,19 @@ func (d *decision) kraftVersionUnchangeable(level int16) string {
 
 // updateMetadataVersion adds the record of a new metadata.version. A downgrade is allowed if
 // no record would lose data.
-func (d *decision) updateMetadataVersion(current int16, u *wire.UpdateFeaturesRequestFeatureUpdateKey) *fault {
+func (d *decision) updateMetadataVersion(current int16, u *wire.UpdateFeaturesRequestFeatureUpdateKey) *apiError {
 	if u.MaxVersionLevel < current && metadata.RecordsDiffer(u.MaxVersionLevel, current) {
 		reason := "Refusing to perform the requested downgrade because it might delete metadata information."
 		if u.UpgradeType == unsafeDowngrade {
 			reason = "Unsafe metadata downgrade is not supported in this version."
 		}
-		return refuse(wire.InvalidUpdateVersion, "Unsupported metadata.version downgrade from %d to %d. %s", current, u.MaxVersionLevel, reason)
+		return reject(wire.InvalidUpdateVersion, "Unsupported metadata.version downgrade from %d to %d. %s", current, u.MaxVersionLevel, reason)
 	}
 	d.add(&wire.FeatureLevelRecord{Name: u.Feature, FeatureLevel: u.MaxVersionLevel})
 	return nil
 }
 
-// levelUnsupported returns which node does not support a level, "" if all do.
+// levelUnsupported returns a message naming a node that does not support the level, or "" if all nodes support it.
 func (d *decision) levelUnsupported(feature string, level int16) string {
 	local, _ := metadata.LookupFeature(feature)
 	own := metadata.FeatureRange{Min: local.Min, Max: local.Max}

@@ -19,8 +19,8 @@ func (f *fixture) update(validate bool, updates ...featureUpdate) *wire.UpdateFe
 	return resp
 }
 
-// TestUpdateFeaturesIsRefused: the same errors as in Kafka 4.4.
-func TestUpdateFeaturesIsRefused(t *testing.T) {
+// Invalid feature updates fail with the same errors as in Kafka 4.4.
+func TestInvalidFeatureUpdateIsRejected(t *testing.T) {
 	const down = "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade."
 	f := newFixture(t)
 	f.start(1)
@@ -113,8 +113,8 @@ func (q *fakeQuorum) MakeDynamic() error {
 	return nil
 }
 
-// Below the level at which records changed, lower levels use the same records.
-func TestMetadataVersionGoesDownWhereNothingIsLost(t *testing.T) {
+// metadata.version can be downgraded between levels that use the same record formats.
+func TestLosslessMetadataVersionDowngrade(t *testing.T) {
 	for _, tc := range []struct {
 		low, high int16
 		want      bool

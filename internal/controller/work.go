@@ -7,12 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// workRetryMs is the pause before a batch is retried for which the log had no room.
+// workRetryMs is the delay before retrying a batch that the log rejected as overloaded.
 const workRetryMs = 100
 
-// work is a change that may be too large for one batch. Each call adds the records of the next
-// batch and returns true if there is more. After each batch the state must be valid: other
-// decisions come in between, and another controller may take over.
+// work is an operation that may be too large for one batch. Each call adds the records of the next batch and returns
+// true if more remain. The state must be valid after each batch, because other decisions run in between and another
+// controller may take over.
 type work func(d *decision) (more bool)
 
 // begin runs the work batch by batch, each one after the previous one is committed.
@@ -33,8 +33,8 @@ func (m *machine) workStep(w work) shard.Result {
 	}
 }
 
-// workDone continues, unless leadership is lost: then the next controller starts from what it
-// finds.
+// workDone schedules the next batch. If leadership was lost, it stops, and the next controller resumes from the
+// committed state.
 func (m *machine) workDone(w work, more bool, err error) {
 	switch {
 	case errors.Is(err, shard.ErrOverloaded):

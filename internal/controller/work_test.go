@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// newCrowd returns a cluster of three brokers with more partitions than fit in a batch.
-func newCrowd(t *testing.T, batchRecords int) *life {
-	l := newLife(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
+// newLargeFixture returns a cluster of three brokers with more partitions than fit in a batch.
+func newLargeFixture(t *testing.T, batchRecords int) *partitionFixture {
+	l := newPartitionFixture(t, []int32{1, 2, 3}, "min.insync.replicas", "2")
 	l.create("many", 40, 3)
 	l.limitBatches(batchRecords)
 	return l
@@ -42,25 +42,25 @@ func (f *fixture) states() string {
 	return strings.Join(all, "\n")
 }
 
-// TestLargeWork: an operation in several batches has the same result as one in a single batch.
+// An operation that spans several batches has the same result as in a single batch.
 func TestLargeWork(t *testing.T) {
 	const small, large = 4, 10_000
 	stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
-	for name, do := range map[string]func(l *life){
-		"silent":           func(l *life) { time.Sleep(5 * time.Second) },
-		"wants its fence":  func(l *life) { l.fence(1) },
-		"shuts down":       func(l *life) { l.beat(1, l.epochs[1], stop) },
-		"restarts intact":  func(l *life) { l.restart(1, true) },
-		"restarts and not": func(l *life) { l.restart(1, false) },
-		"is unregistered":  func(l *life) { l.unregister(1) },
-		"all silent, one back": func(l *life) {
+	for name, do := range map[string]func(l *partitionFixture){
+		"silent":           func(l *partitionFixture) { time.Sleep(5 * time.Second) },
+		"wants its fence":  func(l *partitionFixture) { l.fence(1) },
+		"shuts down":       func(l *partitionFixture) { l.beat(1, l.epochs[1], stop) },
+		"restarts intact":  func(l *partitionFixture) { l.restart(1, true) },
+		"restarts and not": func(l *partitionFixture) { l.restart(1, false) },
+		"is unregistered":  func(l *partitionFixture) { l.unregister(1) },
+		"all silent, one back": func(l *partitionFixture) {
 			time.Sleep(5 * time.Second)
 			for _, id := range []int32{3, 1} {
 				l.beat(id, l.epochs[id])
 				synctest.Wait()
 			}
 		},
-		"loses its directory": func(l *life) {
+		"loses its directory": func(l *partitionFixture) {
 			for range 12 {
 				l.beat(1, l.epochs[1], func(r *wire.BrokerHeartbeatRequest) { r.OfflineLogDirs = []wire.UUID{{2, 1}} })
 			}
@@ -70,7 +70,7 @@ func TestLargeWork(t *testing.T) {
 			var ends [2]string
 			for i, limit := range []int{small, large} {
 				synctest.Test(t, func(t *testing.T) {
-					l := newCrowd(t, limit)
+					l := newLargeFixture(t, limit)
 					before := len(l.log.Batches())
 					do(l)
 					synctest.Wait()
@@ -94,10 +94,10 @@ func TestLargeWork(t *testing.T) {
 	}
 }
 
-// TestLargeShutdown: a broker with many leaderships may exit when all of them have been moved.
+// A broker with many leaderships may exit only after all of them have been moved.
 func TestLargeShutdown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newCrowd(t, 4)
+		l := newLargeFixture(t, 4)
 		stop := func(r *wire.BrokerHeartbeatRequest) { r.WantShutDown = true }
 		if resp := l.beat(1, l.epochs[1], stop); resp.ShouldShutDown || resp.IsFenced {
 			t.Fatalf("%+v", resp)
@@ -121,12 +121,11 @@ func TestLargeShutdown(t *testing.T) {
 	})
 }
 
-// TestWorkIsTakenOver: a new controller completes the unfinished operation of the previous
-// one.
+// A new controller completes the previous controller's unfinished operation.
 func TestWorkIsTakenOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newCrowd(t, 4)
-		time.Sleep(4 * time.Second) // all are silent
+		l := newLargeFixture(t, 4)
+		time.Sleep(4 * time.Second) // no broker sends heartbeats
 		synctest.Wait()
 		l.log.Hold()
 		go func() {
@@ -148,10 +147,10 @@ func TestWorkIsTakenOver(t *testing.T) {
 	})
 }
 
-// TestNoRoomInTheLog: if the log temporarily accepts no records, the operation is retried.
-func TestNoRoomInTheLog(t *testing.T) {
+// An operation is retried if the log is temporarily overloaded.
+func TestWorkIsRetriedWhenOverloaded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newCrowd(t, 4)
+		l := newLargeFixture(t, 4)
 		l.log.FailAppends(shard.ErrOverloaded)
 		time.Sleep(4 * time.Second)
 		if got := l.state(); !strings.HasPrefix(got, "leader 1 epoch 0") {

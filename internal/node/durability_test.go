@@ -102,7 +102,7 @@ func TestDurabilityIsTheClusters(t *testing.T) {
 		}
 		return err
 	}
-	if err := alter(kadm.SetConfig, kadm.StringPtr("os"), 1); err == nil || !strings.Contains(err.Error(), "holds for the whole cluster") {
+	if err := alter(kadm.SetConfig, kadm.StringPtr("os"), 1); err == nil || !strings.Contains(err.Error(), "is a cluster-wide setting") {
 		t.Errorf("for one broker: %v", err)
 	}
 	if err := alter(kadm.DeleteConfig, nil); err == nil || !strings.Contains(err.Error(), "cannot be removed") {
