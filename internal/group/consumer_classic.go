@@ -202,8 +202,9 @@ func (g *consumerGroup) leaveClassic(t *shard.Turn, leaving []wire.LeaveGroupReq
 		default:
 			gone = append(gone, mem)
 		}
-		resp.Members[i] = wire.LeaveGroupResponseMemberResponse{MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId,
-			ErrorCode: code}
+		resp.Members[i] = wire.LeaveGroupResponseMemberResponse{
+			MemberId: identity.MemberId, GroupInstanceId: identity.GroupInstanceId, ErrorCode: code,
+		}
 	}
 	if len(gone) > 0 {
 		g.change(t).leave(gone...)

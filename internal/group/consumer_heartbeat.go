@@ -185,8 +185,8 @@ func (g *consumerGroup) heartbeat(t *shard.Turn, h *consumerHeartbeat) heartbeat
 	full := h.RebalanceTimeoutMs != -1 && (h.SubscribedTopicNames != nil || h.SubscribedTopicRegex != nil) && h.hasReported
 	// Resend the assignment until the member reports it. After a lost response, librdkafka retries without sending a
 	// full request.
-	session.unacked = !mem.current.partitions.same(had.partitions) || session.unacked &&
-		!(h.hasReported && h.reported.same(mem.current.partitions))
+	session.unacked = !mem.current.partitions.same(had.partitions) ||
+		session.unacked && !(h.hasReported && h.reported.same(mem.current.partitions))
 	if full || h.MemberEpoch != had.epoch || session.unacked {
 		resp.Assignment = responseAssignment(mem.current.partitions)
 	}

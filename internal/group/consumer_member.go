@@ -127,7 +127,7 @@ func (h *consumerHeartbeat) merge(old *wire.ConsumerGroupMemberMetadataValue) *w
 
 // unchanged reports whether the heartbeat leaves the member's metadata unchanged, which is the common case.
 func (h *consumerHeartbeat) unchanged(old *wire.ConsumerGroupMemberMetadataValue) bool {
-	same := func(hasReported, known *string) bool { return hasReported == nil || !differs(hasReported, known) }
+	same := func(sent, known *string) bool { return sent == nil || !differs(sent, known) }
 	regex := h.SubscribedTopicRegex
 	return (h.RebalanceTimeoutMs == -1 || h.RebalanceTimeoutMs == old.RebalanceTimeoutMs) &&
 		same(h.InstanceId, old.InstanceId) && same(h.RackId, old.RackId) && same(h.ServerAssignor, old.ServerAssignor) &&

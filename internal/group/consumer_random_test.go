@@ -27,9 +27,9 @@ func nowMs() int64 { return time.Now().UnixMilli() }
 
 // step sends the consumer's next request or injects a fault.
 func (c *randomConsumer) step(others []*randomConsumer, mv move) {
-	switch mv.what {
+	switch mv.action {
 	case 0, 1: // the process restarts; a static member may leave temporarily
-		if mv.what == 1 && c.beating == nil && c.epoch > 0 {
+		if mv.action == 1 && c.beating == nil && c.epoch > 0 {
 			epoch := int32(leaveEpoch)
 			if c.instanceID != nil && mv.detail%2 == 0 {
 				epoch = awayEpoch
@@ -136,18 +136,18 @@ func playConsumers(tb *bubbleTB, moves []move) {
 	partitions := int32(4)
 	for _, mv := range moves {
 		switch {
-		case mv.identity < len(consumers):
-			consumers[mv.identity].step(consumers, mv)
-		case mv.identity == len(consumers):
+		case mv.client < len(consumers):
+			consumers[mv.client].step(consumers, mv)
+		case mv.client == len(consumers):
 			w.disturb(mv)
-		case mv.identity == len(consumers)+1 && mv.what == 0:
+		case mv.client == len(consumers)+1 && mv.action == 0:
 			partitions++
 			w.topics.put("t", 1, partitions)
 			w.c.topicsChanged(w.topics.Version(), []string{"t"})
 		default: // most often: one second passes, and every client continues
 			w.advance(time.Second)
 			for _, c := range consumers {
-				c.step(consumers, move{what: 19})
+				c.step(consumers, move{action: 19})
 			}
 		}
 		synctest.Wait()
@@ -157,7 +157,7 @@ func playConsumers(tb *bubbleTB, moves []move) {
 	for range 120 {
 		w.advance(time.Second)
 		for _, c := range consumers {
-			c.step(consumers, move{what: 19})
+			c.step(consumers, move{action: 19})
 		}
 	}
 	w.checkSettled(consumers)

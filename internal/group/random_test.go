@@ -118,7 +118,7 @@ func name(instanceID *string, memberID string) string {
 }
 
 // move is a step of a random run: a client, an action and its parameter.
-type move struct{ identity, what, detail int }
+type move struct{ client, action, detail int }
 
 // moves returns a random run.
 func moves(t *rapid.T) []move {
@@ -131,7 +131,7 @@ func moves(t *rapid.T) []move {
 // step performs one action and processes the responses that have arrived.
 func (a *actor) step(w *testEnv, mv move) {
 	a.collect()
-	switch mv.what {
+	switch mv.action {
 	case 0: // the process restarts
 		a.memberID, a.generation, a.leader, a.inSync = "", -1, false, false
 	case 1:
@@ -224,7 +224,7 @@ func (a *actor) joined(resp *wire.JoinGroupResponse) {
 
 // disturb injects a coordinator fault.
 func (w *testEnv) disturb(mv move) {
-	switch mv.what % 10 {
+	switch mv.action % 10 {
 	case 0:
 		w.log.Hold()
 	case 1, 2:
@@ -303,14 +303,14 @@ func (r *run) play(tb *bubbleTB) {
 	}
 	for _, mv := range r.moves {
 		switch {
-		case mv.identity < len(actors):
-			actors[mv.identity].step(w, mv)
-		case mv.identity == len(actors):
+		case mv.client < len(actors):
+			actors[mv.client].step(w, mv)
+		case mv.client == len(actors):
 			w.disturb(mv)
 		default: // most often: one second passes, and every client continues
 			w.advance(time.Second)
 			for _, a := range actors {
-				a.step(w, move{what: 19})
+				a.step(w, move{action: 19})
 			}
 		}
 		synctest.Wait()

@@ -20,9 +20,9 @@ type randomShareMember struct {
 }
 
 func (s *randomShareMember) step(mv move) {
-	switch mv.what {
+	switch mv.action {
 	case 0, 1: // the process restarts, with or without leaving the group
-		if mv.what == 1 && s.beating == nil && s.epoch > 0 {
+		if mv.action == 1 && s.beating == nil && s.epoch > 0 {
 			s.send(&wire.ShareGroupHeartbeatRequest{GroupId: s.group, MemberId: s.id, MemberEpoch: leaveEpoch})
 		}
 		s.lives++
@@ -67,16 +67,16 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 	partitions := int32(4)
 	for _, mv := range moves {
 		switch {
-		case mv.identity < len(members):
-			members[mv.identity].step(mv)
-		case mv.identity == len(members):
+		case mv.client < len(members):
+			members[mv.client].step(mv)
+		case mv.client == len(members):
 			w.disturb(mv)
-		case mv.identity == len(members)+1:
+		case mv.client == len(members)+1:
 			w.disturbShares(mv, &partitions)
 		default:
 			w.advance(time.Second)
 			for _, s := range members {
-				s.step(move{what: 19})
+				s.step(move{action: 19})
 			}
 		}
 		synctest.Wait()
@@ -87,14 +87,14 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 		for range seconds {
 			w.advance(time.Second)
 			for _, s := range members {
-				s.step(move{what: 19})
+				s.step(move{action: 19})
 			}
 		}
 	}
 	w.shares.fail(wire.None)
 	rest(60) // until the sessions of dead members have expired
 	w.shares.fail(wire.CoordinatorNotAvailable)
-	w.disturbShares(move{what: 0}, &partitions)
+	w.disturbShares(move{action: 0}, &partitions)
 	rest(10)
 	w.shares.fail(wire.None)
 	rest(50)
@@ -104,7 +104,7 @@ func playShareMembers(tb *bubbleTB, moves []move) {
 
 // disturbShares injects an administrative action, a topic change or a share coordinator failure.
 func (w *testEnv) disturbShares(mv move, partitions *int32) {
-	switch mv.what {
+	switch mv.action {
 	case 0:
 		*partitions++
 		w.topics.put("t", 1, *partitions)
