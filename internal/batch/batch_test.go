@@ -12,7 +12,7 @@ import (
 
 const testNow = 1_700_000_000_000
 
-// sample builds a batch like a producer.
+// sample builds a batch as a producer would.
 func sample(codec Codec, n, size int) []byte {
 	o := NoProducer()
 	o.Codec = codec
@@ -62,8 +62,8 @@ func genRecords(t *rapid.T) []Record {
 	return recs
 }
 
-// TestBuildRead: a Reader returns what was passed to a Builder, with every codec, and the
-// header's checksums are valid.
+// TestBuildRead verifies that records survive a round trip through Builder and Reader with every codec, and that the
+// CRC is valid.
 func TestBuildRead(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		recs := genRecords(rt)
@@ -94,7 +94,7 @@ func TestBuildRead(t *testing.T) {
 	})
 }
 
-// TestAgainstKmsg: franz-go can decode our batches, and we can decode those of franz-go.
+// TestAgainstKmsg verifies that this package and franz-go can decode each other's batches.
 func TestAgainstKmsg(t *testing.T) {
 	raw := sample(None, 3, 10)
 	var kb kmsg.RecordBatch
@@ -120,8 +120,8 @@ func TestAgainstKmsg(t *testing.T) {
 	}
 }
 
-// TestReaderRefuses: records that contradict the header end the iteration with an error.
-func TestReaderRefuses(t *testing.T) {
+// TestReaderRejectsInconsistentRecords verifies that records that are inconsistent with the header end the iteration with an error.
+func TestReaderRejectsInconsistentRecords(t *testing.T) {
 	good := sample(None, 3, 5)
 	count := func(n int32) []byte { return edit(good, func(h *Header, _ *[]byte) { h.Count = n }) }
 	for name, raw := range map[string][]byte{
@@ -146,7 +146,7 @@ func TestReaderRefuses(t *testing.T) {
 	}
 }
 
-// TestEmptyBatch: compaction may leave batches without records.
+// TestEmptyBatch verifies that a batch without records, as left by compaction, can be read.
 func TestEmptyBatch(t *testing.T) {
 	o := NoProducer()
 	o.Codec = Gzip

@@ -4,16 +4,16 @@ import (
 	"encoding/binary"
 )
 
-// BuilderOptions are the fixed fields of a batch to build.
+// BuilderOptions holds the header fields of a batch to build.
 type BuilderOptions struct {
 	Codec Codec
-	Level int // compression level, DefaultLevel for the codec's own
+	Level int // compression level, or DefaultLevel
 
 	BaseOffset    int64
 	LeaderEpoch   int32
 	LogAppendTime bool
 
-	ProducerID    int64 // NoProducerID when absent, with the next two
+	ProducerID    int64 // NoProducerID if absent; likewise for the next two fields
 	ProducerEpoch int16
 	BaseSequence  int32
 
@@ -21,13 +21,14 @@ type BuilderOptions struct {
 	Control       bool
 }
 
-// NoProducer returns options without a producer and a leader epoch.
+// NoProducer returns options for a batch with no producer and no leader epoch.
 func NoProducer() BuilderOptions {
 	return BuilderOptions{LeaderEpoch: NoLeaderEpoch, ProducerID: NoProducerID,
 		ProducerEpoch: NoProducerEpoch, BaseSequence: NoSequence}
 }
 
-// Builder builds a batch: Append records, then Build. Reset starts again and keeps the memory.
+// Builder builds a batch. Call Append for each record and then Build. Reset allows it to be reused without
+// reallocating.
 type Builder struct {
 	opts          BuilderOptions
 	records       []byte
@@ -61,11 +62,11 @@ func (b *Builder) Append(timestamp int64, key, value []byte, headers ...RecordHe
 	b.AppendAt(b.lastOffset+1, timestamp, key, value, headers...)
 }
 
-// AppendAt adds a record with an offset larger than the last one; gaps are what compaction
-// leaves.
+// AppendAt adds a record at an offset greater than that of the previous record. Gaps are allowed, as in a compacted
+// log.
 func (b *Builder) AppendAt(offset, timestamp int64, key, value []byte, headers ...RecordHeader) {
 	if offset <= b.lastOffset && b.count > 0 || offset < b.opts.BaseOffset {
-		panic("BUG: batch offsets must rise")
+		panic("BUG: batch offsets must increase")
 	}
 	if b.count == 0 {
 		b.baseTimestamp = timestamp

@@ -2,10 +2,10 @@ package batch
 
 import "fmt"
 
-// Codec is a compression type, by its id in the attributes.
+// Codec is a compression type, identified by its ID in the batch attributes.
 type Codec uint8
 
-// The codecs Kafka knows.
+// The codecs that Kafka supports.
 const (
 	None Codec = iota
 	Gzip
@@ -24,10 +24,10 @@ func (c Codec) String() string {
 	return fmt.Sprintf("unknown(%d)", uint8(c))
 }
 
-// Valid reports whether the id is that of a codec.
+// Valid reports whether c is a known codec.
 func (c Codec) Valid() bool { return c <= Zstd }
 
-// ParseCodec is the reverse of String; "uncompressed" is none.
+// ParseCodec is the inverse of String. It also accepts "uncompressed" for None.
 func ParseCodec(name string) (Codec, bool) {
 	if name == "uncompressed" {
 		return None, true

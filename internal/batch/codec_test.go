@@ -24,7 +24,7 @@ func TestCodecNames(t *testing.T) {
 	}
 }
 
-// recompress replaces the records of an uncompressed batch by a compressed stream.
+// packed replaces the records of an uncompressed batch with a compressed stream.
 func packed(codec Codec, b, stream []byte) []byte {
 	return edit(b, func(h *Header, records *[]byte) {
 		h.Attributes |= int16(codec)
@@ -32,8 +32,8 @@ func packed(codec Codec, b, stream []byte) []byte {
 	})
 }
 
-// TestSnappyFramings: the xerial framing (Java, librdkafka) and raw blocks (other clients),
-// with one or several blocks.
+// TestSnappyFramings covers the xerial framing (Java, librdkafka) and raw blocks (other clients), with one or several
+// blocks.
 func TestSnappyFramings(t *testing.T) {
 	plain := sample(None, 500, 200)
 	records := plain[HeaderSize:]
@@ -52,8 +52,8 @@ func TestSnappyFramings(t *testing.T) {
 	}
 }
 
-// TestDecompressionBombsUseBoundedMemory: streams that decompress to far too much, or whose headers claim so, do not
-// use up memory.
+// TestDecompressionBombsUseBoundedMemory verifies that memory use is bounded for streams that decompress to a huge
+// size, or whose headers claim to.
 func TestDecompressionBombsUseBoundedMemory(t *testing.T) {
 	plain := sample(None, 1, 1)
 	zeros := make([]byte, 1<<20)
@@ -97,7 +97,7 @@ func allocated() uint64 {
 	return m.TotalAlloc
 }
 
-// TestCorruptCompressedStreamsAreRejected: damaged streams.
+// TestCorruptCompressedStreamsAreRejected verifies that damaged streams are rejected for every codec.
 func TestCorruptCompressedStreamsAreRejected(t *testing.T) {
 	plain := sample(None, 50, 100)
 	for _, codec := range allCodecs[1:] {
@@ -116,8 +116,8 @@ func TestCorruptCompressedStreamsAreRejected(t *testing.T) {
 	wantKind(t, "47 xerial header cut", packed(Snappy, plain, short), lenient, InvalidRecord)
 }
 
-// TestBigRecordBehindCodec: a compressed record that is larger than the decoder's window.
-func TestBigRecordBehindCodec(t *testing.T) {
+// TestCompressedRecordLargerThanWindow covers a compressed record that is larger than the decompression window.
+func TestCompressedRecordLargerThanWindow(t *testing.T) {
 	for _, codec := range allCodecs {
 		raw := sample(codec, 3, 900_000)
 		if _, err := Validate(raw, lenient); err != nil {

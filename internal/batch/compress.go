@@ -9,10 +9,10 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// DefaultLevel asks for the codec's default compression level.
+// DefaultLevel selects the codec's default compression level.
 const DefaultLevel = 0
 
-// compressorKey is the key of a pool: an encoder keeps its level.
+// compressorKey identifies a pool of encoders. An encoder's level is fixed when it is created.
 type compressorKey struct {
 	codec Codec
 	level int
@@ -24,7 +24,7 @@ type compressor interface {
 	Reset(w io.Writer)
 }
 
-// Pools by codec and level. Encoders hold up to a few hundred KiB.
+// compressors pools encoders by codec and level. An encoder holds up to a few hundred KiB.
 var compressors sync.Map // compressorKey → *sync.Pool
 
 // appendCompressed appends src compressed with codec. level uses the codec's own scale and is
@@ -47,10 +47,10 @@ func appendCompressed(dst, src []byte, codec Codec, level int) []byte {
 	c.Reset(&w)
 	// Writing to memory cannot fail, so an error is a bug.
 	if _, err := c.Write(src); err != nil {
-		panic("BUG: compress " + codec.String() + ": " + err.Error())
+		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 	}
 	if err := c.Close(); err != nil {
-		panic("BUG: compress " + codec.String() + ": " + err.Error())
+		panic("BUG: failed to compress with " + codec.String() + ": " + err.Error())
 	}
 	pool.Put(c)
 	return w.b

@@ -12,7 +12,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// Every batch may decompress to minOutputCap, a larger one to maxRatio times its size.
+// A batch may decompress to at most minOutputCap bytes or maxRatio times its size, whichever is larger.
 const (
 	minOutputCap = 64 << 20
 	maxRatio     = 100
@@ -22,9 +22,9 @@ const (
 // batch cannot become gigabytes.
 func OutputCap(size int) int64 { return max(minOutputCap, maxRatio*int64(size)) }
 
-// maxZstdWindow is the window of zstd's highest level, which the Java client accepts by
-// default too. A decoder allocates the whole window that a frame requests, however short the
-// frame is. Levels up to 19 request usualZstdWindow at most.
+// maxZstdWindow is the window size of zstd's highest level, which the Java client also accepts by default. A decoder
+// allocates the whole window that a frame declares, however short the frame is. Levels up to 19 use at most
+// usualZstdWindow.
 const (
 	maxZstdWindow   = 128 << 20
 	usualZstdWindow = 8 << 20
@@ -40,15 +40,14 @@ type decompressor struct {
 	lz4    *lz4.Reader
 	zstd   *zstd.Decoder
 	snappy snappyReader
-	large  bool // zstd has a large window, and this decompressor holds largeWindow
+	large  bool // the zstd frame has a large window, so this decompressor holds largeWindow
 }
 
-// Decoders use tens of KiB and are worth pooling, one pool per codec. The pools and the lock
-// are the only state of this package.
+// decompressors pools decoders by codec, because each uses tens of KiB.
 var decompressors [Zstd + 1]sync.Pool
 
-// largeWindow is held by the one decoder that may exceed usualZstdWindow. Otherwise many small
-// batches could make as many decoders allocate 128 MiB each.
+// largeWindow allows only one decoder at a time to exceed usualZstdWindow. Otherwise many small batches could each make
+// a decoder allocate 128 MiB.
 var largeWindow sync.Mutex
 
 // openDecompressor returns a decoder for src; return it with closeDecompressor.
@@ -115,7 +114,7 @@ func closeDecompressor(d *decompressor) {
 			d.zstd.Close()
 		}
 		largeWindow.Unlock()
-		return // too large to keep
+		return // too large to pool
 	}
 	decompressors[d.codec].Put(d)
 }
@@ -155,7 +154,7 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 	}
 	d, err := openDecompressor(codec, src)
 	if err != nil {
-		return nil, errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", codec, err)
+		return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
 	}
 	defer closeDecompressor(d)
 	out := make([]byte, 0, min(int64(len(src))*4, maxOutput, 1<<20)+512)
@@ -168,19 +167,19 @@ func Decompress(codec Codec, src []byte, maxOutput int64) ([]byte, error) {
 		n, err := d.Read(out[len(out):cap(out)])
 		out = out[:len(out)+n]
 		if int64(len(out)) > maxOutput {
-			return nil, errorf(InvalidRecord, "Records cannot be decompressed (%s): %v of %d bytes", codec, errOutputCap, maxOutput)
+			return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", codec, errOutputCap, maxOutput)
 		}
 		if errors.Is(err, io.EOF) {
 			return out, nil
 		}
 		if err != nil {
-			return nil, errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", codec, err)
+			return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
 		}
 	}
 }
 
-// Stream calls read with the decompressed form of src, so that a caller can keep only a part of it.
-// The reader is valid until read returns. read must limit how much it reads.
+// Stream calls read with a reader for the decompressed form of src, so that the caller need not hold all of it in
+// memory. The reader is valid until read returns, and read must limit how much it consumes.
 func Stream(codec Codec, src []byte, read func(io.Reader) error) error {
 	if !codec.Valid() {
 		return errorf(UnsupportedCompression, "Unknown compression type id: %d", codec)
@@ -190,7 +189,7 @@ func Stream(codec Codec, src []byte, read func(io.Reader) error) error {
 	}
 	d, err := openDecompressor(codec, src)
 	if err != nil {
-		return errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", codec, err)
+		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
 	}
 	defer closeDecompressor(d)
 	return read(d)

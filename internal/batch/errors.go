@@ -2,11 +2,10 @@ package batch
 
 import "fmt"
 
-// ErrorKind is the reason why a batch was refused, as far as it decides the protocol's error
-// code.
+// ErrorKind classifies why a batch was rejected. It determines the protocol error code.
 type ErrorKind uint8
 
-// The kinds and their error codes.
+// The error kinds and their protocol error codes.
 const (
 	Corrupt                ErrorKind = iota // CORRUPT_MESSAGE
 	InvalidRecord                           // INVALID_RECORD
@@ -15,17 +14,17 @@ const (
 	TooLarge                                // MESSAGE_TOO_LARGE
 )
 
-// Error is a refused batch.
+// Error describes why a batch was rejected.
 type Error struct {
 	Kind    ErrorKind
 	Message string
-	// Records lists single records, if the refusal is about them, up to maxRecordErrors.
+	// Records lists the invalid records, if any, up to maxRecordErrors.
 	Records []RecordError
 }
 
-// RecordError is an invalid record. Its whole batch is refused.
+// RecordError describes an invalid record, which causes its whole batch to be rejected.
 type RecordError struct {
-	Index   int32 // position within the batch, from 0
+	Index   int32 // zero-based position within the batch
 	Message string
 }
 

@@ -12,8 +12,7 @@ func Next(b []byte) (h Header, raw, rest []byte, err error) {
 	return h, b[:h.Size():h.Size()], b[h.Size():], nil
 }
 
-// ForEach calls f for each of the consecutive batches in b and stops at the first error, its
-// own or f's. It does not check CRCs.
+// ForEach calls f for each batch in b. It stops at the first malformed batch or error from f, and does not check CRCs.
 func ForEach(b []byte, f func(h Header, raw []byte) error) error {
 	for len(b) > 0 {
 		h, raw, rest, err := Next(b)

@@ -12,7 +12,7 @@ func addSeeds(f *testing.F) {
 	f.Add(BuildMarker(1, 2, EndTxnMarker{Commit: true}, testNow))
 }
 
-// FuzzValidate: any input is rejected or valid, and valid batches can be read.
+// FuzzValidate verifies that Validate does not panic and that every batch that it accepts can be read.
 func FuzzValidate(f *testing.F) {
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -32,7 +32,7 @@ func FuzzValidate(f *testing.F) {
 	})
 }
 
-// FuzzRecords: reading any input as a batch ends normally or with an error.
+// FuzzRecords verifies that reading arbitrary input as a batch terminates without a panic.
 func FuzzRecords(f *testing.F) {
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -55,7 +55,7 @@ func FuzzRecords(f *testing.F) {
 	})
 }
 
-// FuzzDecompress: the output of each decompressor stays within the limit for any input.
+// FuzzDecompress verifies that the output of each decompressor stays within the limit for any input.
 func FuzzDecompress(f *testing.F) {
 	for _, codec := range allCodecs {
 		f.Add(byte(codec), appendCompressed(nil, bytes.Repeat([]byte("abc"), 100), codec, DefaultLevel))

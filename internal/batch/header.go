@@ -6,7 +6,7 @@ import (
 	"math"
 )
 
-// HeaderSize is the length of a batch without records, in bytes.
+// HeaderSize is the size of a batch header in bytes.
 const HeaderSize = 61
 
 // Positions of the header's fields.
@@ -42,8 +42,7 @@ const (
 	attrKnown         = 0x7f
 )
 
-// NoTimestamp, NoProducerID, NoProducerEpoch, NoSequence and NoLeaderEpoch
-// stand for absent values in a header.
+// NoTimestamp, NoProducerID, NoProducerEpoch, NoSequence and NoLeaderEpoch represent absent values in a header.
 const (
 	NoTimestamp     int64 = -1
 	NoProducerID    int64 = -1
@@ -63,8 +62,8 @@ type Header struct {
 	CRC                  uint32 // CRC-32C of everything from Attributes on
 	Attributes           int16
 	LastOffsetDelta      int32
-	BaseTimestamp        int64 // ms, or the delete horizon
-	MaxTimestamp         int64 // ms
+	BaseTimestamp        int64 // Unix time in ms, or the delete horizon
+	MaxTimestamp         int64 // Unix time in ms
 	ProducerID           int64
 	ProducerEpoch        int16
 	BaseSequence         int32
@@ -79,7 +78,7 @@ func ParseHeader(b []byte) (Header, error) {
 	return h, err
 }
 
-// parse is ParseHeader in place, because copying a header is measurable for small batches.
+// parse is like ParseHeader but decodes in place, because copying the header has a measurable cost for small batches.
 func (h *Header) parse(b []byte) error {
 	if len(b) < HeaderSize {
 		return errorf(Corrupt, "Record batch is corrupt (the size %d is smaller than the minimum allowed overhead %d)", len(b), HeaderSize)
@@ -104,7 +103,7 @@ func magicError(magic int8) *Error {
 	return errorf(Corrupt, "Record batch is corrupt (unknown magic %d)", magic)
 }
 
-// decode decodes without checks; b must have at least HeaderSize bytes.
+// decode decodes the header without validation. b must have at least HeaderSize bytes.
 func (h *Header) decode(b []byte) {
 	_ = b[HeaderSize-1]
 	be := binary.BigEndian
@@ -139,7 +138,7 @@ func (h *Header) LastOffset() int64 { return h.BaseOffset + int64(h.LastOffsetDe
 // NextOffset returns the offset after the batch.
 func (h *Header) NextOffset() int64 { return h.LastOffset() + 1 }
 
-// Codec is the compression of the records.
+// Codec returns the compression codec of the records.
 func (h *Header) Codec() Codec { return Codec(h.Attributes & attrCodec) }
 
 // IsTransactional reports whether the batch belongs to a transaction.
@@ -177,7 +176,7 @@ func IncrementSequence(sequence, n int32) int32 {
 	return sequence + n
 }
 
-// CheckCRC reports whether the CRC of the whole batch b is right.
+// CheckCRC reports whether the complete batch b has a valid CRC.
 func CheckCRC(b []byte) bool {
 	return len(b) >= HeaderSize &&
 		crc32.Checksum(b[posAttributes:], castagnoli) == binary.BigEndian.Uint32(b[posCRC:])

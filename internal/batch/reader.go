@@ -21,7 +21,7 @@ func NewReader(b []byte, maxOutput int64) (*Reader, error) {
 	return r, r.Reset(b, maxOutput)
 }
 
-// Reset starts again with another batch.
+// Reset positions the reader at the start of another batch.
 func (r *Reader) Reset(b []byte, maxOutput int64) error {
 	*r = Reader{lastDelta: -1}
 	h, raw, _, err := Next(b)
@@ -32,7 +32,7 @@ func (r *Reader) Reset(b []byte, maxOutput int64) error {
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", h.Count)
 	}
 	if h.Count == 0 {
-		// Compaction leaves empty batches to keep an offset.
+		// Compaction leaves empty batches to preserve offsets.
 		r.h = h
 		return nil
 	}

@@ -1,6 +1,6 @@
 package batch
 
-// recordInfo is what validation needs to know about a record.
+// recordInfo holds the fields of a record that validation needs.
 type recordInfo struct {
 	timestampDelta int64
 	offsetDelta    int32
@@ -66,9 +66,9 @@ func walkHeaders(b []byte, i int, count int32) bool {
 // Record is one record of a batch.
 type Record struct {
 	Offset    int64
-	Timestamp int64 // ms
+	Timestamp int64 // Unix time in ms
 	Key       []byte
-	Value     []byte // nil is null, as for Key
+	Value     []byte // nil means null, as for Key
 	Headers   []RecordHeader
 }
 
@@ -86,7 +86,7 @@ func decodeRecord(b []byte, headers []RecordHeader) (Record, bool) {
 		return Record{}, false
 	}
 	r := Record{Offset: int64(info.offsetDelta), Timestamp: info.timestampDelta}
-	// The check has covered every length, so only positions matter below.
+	// walkRecord has validated all lengths, so no further checks are needed.
 	_, i := varlong(b, 1)
 	_, i = varint(b, i)
 	r.Key, i = sliceBytes(b, i)

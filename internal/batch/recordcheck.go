@@ -4,22 +4,21 @@ import (
 	"fmt"
 )
 
-// recordCheck checks the records of a batch without copying or allocating. Only if a timestamp
-// or a key is wrong does a second pass collect the invalid records.
+// recordCheck validates the records of a batch without copying or allocating. A second pass collects the invalid
+// records only if a timestamp or key is invalid.
 type recordCheck struct {
 	h            *Header
 	requireKeys  bool
-	lo, hi       int64 // allowed timestamps, beside NoTimestamp
+	lo, hi       int64 // range of allowed timestamps; NoTimestamp is also allowed
 	maxTimestamp int64
-	// maxRecordBytes limits the records of compressed batches; 0 = any.
+	// maxRecordBytes limits the size of each record in a compressed batch; 0 means unlimited.
 	maxRecordBytes int
 	suspect        bool // some record may have an invalid timestamp or lack its key
 }
 
-// check checks the records in b, which is compressed as the header says.
+// check validates the records in b, which is compressed with the header's codec.
 func (c *recordCheck) check(b []byte) error {
-	// A record has at least seven bytes, so this refuses absurd counts of uncompressed batches
-	// early.
+	// A record has at least seven bytes, so an impossible count in an uncompressed batch can be rejected early.
 	if c.h.Codec() == None && int64(c.h.Count)*7 > int64(len(b)) {
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", c.h.Count)
 	}
@@ -77,7 +76,7 @@ func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
 	var r recordInfo
 	for i := int32(0); i < c.h.Count; i++ {
 		body, rest, ok := cutRecord(b)
-		if !ok || !walkRecord(body, &r) || !c.one(i, &r) {
+		if !ok || !walkRecord(body, &r) || !c.checkRecord(i, &r) {
 			return c.invalid(i)
 		}
 		if visit != nil {
@@ -91,8 +90,8 @@ func (c *recordCheck) walk(b []byte, visit func(i int32, r recordInfo)) error {
 	return nil
 }
 
-// one checks a single record.
-func (c *recordCheck) one(i int32, r *recordInfo) bool {
+// checkRecord validates a single record.
+func (c *recordCheck) checkRecord(i int32, r *recordInfo) bool {
 	if r.offsetDelta != i {
 		return false
 	}
@@ -118,7 +117,7 @@ func (c *recordCheck) walkCompressed(b []byte, visit func(i int32, r recordInfo)
 		if err != nil {
 			return err
 		}
-		if !ok || !c.one(i, &r) {
+		if !ok || !c.checkRecord(i, &r) {
 			return c.invalid(i)
 		}
 		if visit != nil {

@@ -1,8 +1,7 @@
 package batch
 
-// What compaction makes of a batch: fewer records, another base timestamp, or
-// nothing but a header. Base offset, last offset, producer fields and leader
-// epoch never change.
+// Helpers for compaction, which rewrites a batch with fewer records, a new base timestamp, or only a header. The base
+// offset, last offset, producer fields and leader epoch never change.
 
 // AppendBatch appends a batch with header h and the given uncompressed records; the codec is
 // h's. BatchLength, Magic and CRC of h are ignored.
@@ -36,7 +35,7 @@ func AppendRebased(dst, b []byte, shift int64) []byte {
 	for len(b) > 0 {
 		body, rest, ok := cutRecord(b)
 		if !ok {
-			panic("BUG: rebasing records that were not checked")
+			panic("BUG: rebasing records that were not validated")
 		}
 		delta, i := varlong(body, 1)
 		delta += shift
@@ -49,7 +48,7 @@ func AppendRebased(dst, b []byte, shift int64) []byte {
 	return dst
 }
 
-// Recompress appends the valid batch b with another codec.
+// Recompress appends the valid batch b to dst, recompressed with codec.
 func Recompress(dst, b []byte, codec Codec, level int) ([]byte, error) {
 	h, err := ParseHeader(b)
 	if err != nil {

@@ -1,9 +1,8 @@
 package batch
 
-// scan checks the structure of the next record like walkRecord. A record larger than the
-// window passes through it piece by piece, so that highly compressed data costs time, which
-// the output cap limits, but no memory. A record of more than maxBytes is an error, unless
-// maxBytes is 0.
+// scan validates the structure of the next record, like walkRecord. A record larger than the window is streamed through
+// it, so highly compressed data costs time, which the output cap limits, but no memory. A record larger than maxBytes
+// is an error, unless maxBytes is 0.
 func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 	for {
 		rest := w.buf[w.pos:]
@@ -26,14 +25,14 @@ func (w *window) scan(r *recordInfo, maxBytes int) (ok bool, err error) {
 	}
 }
 
-// skim reads a record from a window without keeping it.
+// skim streams one record from a window without buffering it.
 type skim struct {
 	w    *window
 	left int // remaining bytes of the record
 	err  error
 }
 
-// record is walkRecord.
+// record is the streaming equivalent of walkRecord.
 func (s *skim) record(r *recordInfo) bool {
 	s.skip(1) // attributes, which are unused
 	r.timestampDelta = s.varlong()
@@ -61,7 +60,7 @@ func (s *skim) record(r *recordInfo) bool {
 // fail marks the record as invalid and stops reading it.
 func (s *skim) fail() { s.left = -1 }
 
-// ahead returns the record's bytes that are in the window, at least the whole next number.
+// ahead returns the record's buffered bytes, which include at least the whole next varint.
 func (s *skim) ahead() []byte {
 	const numberBytes = 10
 	for s.left > 0 && len(s.w.buf)-s.w.pos < min(s.left, numberBytes) {
@@ -78,18 +77,18 @@ func (s *skim) ahead() []byte {
 
 func (s *skim) varint() int32 {
 	n, i := varint(s.ahead(), 0)
-	s.took(i)
+	s.consume(i)
 	return n
 }
 
 func (s *skim) varlong() int64 {
 	n, i := varlong(s.ahead(), 0)
-	s.took(i)
+	s.consume(i)
 	return n
 }
 
-// took skips a number of n bytes; a negative n marks an invalid number.
-func (s *skim) took(n int) {
+// consume consumes a varint of n bytes. A negative n indicates an invalid varint.
+func (s *skim) consume(n int) {
 	if n < 0 {
 		s.fail()
 		return
@@ -98,7 +97,7 @@ func (s *skim) took(n int) {
 	s.left -= n
 }
 
-// skip passes over n bytes; a negative n is null.
+// skip consumes n bytes. A negative n denotes null and consumes nothing.
 func (s *skim) skip(n int32) {
 	if int(n) > s.left {
 		s.fail()

@@ -24,9 +24,8 @@ func plainRecord(offsetDelta int64, key, value []byte, headers ...[]byte) []byte
 	return append(appendVarint(nil, int64(len(body))), body...)
 }
 
-// TestScanSeesWhatAWalkSees: reading a record piece by piece leads to the same result as
-// reading it as a whole, whether it is valid, truncated, extended or modified.
-func TestScanSeesWhatAWalkSees(t *testing.T) {
+// TestScanAgreesWithWalkRecord verifies that scan and walkRecord agree on valid, truncated, extended and modified records.
+func TestScanAgreesWithWalkRecord(t *testing.T) {
 	big := func(n int) []byte { return bytes.Repeat([]byte("x"), n) }
 	seeds := [][]byte{
 		plainRecord(0, []byte("k"), big(windowSize)),
@@ -65,7 +64,7 @@ func TestScanSeesWhatAWalkSees(t *testing.T) {
 	})
 }
 
-// TestScanTakesNoMemory: a record of 60 MB is checked with a small buffer.
+// TestScanTakesNoMemory verifies that a 60 MB record is validated with a small buffer.
 func TestScanTakesNoMemory(t *testing.T) {
 	b := packed(Gzip, sample(None, 1, 1), appendCompressed(nil, plainRecord(0, []byte("k"), make([]byte, 60<<20)), Gzip, DefaultLevel))
 	if _, err := Validate(b, lenient); err != nil { // fills the pools
@@ -85,8 +84,8 @@ func zstdFrame(log int) []byte {
 	return []byte{0x28, 0xb5, 0x2f, 0xfd, 0, byte(log-10) << 3, 5<<3 | 1, 0, 0, 1, 2, 3, 4, 5}
 }
 
-// TestLargeWindowsOneAtATime: data compressed with zstd's highest level can be decompressed,
-// but only a few batches at once.
+// TestLargeWindowsOneAtATime verifies that data compressed at zstd's highest level can be decompressed, but with
+// limited concurrency.
 func TestLargeWindowsOneAtATime(t *testing.T) {
 	for _, log := range []int{10, 23, 24, 27} {
 		if out, err := Decompress(Zstd, zstdFrame(log), 100); err != nil || len(out) != 5 {
@@ -96,7 +95,7 @@ func TestLargeWindowsOneAtATime(t *testing.T) {
 	if _, err := Decompress(Zstd, zstdFrame(28), 100); err == nil {
 		t.Error("a window of 256 MB is accepted")
 	}
-	// A second frame must not require more than the first one.
+	// A second frame must not require a larger window than the first.
 	if _, err := Decompress(Zstd, append(zstdFrame(20), zstdFrame(27)...), 100); err == nil {
 		t.Error("a large window behind a small one is accepted")
 	}
@@ -107,7 +106,7 @@ func TestLargeWindowsOneAtATime(t *testing.T) {
 	if largeWindow.TryLock() {
 		t.Fatal("a large window does not hold the lock")
 	}
-	for range 100 { // others continue in the meantime
+	for range 100 { // batches with small windows are not blocked
 		if _, err := Decompress(Zstd, zstdFrame(20), 100); err != nil {
 			t.Fatal(err)
 		}

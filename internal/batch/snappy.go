@@ -18,8 +18,7 @@ var xerialHeader = []byte{0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0, 0, 0, 0, 1, 0, 
 const (
 	xerialMagicSize = 8
 	xerialBlockSize = 32 << 10 // input size of a block when writing, as in Java
-	// maxSnappyRatio limits how much a snappy block can expand: its densest element makes 64 bytes
-	// from 3.
+	// maxSnappyRatio bounds the expansion of a snappy block: its densest element decodes 3 bytes to 64.
 	maxSnappyRatio = 22
 )
 
@@ -30,7 +29,7 @@ type snappyReader struct {
 	src    []byte
 	xerial bool
 	begun  bool
-	block  []byte // decoded, reused
+	block  []byte // decoded block; the buffer is reused
 	pos    int    // read position in block
 }
 

@@ -6,20 +6,19 @@ import (
 
 // ValidateOptions are the requirements for a produced batch.
 type ValidateOptions struct {
-	MaxBytes    int  // size of the batch in bytes (max.message.bytes); 0 = any
-	RequireKeys bool // compacted topics refuse records without a key
-	RefuseZstd  bool // Produce before version 7
+	MaxBytes    int  // limit on the batch size (max.message.bytes); 0 means unlimited
+	RequireKeys bool // compacted topics reject records without a key
+	RefuseZstd  bool // set for Produce versions below 7
 
 	// Deep also decompresses and checks the records of compressed batches. RequireKeys implies it.
 	// OutputCap limits the output.
 	Deep bool
 
-	// MaxRecordBytes limits a decompressed record of a compressed batch
-	// (max.decompressed.message.bytes); it implies Deep. 0 = any.
+	// MaxRecordBytes limits the decompressed size of each record in a compressed batch
+	// (max.decompressed.message.bytes), and implies Deep; 0 means unlimited.
 	MaxRecordBytes int
 
-	// LogAppendTime topics get the broker's timestamps, so the producer's
-	// are not checked.
+	// LogAppendTime disables the timestamp checks, because the broker overwrites the timestamps.
 	LogAppendTime bool
 	NowMs         int64
 	BeforeMaxMs   int64 // message.timestamp.before.max.ms
@@ -49,8 +48,8 @@ func Validate(b []byte, o ValidateOptions) (Info, error) {
 	return info, nil
 }
 
-// ValidateTo is Validate with the result in info, which saves copies that cost as much as
-// checking a small batch. After an error info is undefined.
+// ValidateTo is like Validate, but stores the result in info. This avoids copies that cost as much as validating a
+// small batch. After an error, info is undefined.
 func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	h := &info.Header
 	info.RecordsChecked = false
@@ -81,9 +80,8 @@ func ValidateTo(info *Info, b []byte, o *ValidateOptions) error {
 	return nil
 }
 
-// trusts reports whether the largest timestamp in the header of a compressed batch proves that
-// all timestamps are allowed. Otherwise the records have to be examined, if only to list the
-// invalid ones.
+// trusts reports whether the maximum timestamp in the header of a compressed batch proves that all its timestamps are
+// in range. Otherwise the records must be examined, if only to list the invalid ones.
 func (c *recordCheck) trusts(maxTimestamp int64) bool {
 	return c.lo <= 0 && maxTimestamp <= c.hi
 }
@@ -104,12 +102,12 @@ func checkEnvelope(h *Header, b []byte, maxBytes int) error {
 			len(b), maxBytes)
 	}
 	if !CheckCRC(b) {
-		return errorf(Corrupt, "Record is corrupt (its stored CRC %d is not that of its content)", h.CRC)
+		return errorf(Corrupt, "Record is corrupt (its stored CRC %d does not match its contents)", h.CRC)
 	}
 	return nil
 }
 
-// sizeError returns the error for bytes that are more or less than one batch.
+// sizeError returns the error for input that is shorter or longer than one batch.
 func sizeError(b []byte) error {
 	_, _, rest, err := Next(b)
 	if err != nil {
@@ -122,7 +120,7 @@ func sizeError(b []byte) error {
 }
 
 // checkProduced checks the header fields that a client controls.
-func checkProduced(h *Header, refuseZstd bool) error {
+func checkProduced(h *Header, rejectZstd bool) error {
 	switch {
 	case h.BaseOffset != 0:
 		return errorf(InvalidRecord, "The baseOffset of the record batch should be 0, but it is %d", h.BaseOffset)
@@ -132,7 +130,7 @@ func checkProduced(h *Header, refuseZstd bool) error {
 		return errorf(InvalidRecord, "Inconsistent batch offset range [0, %d] and count of records %d", h.LastOffsetDelta, h.Count)
 	case !h.Codec().Valid():
 		return errorf(UnsupportedCompression, "Unknown compression type id: %d", h.Codec())
-	case refuseZstd && h.Codec() == Zstd:
+	case rejectZstd && h.Codec() == Zstd:
 		return errorf(UnsupportedCompression, "Produce requests with version < 7 are not allowed to use ZStandard compression")
 	case h.IsControl():
 		return errorf(InvalidRecord, "Clients are not allowed to write control records")

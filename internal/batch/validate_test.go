@@ -42,7 +42,7 @@ func TestValidateAccepts(t *testing.T) {
 	}
 }
 
-// TestInvalidBatchHeadersAreRejected: CRC, lengths, number of batches, magic, counts and offsets.
+// TestInvalidBatchHeadersAreRejected covers an invalid CRC, length, number of batches, magic, record count and offsets.
 func TestInvalidBatchHeadersAreRejected(t *testing.T) {
 	good := sample(None, 3, 10)
 	crc := bytes.Clone(good)
@@ -76,7 +76,7 @@ func TestInvalidBatchHeadersAreRejected(t *testing.T) {
 	wantKind(t, "41 deltas from 1", edit(gap.Build(nil), func(h *Header, _ *[]byte) { h.LastOffsetDelta = 1 }), lenient, InvalidRecord)
 }
 
-// record encodes the body of a record.
+// rawRecord encodes the body of a record.
 func rawRecord(parts ...any) []byte {
 	var b []byte
 	for _, p := range parts {
@@ -92,7 +92,7 @@ func rawRecord(parts ...any) []byte {
 	return append(appendVarint(nil, int64(len(b))), b...)
 }
 
-// TestInvalidRecordLengthsAreRejected: every length field of a record with a wrong value.
+// TestInvalidRecordLengthsAreRejected sets each length field of a record to an invalid value.
 func TestInvalidRecordLengthsAreRejected(t *testing.T) {
 	one := sample(None, 1, 1)
 	with := func(rec []byte) []byte { return edit(one, func(_ *Header, r *[]byte) { *r = rec }) }
@@ -113,7 +113,7 @@ func TestInvalidRecordLengthsAreRejected(t *testing.T) {
 		"huge varint":           rawRecord(attr, 0, "\xff\xff\xff\xff\x7f", -1, -1, 0),
 	} {
 		wantKind(t, name, with(rec), lenient, InvalidRecord)
-		// The same in a compressed batch.
+		// Repeat the check with a compressed batch.
 		packed := edit(one, func(h *Header, r *[]byte) {
 			h.Attributes |= int16(Gzip)
 			*r = appendCompressed(nil, rec, Gzip, DefaultLevel)
@@ -125,7 +125,7 @@ func TestInvalidRecordLengthsAreRejected(t *testing.T) {
 	}
 }
 
-// TestInvalidAttributesAndCodecsAreRejected: flags and codecs.
+// TestInvalidAttributesAndCodecsAreRejected covers attribute flags and codecs that producers may not use.
 func TestInvalidAttributesAndCodecsAreRejected(t *testing.T) {
 	good := sample(None, 2, 5)
 	attrs := func(a int16) []byte { return edit(good, func(h *Header, _ *[]byte) { h.Attributes = a }) }
@@ -150,7 +150,7 @@ func TestInvalidAttributesAndCodecsAreRejected(t *testing.T) {
 	}
 }
 
-// TestOversizedBatchesAndMissingKeysAreRejected: size and missing keys.
+// TestOversizedBatchesAndMissingKeysAreRejected covers the size limit and the key requirement of compacted topics.
 func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 	small := lenient
 	small.MaxBytes = 100
@@ -180,7 +180,7 @@ func TestOversizedBatchesAndMissingKeysAreRejected(t *testing.T) {
 	}
 }
 
-// TestTimestampsOutOfRangeAreRejected: timestamps outside the allowed range, including those whose sum overflows.
+// TestTimestampsOutOfRangeAreRejected covers timestamps outside the allowed range, including deltas that overflow.
 func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	hour := ValidateOptions{NowMs: testNow, BeforeMaxMs: 3_600_000, AfterMaxMs: 3_600_000, Deep: true}
 	build := func(ts ...int64) []byte {
@@ -209,7 +209,7 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	late := edit(sample(Gzip, 1, 1), func(h *Header, _ *[]byte) { h.MaxTimestamp = math.MaxInt64 })
 	shallow := hour
 	shallow.Deep = false
-	// The timestamps of the records count, not what the header of a compressed batch claims.
+	// The record timestamps take precedence over the header of a compressed batch.
 	if info, err := Validate(late, shallow); err != nil || !info.RecordsChecked || info.MaxTimestamp == math.MaxInt64 {
 		t.Errorf("50 header of a compressed batch: %+v %v", info, err)
 	}
@@ -230,8 +230,8 @@ func TestTimestampsOutOfRangeAreRejected(t *testing.T) {
 	}
 }
 
-// TestMaxTimestampCorrected: a wrong maximum timestamp in the header would corrupt the time
-// index.
+// TestMaxTimestampCorrected verifies that an incorrect maximum timestamp in the header is corrected, because it would
+// corrupt the time index.
 func TestMaxTimestampCorrected(t *testing.T) {
 	for _, codec := range allCodecs {
 		raw := edit(sample(codec, 5, 5), func(h *Header, _ *[]byte) { h.MaxTimestamp = testNow + 999 })

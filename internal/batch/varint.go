@@ -38,7 +38,7 @@ func longVarint(b []byte, i int) (int32, int) {
 	return 0, -1
 }
 
-// varlong is varint for 64 bits.
+// varlong is the 64-bit equivalent of varint.
 func varlong(b []byte, i int) (int64, int) {
 	if i < len(b) && b[i] < 0x80 {
 		c := b[i]

@@ -1,11 +1,10 @@
 package batch
 
-// Brief is what compaction needs to know about a record. Its slices are valid until the next
-// call of Walker.Next.
+// Brief holds the fields of a record that compaction needs. Its slices are valid until the next call to Walker.Next.
 type Brief struct {
 	OffsetDelta    int32
 	TimestampDelta int64
-	Key            []byte // nil is null
+	Key            []byte // nil means null
 	HasValue       bool   // false for a tombstone
 	Raw            []byte // the whole record, with its length
 }
@@ -19,21 +18,21 @@ type Brief struct {
 // Close it after use; then it can be reused.
 type Walker struct {
 	h    Header
-	rest []byte  // remaining records, if they are not compressed
-	win  *window // otherwise
+	rest []byte  // remaining records of an uncompressed batch
+	win  *window // source of the records of a compressed batch
 	left int32
 	last int32 // offset delta of the previous record
 	err  error
 }
 
-// Open starts again with the whole batch b, whose header is h. It does not check the CRC.
+// Open positions the walker at the start of the complete batch b, whose header is h. It does not check the CRC.
 func (w *Walker) Open(h *Header, b []byte) error {
 	*w = Walker{h: *h, left: h.Count, last: -1}
 	switch {
 	case h.Count < 0:
 		return errorf(InvalidRecord, "Invalid reported count for record batch: %d", h.Count)
 	case h.Count == 0:
-		return nil // left by compaction to keep an offset
+		return nil // compaction leaves empty batches to preserve offsets
 	case h.Codec() == None:
 		w.rest = b[HeaderSize:]
 		return nil
@@ -116,7 +115,7 @@ func (r *Brief) decode(b []byte) bool {
 		return false
 	}
 	r.OffsetDelta, r.TimestampDelta = info.offsetDelta, info.timestampDelta
-	// The check has covered every length, so only positions matter below.
+	// walkRecord has validated all lengths, so no further checks are needed.
 	_, i := varlong(b, 1)
 	_, i = varint(b, i)
 	r.Key, i = sliceBytes(b, i)

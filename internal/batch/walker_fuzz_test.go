@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// FuzzWalker: compaction sees the same content of a batch as a reader.
+// FuzzWalker verifies that Walker and Reader return the same records.
 func FuzzWalker(f *testing.F) {
 	addSeeds(f)
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -46,7 +46,7 @@ func FuzzWalker(f *testing.F) {
 	})
 }
 
-// FuzzControl: any bytes as the key of a control record, and as a batch with a marker.
+// FuzzControl parses arbitrary bytes as a control record key and as a marker batch.
 func FuzzControl(f *testing.F) {
 	f.Add(AppendControlKey(nil, ControlCommit), []byte{0, 0, 0, 0, 0, 7})
 	f.Add([]byte{}, []byte{})

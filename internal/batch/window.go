@@ -11,8 +11,8 @@ import (
 // grows as its bytes arrive.
 const windowSize = 64 << 10
 
-// window splits a decompressed stream into records without holding all of it. A record that is
-// only checked (scan) is never held completely either.
+// window splits a decompressed stream into records without buffering all of it. Even a single record is not fully
+// buffered if it is only validated; see scan.
 type window struct {
 	d         *decompressor
 	buf       []byte // buf[pos:] is decompressed and not consumed yet
@@ -28,7 +28,7 @@ var windows = sync.Pool{New: func() any { return &window{buf: make([]byte, 0, wi
 func openWindow(codec Codec, src []byte, maxOutput int64) (*window, error) {
 	d, err := openDecompressor(codec, src)
 	if err != nil {
-		return nil, errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", codec, err)
+		return nil, errorf(InvalidRecord, "Failed to decompress records (%s): %v", codec, err)
 	}
 	w := windows.Get().(*window)
 	*w = window{d: d, buf: w.buf[:0], maxOutput: maxOutput}
@@ -57,7 +57,7 @@ func (w *window) next() ([]byte, error) {
 	}
 }
 
-// more is fill if more data is required.
+// more calls fill when more data is required, and fails at the end of the stream.
 func (w *window) more() error {
 	if w.eof {
 		return errorf(InvalidRecord, "Invalid record size: the records end before the declared count")
@@ -78,7 +78,7 @@ func (w *window) finish() error {
 	return nil
 }
 
-// fill reads more, after moving the rest to the front.
+// fill moves the unconsumed data to the front of the buffer and reads more.
 func (w *window) fill() error {
 	if w.pos > 0 {
 		w.buf = w.buf[:copy(w.buf, w.buf[w.pos:])]
@@ -96,11 +96,11 @@ func (w *window) fill() error {
 	w.output += int64(n)
 	switch {
 	case w.output > w.maxOutput:
-		return errorf(InvalidRecord, "Records cannot be decompressed (%s): %v of %d bytes", w.d.codec, errOutputCap, w.maxOutput)
+		return errorf(InvalidRecord, "Failed to decompress records (%s): %v of %d bytes", w.d.codec, errOutputCap, w.maxOutput)
 	case errors.Is(err, io.EOF):
 		w.eof = true
 	case err != nil:
-		return errorf(InvalidRecord, "Records cannot be decompressed (%s): %v", w.d.codec, err)
+		return errorf(InvalidRecord, "Failed to decompress records (%s): %v", w.d.codec, err)
 	}
 	return nil
 }

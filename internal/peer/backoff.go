@@ -2,10 +2,10 @@ package peer
 
 import "time"
 
-// backoff is the pause before the next dial. It doubles with each failure.
+// backoff is the delay before the next dial. It doubles with each failure.
 type backoff struct {
 	min, max time.Duration
-	pause    time.Duration // 0: the last dial succeeded
+	pause    time.Duration // 0 if the last dial succeeded
 	until    time.Time
 }
 

@@ -11,27 +11,27 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Conn is a connection to a node whose address may change. The first request opens it, and so
-// does the next request after an error or a change of the address.
+// Conn is a connection to a node whose address may change. It is dialed on the first request, and redialed on the next
+// request after an error or an address change.
 type Conn struct {
 	o       Options
 	address func() (string, bool)
 
-	// turn, of capacity 1, holds a token during a request and guards the fields below. It is not a
-	// mutex, so that Close can interrupt those who wait for it.
+	// turn is a semaphore of capacity 1 that is held during a request and guards the fields below. It is a channel
+	// rather than a mutex, so that Close can interrupt waiters.
 	turn    chan struct{}
 	out     []byte
 	in      frameReader
 	at      string       // the address of nc, or of the last dial
-	next    int32        // correlation id
-	link    progressConn // of the current request
+	next    int32        // last correlation ID used
+	link    progressConn // wraps nc for the current request
 	wait    backoff
-	latency latency // round trip to the other end
-	// versions holds the API versions of the other node, nil until it was asked.
+	latency latency // round-trip time to the peer
+	// versions holds the peer's supported API versions, or nil until they are negotiated.
 	versions atomic.Pointer[versions]
 
 	mu     sync.Mutex // never held during I/O
-	nc     net.Conn   // nil: not connected
+	nc     net.Conn   // nil if not connected
 	closed bool
 	done   chan struct{} // closed by Close
 }
@@ -47,10 +47,9 @@ func NewConn(o Options, address func() (string, bool)) *Conn {
 	}
 }
 
-// RoundTrip sends a request in that version and decodes the response. Byte slices in resp are
-// valid until the next RoundTrip, so users of a shared Conn must not use them. After
-// ErrNoAddress and ErrConnect the request was not sent; after any other error it is unknown
-// whether it was processed.
+// RoundTrip sends a request in the given version and decodes the response. Byte slices in resp are valid only until the
+// next RoundTrip, so callers that share a Conn must not use them. After ErrNoAddress or ErrConnect, the request was not
+// sent. After any other error, it may have been processed.
 func (c *Conn) RoundTrip(req wire.Request, version int16, resp wire.Message) error {
 	select {
 	case c.turn <- struct{}{}:
@@ -98,7 +97,7 @@ func (c *Conn) exchange(nc net.Conn, h *wire.RequestHeader, resp wire.Message) e
 		return err
 	}
 	if c.in.rest() > 0 {
-		return fmt.Errorf("%w: nobody asked for what follows it", errResponse)
+		return fmt.Errorf("%w: unexpected data after the response", errResponse)
 	}
 	return decodeResponse(frame, h, resp)
 }
@@ -121,7 +120,7 @@ func (c *Conn) connect() (net.Conn, error) {
 		return nil, ErrClosed
 	}
 	if nc != nil {
-		ends := over(nc)
+		ends := expiring(nc)
 		if !ends && (c.o.Repeatable || !stale(nc)) {
 			return nc, nil
 		}
@@ -169,7 +168,7 @@ func (c *Conn) fail(nc net.Conn, err error) error {
 	if lost(err) {
 		c.lost(err)
 	}
-	return fmt.Errorf("ask %s: %w", where, err)
+	return fmt.Errorf("request to %s failed: %w", where, err)
 }
 
 func (c *Conn) lost(err error) {

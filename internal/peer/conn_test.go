@@ -14,12 +14,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestRequestsAreAnsweredOnOneConnection(t *testing.T) {
-	a := newAnswerer(t)
+func TestRequestsShareOneConnection(t *testing.T) {
+	a := newFakeServer(t)
 	c := NewConn(Options{ClientID: "me", Dial: a.dial}, at("x"))
 	defer c.Close()
 	for i := range 5 {
-		mustAsk(t, c, fmt.Sprint("key", i))
+		mustFindCoordinator(t, c, fmt.Sprint("key", i))
 	}
 	if a.accepted() != 1 {
 		t.Errorf("%d connections", a.accepted())
@@ -27,22 +27,22 @@ func TestRequestsAreAnsweredOnOneConnection(t *testing.T) {
 }
 
 func TestOverLoopback(t *testing.T) {
-	a := newAnswerer(t)
+	a := newFakeServer(t)
 	address, stop := listenLoopback(t, a)
 	var told []error
 	c := NewConn(Options{OnLost: func(err error) { told = append(told, err) }}, at(address))
 	defer c.Close()
-	mustAsk(t, c, "one")
-	mustAsk(t, c, strings.Repeat("long", 5000))
+	mustFindCoordinator(t, c, "one")
+	mustFindCoordinator(t, c, strings.Repeat("long", 5000))
 	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { return false })
-	if _, err := ask(c, "two"); err == nil || Refused(err) || NotSent(err) {
+	if _, err := findCoordinator(c, "two"); err == nil || Refused(err) || NotSent(err) {
 		t.Fatalf("asked and got no answer: %v", err)
 	}
 	a.on(a.echo)
-	mustAsk(t, c, "three")
+	mustFindCoordinator(t, c, "three")
 	stop()
 	a.breakAll()
-	if _, err := ask(c, "four"); !Refused(err) || !NotSent(err) {
+	if _, err := findCoordinator(c, "four"); !Refused(err) || !NotSent(err) {
 		t.Errorf("nobody listens: %v", err)
 	}
 	if len(told) != 2 || !lost(told[0]) || !lost(told[1]) {
@@ -50,29 +50,29 @@ func TestOverLoopback(t *testing.T) {
 	}
 }
 
-// TestIdleConnectionThatWasClosed is not used for another request, because its outcome would
-// be unknown.
+// TestIdleConnectionThatWasClosed verifies that a connection closed by the peer is not used for another request, whose
+// outcome would be unknown.
 func TestIdleConnectionThatWasClosed(t *testing.T) {
-	a := newAnswerer(t)
+	a := newFakeServer(t)
 	address, _ := listenLoopback(t, a)
 	c := NewConn(Options{}, at(address))
 	defer c.Close()
 	for range 20 {
-		mustAsk(t, c, "k")
+		mustFindCoordinator(t, c, "k")
 		a.breakAll()
 	}
 }
 
-// TestConcurrentCallers share a connection and use it one after the other.
+// TestConcurrentCallers verifies that concurrent callers share one connection.
 func TestConcurrentCallers(t *testing.T) {
-	a := newAnswerer(t)
+	a := newFakeServer(t)
 	c := NewConn(Options{Dial: a.dial}, at("x"))
 	defer c.Close()
 	var wg sync.WaitGroup
 	for i := range 8 {
 		wg.Go(func() {
 			for j := range 20 {
-				mustAsk(t, c, fmt.Sprint(i, " ", j))
+				mustFindCoordinator(t, c, fmt.Sprint(i, " ", j))
 			}
 		})
 	}
@@ -81,13 +81,13 @@ func TestConcurrentCallers(t *testing.T) {
 
 func TestBackoffGrowsAndEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswerer(t)
+		a := newFakeServer(t)
 		dial := refuse
 		c := NewConn(Options{Dial: func(s string, d time.Duration) (net.Conn, error) { return dial(s, d) }}, at("x"))
 		defer c.Close()
 		begin := time.Now()
 		for i, want := range []time.Duration{0, 50, 150, 350, 750, 1550, 2550, 3550} {
-			if _, err := ask(c, "k"); !Refused(err) {
+			if _, err := findCoordinator(c, "k"); !Refused(err) {
 				t.Fatal(err)
 			}
 			if took := time.Since(begin); took != want*time.Millisecond {
@@ -95,21 +95,21 @@ func TestBackoffGrowsAndEnds(t *testing.T) {
 			}
 		}
 		dial = a.dial
-		mustAsk(t, c, "k")
+		mustFindCoordinator(t, c, "k")
 		a.breakAll()
-		ask(c, "k")
+		findCoordinator(c, "k")
 		begin = time.Now()
-		mustAsk(t, c, "k")
+		mustFindCoordinator(t, c, "k")
 		if took := time.Since(begin); took != 0 {
 			t.Errorf("the first dial after a good one waited for %v", took)
 		}
 	})
 }
 
-// TestAddressChanges: the next request uses the new address without a pause.
+// TestAddressChanges verifies that the next request uses a new address without backing off.
 func TestAddressChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswerer(t)
+		a := newFakeServer(t)
 		var dialled []string
 		where, known := "x", false
 		c := NewConn(Options{Dial: func(s string, d time.Duration) (net.Conn, error) {
@@ -120,32 +120,32 @@ func TestAddressChanges(t *testing.T) {
 			return a.dial(s, d)
 		}}, func() (string, bool) { return where, known })
 		defer c.Close()
-		if _, err := ask(c, "k"); !errors.Is(err, ErrNoAddress) {
+		if _, err := findCoordinator(c, "k"); !errors.Is(err, ErrNoAddress) {
 			t.Fatal(err)
 		}
 		known = true
-		mustAsk(t, c, "k")
+		mustFindCoordinator(t, c, "k")
 		where = "dead"
-		ask(c, "k")
+		findCoordinator(c, "k")
 		where = "y"
 		begin := time.Now()
-		mustAsk(t, c, "k")
+		mustFindCoordinator(t, c, "k")
 		if got := fmt.Sprint(dialled); got != "[x dead y]" || time.Since(begin) != 0 {
 			t.Errorf("dialled %s after %v", got, time.Since(begin))
 		}
 	})
 }
 
-// TestSilenceEndsARequest: a request to a suspended process times out, which does not count as
-// a lost connection.
-func TestSilenceEndsARequest(t *testing.T) {
+// TestRequestTimesOut verifies that a request to a suspended process times out and is not reported as a lost
+// connection.
+func TestRequestTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswerer(t)
+		a := newFakeServer(t)
 		a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { return true })
 		c := NewConn(Options{Dial: a.dial, RequestTimeout: time.Second, OnLost: func(err error) { t.Errorf("lost: %v", err) }}, at("x"))
 		defer c.Close()
 		begin := time.Now()
-		_, err := ask(c, "k")
+		_, err := findCoordinator(c, "k")
 		var timeout net.Error
 		if !errors.As(err, &timeout) || !timeout.Timeout() || time.Since(begin) != time.Second {
 			t.Errorf("%v after %v", err, time.Since(begin))
@@ -153,11 +153,11 @@ func TestSilenceEndsARequest(t *testing.T) {
 	})
 }
 
-// TestSlowAnswersArrive: a response that makes progress may take any time, but one that stops
-// times out.
-func TestSlowAnswersArrive(t *testing.T) {
+// TestSlowResponsesDoNotTimeOut verifies that a slow response does not time out while it makes progress, but a stalled one
+// does.
+func TestSlowResponsesDoNotTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswerer(t)
+		a := newFakeServer(t)
 		stuckAfter := 1 << 30
 		a.on(func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool {
 			slow := &slowConn{Conn: nc, left: stuckAfter}
@@ -167,19 +167,19 @@ func TestSlowAnswersArrive(t *testing.T) {
 		defer c.Close()
 		key := strings.Repeat("k", 30_000)
 		begin := time.Now()
-		mustAsk(t, c, key)
+		mustFindCoordinator(t, c, key)
 		if took := time.Since(begin); took < 10*time.Second {
 			t.Errorf("the answer took only %v", took)
 		}
 		stuckAfter = 10_000
 		begin = time.Now()
-		if _, err := ask(c, key); err == nil || time.Since(begin) > 10*time.Second {
+		if _, err := findCoordinator(c, key); err == nil || time.Since(begin) > 10*time.Second {
 			t.Errorf("half an answer ended with %v after %v", err, time.Since(begin))
 		}
 	})
 }
 
-// slowConn writes 1,000 bytes in half a second, and stops after a given number.
+// slowConn writes 1,000 bytes every half second and stalls after a given number of bytes.
 type slowConn struct {
 	net.Conn
 	left int
@@ -199,19 +199,19 @@ func (s *slowConn) Write(b []byte) (n int, err error) {
 	return n, nil
 }
 
-func TestCloseEndsARequestUnderWay(t *testing.T) {
-	a := newAnswerer(t)
+func TestCloseInterruptsRequest(t *testing.T) {
+	a := newFakeServer(t)
 	asked := make(chan struct{})
 	a.on(func(net.Conn, wire.RequestHeader, *wire.FindCoordinatorRequest) bool { close(asked); return true })
 	c := NewConn(Options{Dial: a.dial}, at("x"))
 	ended := make(chan error)
-	go func() { _, err := ask(c, "k"); ended <- err }()
+	go func() { _, err := findCoordinator(c, "k"); ended <- err }()
 	<-asked
 	c.Close()
 	if err := <-ended; !errors.Is(err, ErrClosed) {
 		t.Errorf("the request ended with %v", err)
 	}
-	if _, err := ask(c, "k"); !errors.Is(err, ErrClosed) {
+	if _, err := findCoordinator(c, "k"); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
 	if err := c.Close(); err != nil {
@@ -219,13 +219,13 @@ func TestCloseEndsARequestUnderWay(t *testing.T) {
 	}
 }
 
-// TestCloseEndsAPause: Close does not wait for the next connection attempt.
-func TestCloseEndsAPause(t *testing.T) {
+// TestCloseInterruptsBackoff verifies that Close interrupts the backoff before a dial.
+func TestCloseInterruptsBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := NewConn(Options{Dial: refuse, MinBackoff: time.Hour, MaxBackoff: time.Hour}, at("x"))
-		ask(c, "k")
+		findCoordinator(c, "k")
 		ended := make(chan error)
-		go func() { _, err := ask(c, "k"); ended <- err }()
+		go func() { _, err := findCoordinator(c, "k"); ended <- err }()
 		synctest.Wait()
 		c.Close()
 		if err := <-ended; !errors.Is(err, ErrClosed) {
@@ -234,9 +234,9 @@ func TestCloseEndsAPause(t *testing.T) {
 	})
 }
 
-// TestBadAnswersEndTheConnection: a response that does not belong to the request is never
-// accepted.
-func TestBadAnswersEndTheConnection(t *testing.T) {
+// TestInvalidResponsesCloseConnection verifies that a response that does not match the request is rejected and closes the
+// connection.
+func TestInvalidResponsesCloseConnection(t *testing.T) {
 	raw := func(b ...byte) reply {
 		return func(nc net.Conn, _ wire.RequestHeader, _ *wire.FindCoordinatorRequest) bool {
 			nc.Write(b)
@@ -254,15 +254,15 @@ func TestBadAnswersEndTheConnection(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := newAnswerer(t)
+			a := newFakeServer(t)
 			a.on(answer)
 			c := NewConn(Options{Dial: a.dial, RequestTimeout: 10 * time.Second}, at("x"))
 			defer c.Close()
-			if got, err := ask(c, "k"); !errors.Is(err, errResponse) {
+			if got, err := findCoordinator(c, "k"); !errors.Is(err, errResponse) {
 				t.Fatalf("took %q, %v", got, err)
 			}
 			a.on(a.echo)
-			mustAsk(t, c, "k")
+			mustFindCoordinator(t, c, "k")
 			if a.accepted() != 2 {
 				t.Error("the old connection was used again")
 			}
@@ -270,9 +270,9 @@ func TestBadAnswersEndTheConnection(t *testing.T) {
 	}
 }
 
-// TestBuffersAreReused: a steady exchange of requests allocates hardly any memory.
+// TestBuffersAreReused verifies that a steady stream of requests allocates very little.
 func TestBuffersAreReused(t *testing.T) {
-	a := newAnswerer(t)
+	a := newFakeServer(t)
 	c := NewConn(Options{Dial: a.dial}, at("x"))
 	defer c.Close()
 	req, resp := &wire.FindCoordinatorRequest{}, &wire.FindCoordinatorResponse{}
@@ -282,7 +282,7 @@ func TestBuffersAreReused(t *testing.T) {
 		}
 	}
 	trip()
-	// Allocations of the other end, the pipe's deadline timers and the decoder.
+	// The limit allows for allocations by the fake server, the pipe's deadline timers and the decoder.
 	if n := testing.AllocsPerRun(100, trip); n > 25 {
 		t.Errorf("%v allocations", n)
 	}

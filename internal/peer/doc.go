@@ -1,18 +1,23 @@
-// Package peer connects a node to other nodes. It sends requests in the newest version that
-// both nodes support, and decodes the responses in place. Conn sends one request at a time and
-// reconnects by itself; Pipe is a single connection that sends requests without waiting for
-// earlier responses; Pool opens more Conns on demand, so that a slow request delays no others.
+// Package peer implements the client side of connections between nodes. It sends requests in the newest version that
+// both nodes support, and decodes responses in place.
 //
-// Invariants. The correlation id of a response must match its request, or the connection is
-// closed. No response may exceed the size limit, and no memory is allocated before its length
-// was checked. After an error nothing of the old connection is used again: the outcome of the
-// request is unknown.
+// A [Conn] sends one request at a time and reconnects automatically. A [Pipe] is a single connection that pipelines
+// requests. A [Pool] opens additional Conns on demand, so that a slow request does not delay others.
 //
-// Concurrency. A Conn may be shared; requests wait for each other. Close may be called at any
-// time and interrupts a running request. One goroutine writes to a Pipe; the Pipe's own
-// goroutine reads the responses. A Conn has no goroutine, so an idle one notices a broken
-// connection with its next request.
+// # Invariants
 //
-// It deliberately knows no API except ApiVersions, keeps no list of nodes and retries nothing:
-// the caller decides what an error means.
+//   - A response whose correlation ID does not match its request closes the connection.
+//   - A response may not exceed the size limit, and no memory is allocated for it until its length has been checked.
+//   - After an error, the connection is never reused, and the outcome of the request is unknown.
+//
+// # Concurrency
+//
+// A Conn is safe for concurrent use, and its requests are serialized. Close may be called at any time and interrupts a
+// request in progress. A Conn has no goroutine, so it detects a broken connection only on its next request. A Pipe has
+// a single writer and its own goroutine for reading responses.
+//
+// # Scope
+//
+// The package interprets only ApiVersions and the SASL APIs. It keeps no list of nodes and never retries; the caller
+// decides how to handle errors.
 package peer

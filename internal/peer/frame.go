@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// frameSizeBytes is the size of the length before each request and response.
+// frameSizeBytes is the size of the length prefix of each request and response.
 const frameSizeBytes = 4
 
 // appendRequest appends a whole frame.
@@ -22,18 +22,18 @@ func appendRequest(dst []byte, h wire.RequestHeader, req wire.Request) []byte {
 	return dst
 }
 
-// frameReader reads responses into a reused buffer. One read returns everything that has
-// arrived, so most responses need a single system call.
+// frameReader reads responses into a reused buffer. Each read consumes all available data, so most responses need a
+// single system call.
 type frameReader struct {
 	maxBytes int
 	buf      []byte
-	at, have int // range of the bytes that were not returned yet
+	at, have int // range of the unconsumed bytes
 }
 
 const (
-	// leastBufferBytes is enough for most responses without records.
-	leastBufferBytes = 4 << 10
-	// keptBufferBytes is how much may stay allocated between two responses.
+	// minBufferBytes is enough for most responses without records.
+	minBufferBytes = 4 << 10
+	// keptBufferBytes is the largest buffer that is retained between requests.
 	keptBufferBytes = 1 << 20
 )
 
@@ -46,7 +46,7 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	}
 	n := int(int32(binary.BigEndian.Uint32(f.buf)))
 	if n < 4 || n > f.maxBytes {
-		return nil, fmt.Errorf("%w of %d bytes, at most %d", errResponse, n, f.maxBytes)
+		return nil, fmt.Errorf("%w: size %d is out of range (maximum %d)", errResponse, n, f.maxBytes)
 	}
 	if err := f.fill(r, frameSizeBytes+n); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -58,10 +58,10 @@ func (f *frameReader) next(r io.Reader) ([]byte, error) {
 	return f.buf[frameSizeBytes:f.at], nil
 }
 
-// fill reads until there are n bytes.
+// fill reads until at least n bytes are buffered.
 func (f *frameReader) fill(r io.Reader, n int) error {
 	if n > len(f.buf) || len(f.buf) > keptBufferBytes && max(n, f.have) < len(f.buf)/4 && n > frameSizeBytes {
-		bigger := make([]byte, max(n, f.have, leastBufferBytes))
+		bigger := make([]byte, max(n, f.have, minBufferBytes))
 		f.have = copy(bigger, f.buf[:f.have])
 		f.buf = bigger
 	}
@@ -76,10 +76,10 @@ func (f *frameReader) fill(r io.Reader, n int) error {
 // rest returns the number of bytes that have arrived after the last response.
 func (f *frameReader) rest() int { return f.have - f.at }
 
-// reset drops what was read, for the next connection.
+// reset discards the buffered data before a new connection is used.
 func (f *frameReader) reset() { f.at, f.have = 0, 0 }
 
-// decodeResponse reads header and body.
+// decodeResponse decodes the header and body of a response.
 func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message) error {
 	r := wire.NewReader(frame)
 	id, err := wire.DecodeResponseHeader(r, h.APIKey, h.APIVersion)
@@ -87,7 +87,7 @@ func decodeResponse(frame []byte, h *wire.RequestHeader, resp wire.Message) erro
 	case err != nil:
 		return fmt.Errorf("%w: %w", errResponse, err)
 	case id != h.CorrelationID:
-		return fmt.Errorf("%w: correlation id %d instead of %d", errResponse, id, h.CorrelationID)
+		return fmt.Errorf("%w: correlation ID is %d, expected %d", errResponse, id, h.CorrelationID)
 	}
 	resp.Decode(r, h.APIVersion)
 	if err := r.Err(); err != nil {

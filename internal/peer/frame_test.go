@@ -27,7 +27,7 @@ func (c *counting) Read(p []byte) (int, error) {
 }
 
 func TestFrames(t *testing.T) {
-	sizes := []int{4, 5, 100, leastBufferBytes - 4, leastBufferBytes, 3 << 20, 8, 200_000}
+	sizes := []int{4, 5, 100, minBufferBytes - 4, minBufferBytes, 3 << 20, 8, 200_000}
 	var all []byte
 	for i, n := range sizes {
 		all = append(all, frame(n, byte(i+1))...)
@@ -54,7 +54,7 @@ func TestFrames(t *testing.T) {
 	}
 }
 
-// TestFrameTakesOneRead: a response that has arrived completely needs one system call.
+// TestFrameTakesOneRead verifies that a fully received response needs only one read.
 func TestFrameTakesOneRead(t *testing.T) {
 	in := frameReader{maxBytes: 1 << 20}
 	for range 3 {

@@ -7,9 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// FuzzAnswer: any data from the other end is decoded or rejected, and never uses more memory
-// than the limit.
-func FuzzAnswer(f *testing.F) {
+// FuzzResponse verifies that arbitrary data from the peer is either decoded or rejected, within the memory limit.
+func FuzzResponse(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 9, 0, 0, 0, 1, 0, 0, 0, 0, 0})
 	f.Add([]byte{0, 0, 0, 4, 0, 0, 0, 1})
 	f.Fuzz(func(t *testing.T, data []byte) {

@@ -11,19 +11,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Login holds the credentials with which a node logs in on others.
+// Login holds the SASL credentials with which a node authenticates to other nodes.
 type Login struct {
 	Mechanism, User, Password string
-	// Token returns a token for OAUTHBEARER, which replaces user and password.
+	// Token returns an OAUTHBEARER token, which is used instead of User and Password.
 	Token func(context.Context) (string, error)
 }
 
-// ErrLogin means that the other node has rejected the login. It does not mean that the node is
-// unhealthy.
-var ErrLogin = errors.New("the login was refused")
+// ErrLogin indicates that authentication failed. It does not imply that the other node is unhealthy.
+var ErrLogin = errors.New("authentication failed")
 
-// Do logs in on a new connection and returns for how long that is valid, 0 for no limit. The caller
-// has set a deadline.
+// Do authenticates on a new connection and returns the session lifetime, or 0 if it is unlimited. The caller must set a
+// deadline on nc.
 func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) {
 	var token string
 	if l.Mechanism == auth.OAuthBearer {
@@ -33,17 +32,17 @@ func (l Login) Do(nc net.Conn, clientID string) (life time.Duration, err error) 
 			return 0, fmt.Errorf("%w: %w", ErrLogin, err)
 		}
 	}
-	x := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginAnswerBytes}}
-	var shaken wire.SaslHandshakeResponse
-	if err := x.ask(&wire.SaslHandshakeRequest{Mechanism: l.Mechanism}, handshakeVersion, &shaken); err != nil {
+	x := exchange{nc: nc, clientID: clientID, in: frameReader{maxBytes: maxLoginResponseBytes}}
+	var handshake wire.SaslHandshakeResponse
+	if err := x.roundTrip(&wire.SaslHandshakeRequest{Mechanism: l.Mechanism}, handshakeVersion, &handshake); err != nil {
 		return 0, err
 	}
-	if shaken.ErrorCode != wire.None {
-		return 0, fmt.Errorf("%w: %s: %w, the listener has %v", ErrLogin, l.Mechanism, shaken.ErrorCode, shaken.Mechanisms)
+	if handshake.ErrorCode != wire.None {
+		return 0, fmt.Errorf("%w: %s: %w (enabled mechanisms: %v)", ErrLogin, l.Mechanism, handshake.ErrorCode, handshake.Mechanisms)
 	}
 	send := func(token []byte) ([]byte, error) {
 		var resp wire.SaslAuthenticateResponse
-		if err := x.ask(&wire.SaslAuthenticateRequest{AuthBytes: token}, authenticateVersion, &resp); err != nil {
+		if err := x.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: token}, authenticateVersion, &resp); err != nil {
 			return nil, err
 		}
 		if resp.ErrorCode != wire.None {
@@ -75,28 +74,28 @@ func (l Login) doScram(send func([]byte) ([]byte, error)) error {
 	if err != nil {
 		return err
 	}
-	for answer := []byte(nil); ; {
-		token, err := client.Step(answer)
+	for challenge := []byte(nil); ; {
+		token, err := client.Step(challenge)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrLogin, err)
 		}
 		if token == nil {
 			return nil
 		}
-		if answer, err = send(token); err != nil {
+		if challenge, err = send(token); err != nil {
 			return err
 		}
 	}
 }
 
 const (
-	handshakeVersion    = 1
-	authenticateVersion = 1
-	maxLoginAnswerBytes = 64 << 10
-	tokenTimeout        = 10 * time.Second
+	handshakeVersion      = 1
+	authenticateVersion   = 1
+	maxLoginResponseBytes = 64 << 10
+	tokenTimeout          = 10 * time.Second
 )
 
-// exchange sends requests one after the other on a new connection.
+// exchange sends requests sequentially on a new connection.
 type exchange struct {
 	nc       net.Conn
 	clientID string
@@ -104,7 +103,7 @@ type exchange struct {
 	next     int32
 }
 
-func (x *exchange) ask(req wire.Request, version int16, resp wire.Message) error {
+func (x *exchange) roundTrip(req wire.Request, version int16, resp wire.Message) error {
 	x.next++
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, CorrelationID: x.next, ClientID: &x.clientID}
 	if _, err := x.nc.Write(appendRequest(nil, h, req)); err != nil {

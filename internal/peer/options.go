@@ -9,26 +9,25 @@ import (
 )
 
 var (
-	// ErrClosed means that the connection was closed by this side.
+	// ErrClosed indicates that the connection was closed locally.
 	ErrClosed = errors.New("the connection is closed")
 	// ErrNoAddress means that no address is known at the moment.
-	ErrNoAddress = errors.New("no address is known")
+	ErrNoAddress = errors.New("the node's address is unknown")
 	// ErrConnect means that a dial failed; nothing was sent.
-	ErrConnect = errors.New("cannot connect")
+	ErrConnect = errors.New("failed to connect")
 	// errResponse means that a response violates the protocol.
-	errResponse = errors.New("invalid answer")
+	errResponse = errors.New("invalid response")
 )
 
-// Dial opens a connection to host:port. If no process listens there, the error must be
-// syscall.ECONNREFUSED.
+// Dial opens a connection to host:port. If nothing is listening there, the error must wrap syscall.ECONNREFUSED.
 type Dial func(address string, timeout time.Duration) (net.Conn, error)
 
-// DialTCP is the Dial for the network.
+// DialTCP is the default Dial, which opens a TCP connection.
 func DialTCP(address string, timeout time.Duration) (net.Conn, error) {
 	return net.DialTimeout("tcp", address, timeout)
 }
 
-// Defaults of Options.
+// Default values for Options.
 const (
 	DefaultConnectTimeout   = 2 * time.Second
 	DefaultRequestTimeout   = 5 * time.Second
@@ -39,27 +38,25 @@ const (
 
 // Options configures a Conn or a Pipe. Zero fields have defaults.
 type Options struct {
-	// ClientID identifies this node in the other one's log.
+	// ClientID identifies this node in the peer's logs.
 	ClientID string
 	// Dial is DialTCP by default.
 	Dial Dial
-	// ConnectTimeout limits a dial. RequestTimeout limits how long nothing arrives while a
-	// response is awaited; a response that makes progress may take any time. Both are extended by
-	// the round trip to a distant node.
+	// ConnectTimeout limits a dial. RequestTimeout limits the time without progress while waiting for a response, so a
+	// response that keeps arriving can take arbitrarily long. Both are extended on high-latency links.
 	ConnectTimeout, RequestTimeout time.Duration
-	// MinBackoff and MaxBackoff limit the pause after a failed dial.
+	// MinBackoff and MaxBackoff bound the delay after a failed dial.
 	MinBackoff, MaxBackoff time.Duration
 	// MaxResponseBytes limits the size of a response.
 	MaxResponseBytes int
-	// Repeatable means that any request may be sent twice. Then a Conn need not check before each
-	// request, with a system call, whether the other end has closed the connection: the request
-	// fails and is sent again.
+	// Repeatable indicates that all requests are safe to retry. A Conn then skips the system call that checks, before
+	// each request, whether the peer has closed the connection.
 	Repeatable bool
-	// Negotiate makes a Conn ask each node for its supported versions and use only those: during
-	// an upgrade nodes run different releases.
+	// Negotiate makes a Conn query each node's supported versions with ApiVersions, because nodes run different
+	// releases during an upgrade.
 	Negotiate bool
-	// OnLost, if not nil, is called when an open connection breaks because the other end closed it
-	// or is gone, but not after a time-out.
+	// OnLost, if not nil, is called when the peer closes or resets an open connection. It is not called after a
+	// timeout.
 	OnLost func(err error)
 }
 
@@ -84,14 +81,14 @@ func orElse(d, other time.Duration) time.Duration {
 	return d
 }
 
-// Refused reports whether a dial failed because no process listens there: the process is dead,
-// since a frozen one would still accept.
+// Refused reports whether a dial failed with ECONNREFUSED. This implies that the process is dead, because a frozen
+// process would still accept connections.
 func Refused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }
 
-// NotSent reports whether a failed request was certainly not sent.
+// NotSent reports whether a failed request was definitely not sent.
 func NotSent(err error) bool { return errors.Is(err, ErrConnect) || errors.Is(err, ErrNoAddress) }
 
-// lost reports whether the other end closed the connection or is gone.
+// lost reports whether err indicates that the peer closed or reset the connection.
 func lost(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrClosedPipe)

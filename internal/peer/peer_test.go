@@ -11,22 +11,21 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// reply returns the response to a request. With false the connection is closed.
+// reply writes the response to a request. Returning false closes the connection.
 type reply func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool
 
-// answerer is the other end of a test. It answers FindCoordinator requests with the requested
-// key as the host.
-type answerer struct {
+// fakeServer is a fake server. It responds to FindCoordinator with the requested key as the host.
+type fakeServer struct {
 	t     *testing.T
 	mu    sync.Mutex
 	reply reply
 	conns []net.Conn
-	came  chan struct{} // one item per connection, as long as there is room
+	came  chan struct{} // receives one item per connection, unless it is full
 	wg    sync.WaitGroup
 }
 
-func newAnswerer(t *testing.T) *answerer {
-	a := &answerer{t: t, came: make(chan struct{}, 100)}
+func newFakeServer(t *testing.T) *fakeServer {
+	a := &fakeServer{t: t, came: make(chan struct{}, 100)}
 	a.on(a.echo)
 	t.Cleanup(func() {
 		a.breakAll()
@@ -35,8 +34,8 @@ func newAnswerer(t *testing.T) *answerer {
 	return a
 }
 
-// on changes how requests are answered.
-func (a *answerer) on(fn reply) {
+// on sets the function that responds to requests.
+func (a *fakeServer) on(fn reply) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.reply = fn
@@ -44,7 +43,7 @@ func (a *answerer) on(fn reply) {
 
 const testVersion = int16(2)
 
-func (a *answerer) echo(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool {
+func (a *fakeServer) echo(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool {
 	return send(nc, h.CorrelationID, req.Key)
 }
 
@@ -57,14 +56,14 @@ func send(nc net.Conn, id int32, host string) bool {
 	return err == nil
 }
 
-// dial implements Dial with an in-memory connection to the answerer.
-func (a *answerer) dial(string, time.Duration) (net.Conn, error) {
+// dial implements Dial with an in-memory connection to the fake server.
+func (a *fakeServer) dial(string, time.Duration) (net.Conn, error) {
 	near, far := net.Pipe()
 	a.accept(far)
 	return near, nil
 }
 
-func (a *answerer) accept(nc net.Conn) {
+func (a *fakeServer) accept(nc net.Conn) {
 	a.mu.Lock()
 	a.conns = append(a.conns, nc)
 	a.mu.Unlock()
@@ -76,7 +75,7 @@ func (a *answerer) accept(nc net.Conn) {
 	}
 }
 
-func (a *answerer) run(nc net.Conn) {
+func (a *fakeServer) run(nc net.Conn) {
 	defer a.wg.Done()
 	defer nc.Close()
 	in := frameReader{maxBytes: 1 << 20}
@@ -102,8 +101,8 @@ func (a *answerer) run(nc net.Conn) {
 	}
 }
 
-// breakAll closes all connections from the other end.
-func (a *answerer) breakAll() {
+// breakAll closes all connections from the server side.
+func (a *fakeServer) breakAll() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, nc := range a.conns {
@@ -113,21 +112,21 @@ func (a *answerer) breakAll() {
 }
 
 // accepted returns the number of accepted connections.
-func (a *answerer) accepted() int {
+func (a *fakeServer) accepted() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return len(a.conns)
 }
 
-func ask(c *Conn, key string) (string, error) {
+func findCoordinator(c *Conn, key string) (string, error) {
 	var resp wire.FindCoordinatorResponse
 	err := c.RoundTrip(&wire.FindCoordinatorRequest{Key: key}, testVersion, &resp)
 	return resp.Host, err
 }
 
-func mustAsk(t *testing.T, c *Conn, key string) {
+func mustFindCoordinator(t *testing.T, c *Conn, key string) {
 	t.Helper()
-	if got, err := ask(c, key); err != nil || got != key {
+	if got, err := findCoordinator(c, key); err != nil || got != key {
 		t.Fatalf("asked %q: %q, %v", key, got, err)
 	}
 }
@@ -138,7 +137,7 @@ func at(address string) func() (string, bool) {
 }
 
 // listenLoopback accepts connections for a on a free port.
-func listenLoopback(t *testing.T, a *answerer) (address string, stop func()) {
+func listenLoopback(t *testing.T, a *fakeServer) (address string, stop func()) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -160,7 +159,7 @@ func listenLoopback(t *testing.T, a *answerer) (address string, stop func()) {
 	return l.Addr().String(), stop
 }
 
-// refuse implements Dial for a port where nobody listens.
+// refuse implements Dial for a port with no listener.
 func refuse(string, time.Duration) (net.Conn, error) {
 	return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Pipe is an open connection for requests of a single API and version, which are sent without
-// waiting for earlier responses. It ends with its first error and does not reconnect.
+// Pipe is a connection that pipelines requests of a single API and version. It closes on its first error and does not
+// reconnect.
 type Pipe struct {
 	o          Options
 	nc         net.Conn
@@ -18,7 +18,7 @@ type Pipe struct {
 	version    int16
 	onResponse func(r *wire.Reader) error
 
-	out  []byte // buffer of Write
+	out  []byte // reused by Write
 	next int32
 
 	done chan struct{}
@@ -27,21 +27,21 @@ type Pipe struct {
 	err error // set before done is closed
 }
 
-// OpenPipe dials and starts reading. answer is called for each response, in order and on one
-// goroutine, with a reader after the header. Its error ends the pipe.
-func OpenPipe(o Options, address string, key, version int16, answer func(r *wire.Reader) error) (*Pipe, error) {
+// OpenPipe dials address and starts reading responses. onResponse is called for each one, in order and on a single
+// goroutine, with a reader positioned after the header. An error from it closes the pipe.
+func OpenPipe(o Options, address string, key, version int16, onResponse func(r *wire.Reader) error) (*Pipe, error) {
 	o = o.withDefaults()
 	nc, err := o.Dial(address, o.ConnectTimeout)
 	if err != nil {
 		return nil, fmt.Errorf("%w to %s: %w", ErrConnect, address, err)
 	}
-	p := &Pipe{o: o, nc: nc, key: key, version: version, onResponse: answer, done: make(chan struct{})}
+	p := &Pipe{o: o, nc: nc, key: key, version: version, onResponse: onResponse, done: make(chan struct{})}
 	go p.runResponses()
 	return p, nil
 }
 
-// Write sends a request. It blocks while the other end does not read, up to RequestTimeout
-// without any progress. After an error the pipe is over.
+// Write sends a request. It blocks while the peer is not reading, for up to RequestTimeout without progress. An error
+// closes the pipe.
 func (p *Pipe) Write(req wire.Request) error {
 	p.next++
 	h := wire.RequestHeader{APIKey: p.key, APIVersion: p.version, CorrelationID: p.next, ClientID: &p.o.ClientID}
@@ -52,14 +52,14 @@ func (p *Pipe) Write(req wire.Request) error {
 	}
 	if err != nil {
 		p.note(err)
-		p.nc.Close() // ends the reader
+		p.nc.Close() // stops the reader
 	}
 	return err
 }
 
 func (p *Pipe) write() error {
-	if over(p.nc) {
-		return errSessionOver
+	if expiring(p.nc) {
+		return errSessionExpiring
 	}
 	for b := p.out; ; {
 		n := min(len(b), writeStepBytes)
@@ -96,12 +96,12 @@ func (p *Pipe) handleResponse(frame []byte, expected int32) error {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errResponse, err)
 	case id != expected:
-		return fmt.Errorf("%w: correlation id %d instead of %d", errResponse, id, expected)
+		return fmt.Errorf("%w: correlation ID is %d, expected %d", errResponse, id, expected)
 	}
 	return p.onResponse(r)
 }
 
-// note keeps the first error.
+// note records err if it is the first error.
 func (p *Pipe) note(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -110,7 +110,7 @@ func (p *Pipe) note(err error) {
 	}
 }
 
-// end is the last step of the reader.
+// end closes the connection when the reader exits.
 func (p *Pipe) end(err error) {
 	p.nc.Close()
 	p.note(err)
@@ -119,20 +119,20 @@ func (p *Pipe) end(err error) {
 	}
 }
 
-// Done is closed when the pipe is over; then Err returns the reason.
+// Done returns a channel that is closed when the pipe has closed. Err then returns the cause.
 func (p *Pipe) Done() <-chan struct{} { return p.done }
 
-// Err returns why the pipe is over: ErrClosed after Close.
+// Err returns the error that closed the pipe, which is ErrClosed after Close.
 func (p *Pipe) Err() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.err
 }
 
-// Lost reports whether the pipe is over because the other end closed it or is gone.
+// Lost reports whether the pipe closed because the peer closed or reset the connection.
 func (p *Pipe) Lost() bool { return lost(p.Err()) }
 
-// Close ends the pipe and waits for its goroutine. answer must not call it.
+// Close closes the pipe and waits for its goroutine. It must not be called from the response callback.
 func (p *Pipe) Close() {
 	p.note(ErrClosed)
 	p.nc.Close()

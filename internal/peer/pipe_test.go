@@ -28,9 +28,9 @@ func openTestPipe(t *testing.T, o Options, address string) (*Pipe, *[]string) {
 	return p, &hosts
 }
 
-// TestRequestsDoNotWait: all requests are sent before the first response arrives.
+// TestRequestsDoNotWait verifies that all requests are sent before the first response arrives.
 func TestRequestsDoNotWait(t *testing.T) {
-	a := newAnswerer(t)
+	a := newFakeServer(t)
 	var held []wire.RequestHeader
 	last := make(chan struct{})
 	a.on(func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool {
@@ -59,8 +59,8 @@ func TestRequestsDoNotWait(t *testing.T) {
 	p.Close()
 }
 
-func TestPipeTellsALossAtOnce(t *testing.T) {
-	a := newAnswerer(t)
+func TestPipeReportsLossImmediately(t *testing.T) {
+	a := newFakeServer(t)
 	address, stop := listenLoopback(t, a)
 	told := make(chan error, 1)
 	p, _ := openTestPipe(t, Options{OnLost: func(err error) { told <- err }}, address)
@@ -77,8 +77,8 @@ func TestPipeTellsALossAtOnce(t *testing.T) {
 	}
 }
 
-func TestPipeCloseIsNoLoss(t *testing.T) {
-	a := newAnswerer(t)
+func TestPipeCloseIsNotReportedAsLoss(t *testing.T) {
+	a := newFakeServer(t)
 	p, _ := openTestPipe(t, Options{Dial: a.dial, OnLost: func(err error) { t.Errorf("lost: %v", err) }}, "x")
 	p.Close()
 	if !errors.Is(p.Err(), ErrClosed) || p.Lost() {
@@ -89,7 +89,7 @@ func TestPipeCloseIsNoLoss(t *testing.T) {
 	}
 }
 
-// TestFrozenReaderEndsThePipe: a write that nobody reads does not block forever.
+// TestFrozenReaderEndsThePipe verifies that a write times out if the peer stops reading.
 func TestFrozenReaderEndsThePipe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
@@ -105,8 +105,8 @@ func TestFrozenReaderEndsThePipe(t *testing.T) {
 	})
 }
 
-func TestPipeRefusesAnswersOutOfOrder(t *testing.T) {
-	a := newAnswerer(t)
+func TestPipeRejectsOutOfOrderResponses(t *testing.T) {
+	a := newFakeServer(t)
 	a.on(func(nc net.Conn, h wire.RequestHeader, _ *wire.FindCoordinatorRequest) bool {
 		return send(nc, h.CorrelationID+1, "x")
 	})

@@ -8,14 +8,13 @@ import (
 
 // Limits of a Pool.
 const (
-	maxPoolConns   = 128 // to one node for one purpose
+	maxPoolConns   = 128 // per node and purpose
 	maxConnsPerKey = 4
 )
 
-// Pool holds connections to other nodes for requests that may wait for a partition. A connection
-// carries one request at a time, so the pool opens more on demand: up to 4 for a key, and up to
-// 128 for a node and purpose. Requests that are stuck therefore delay only those with their key.
-// It is safe for concurrent use.
+// Pool holds connections to other nodes for requests that may block on a partition. A connection carries one request at
+// a time, so the pool opens more on demand: up to 4 per key, and up to 128 per node and purpose. Blocked requests
+// therefore delay only requests with the same key. A Pool is safe for concurrent use.
 type Pool struct {
 	connect func(node int32, purpose string) *Conn
 
@@ -33,7 +32,7 @@ type poolTarget struct {
 // connGroup holds the connections to one node for one purpose.
 type connGroup struct {
 	all, idle []*Conn
-	inFlight  map[string]int // requests by key
+	inFlight  map[string]int // number of requests per key
 }
 
 // NewPool returns an empty pool. connect returns a new Conn and must not block.
@@ -43,9 +42,9 @@ func NewPool(connect func(node int32, purpose string) *Conn) *Pool {
 	return p
 }
 
-// RoundTrip is Conn.RoundTrip on an idle connection to the node for that purpose. key names what the
-// request may wait for, such as a partition. A caller that sends one request at a time for a purpose
-// always gets the same Conn.
+// RoundTrip calls Conn.RoundTrip on an idle connection for the node and purpose. key identifies the resource on which
+// the request may block, such as a partition. A caller that sends one request at a time for a purpose always gets the
+// same Conn.
 func (p *Pool) RoundTrip(node int32, purpose, key string, req wire.Request, version int16, resp wire.Message) error {
 	g, conn := p.acquire(poolTarget{node, purpose}, key)
 	if conn == nil {
@@ -98,7 +97,7 @@ func (p *Pool) Close() {
 	p.closed = true
 	for _, g := range p.groups {
 		for _, conn := range g.all {
-			_ = conn.Close() // its request gets the error
+			_ = conn.Close() // a request in progress fails with its own error
 		}
 	}
 	p.released.Broadcast()

@@ -14,7 +14,7 @@ import (
 
 func TestPoolIsolatesKeysAndLimitsConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, release := newAnswerer(t), make(chan struct{})
+		a, release := newFakeServer(t), make(chan struct{})
 		a.on(func(nc net.Conn, h wire.RequestHeader, req *wire.FindCoordinatorRequest) bool {
 			if req.Key != "healthy" {
 				<-release

@@ -5,16 +5,15 @@ import (
 	"time"
 )
 
-// progressConn is a connection whose timeout starts again with every part that is transferred.
-// So a large response may take long over a slow link, but not without progress.
+// progressConn is a connection whose timeout restarts whenever data is transferred. A large response can therefore take
+// a long time on a slow link, but cannot stall.
 type progressConn struct {
 	net.Conn
 	limit time.Duration
-	moved bool // something was read since the deadline was set
+	moved bool // data has been read since the deadline was set
 }
 
-// writeStepBytes is the size of the parts of a request. Each part has the whole timeout for
-// itself.
+// writeStepBytes is the size of the chunks in which a request is written. Each chunk gets the full timeout.
 const writeStepBytes = 64 << 10
 
 // begin sets the deadline for a request and the first part of its response.
@@ -23,7 +22,7 @@ func (p *progressConn) begin() error {
 	return p.SetDeadline(time.Now().Add(p.limit))
 }
 
-// Write writes b in parts.
+// Write writes b in chunks, extending the deadline after each.
 func (p *progressConn) Write(b []byte) (n int, err error) {
 	for len(b) > writeStepBytes {
 		m, err := p.Conn.Write(b[:writeStepBytes])
@@ -40,7 +39,7 @@ func (p *progressConn) Write(b []byte) (n int, err error) {
 	return n + m, err
 }
 
-// Read sets a new deadline for everything after the first part.
+// Read extends the deadline before every read but the first.
 func (p *progressConn) Read(b []byte) (int, error) {
 	if p.moved {
 		if err := p.SetReadDeadline(time.Now().Add(p.limit)); err != nil {
@@ -51,19 +50,18 @@ func (p *progressConn) Read(b []byte) (int, error) {
 	return p.Conn.Read(b)
 }
 
-// latency is a connection's round-trip time, if it is long enough to matter. It must not count
-// as silence. It is unknown at first and changes with the load of the link. The operating
-// system measures it from acknowledgements, so a dead machine or a suspended process does not
-// increase it.
+// latency is a connection's round-trip time, if it is long enough to affect timeouts. It is initially unknown and
+// varies with the load on the link. The OS measures it from TCP acknowledgments, so a dead machine or a suspended
+// process does not increase it.
 type latency time.Duration
 
-// limit extends a timeout by four times the latency, to at most four times its length.
+// limit extends a timeout by four times the latency, up to four times the original timeout.
 func (d latency) limit(near time.Duration) time.Duration {
 	return min(near+4*time.Duration(d), 4*near)
 }
 
-// after returns the latency after a request that took this long. It only asks the operating
-// system after slow ones.
+// after returns the updated latency after a request with the given duration. It queries the OS only after slow
+// requests.
 func (d latency) after(nc net.Conn, took, limit time.Duration) latency {
 	if took < limit/2 {
 		return 0

@@ -7,5 +7,5 @@ import (
 	"time"
 )
 
-// roundTrip is unknown on this operating system.
+// roundTrip returns 0, because the round-trip time is available only on Linux.
 func roundTrip(net.Conn) time.Duration { return 0 }

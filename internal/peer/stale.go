@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// socketOf returns the connection below TLS. On an idle connection, only its end can arrive.
+// socketOf returns the socket underneath any TLS or session wrapper.
 func socketOf(nc net.Conn) net.Conn {
 	if secured, ok := nc.(interface{ NetConn() net.Conn }); ok {
 		return secured.NetConn()
@@ -13,8 +13,8 @@ func socketOf(nc net.Conn) net.Conn {
 	return nc
 }
 
-// stale reports whether the other end has closed an idle connection, so that no request with
-// an unknown outcome is sent on it. Connections without a descriptor count as open.
+// stale reports whether the peer has closed an idle connection. Checking first avoids sending a request whose outcome
+// would be unknown. Connections without a descriptor are assumed to be open.
 func stale(nc net.Conn) bool {
 	sc, ok := socketOf(nc).(syscall.Conn)
 	if !ok {
@@ -28,7 +28,7 @@ func stale(nc net.Conn) bool {
 	err = raw.Read(func(fd uintptr) bool {
 		var b [1]byte
 		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_PEEK|syscall.MSG_DONTWAIT)
-		// There must be nothing to read either, because there is no request.
+		// Readable data also makes the connection unusable, because no request is outstanding.
 		closed = n >= 0 && err == nil || err != syscall.EAGAIN && err != syscall.EINTR
 		return true
 	})

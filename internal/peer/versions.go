@@ -9,20 +9,19 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ErrVersion means that the other node's release supports no version of the API that this one
-// supports. Nothing was sent.
-var ErrVersion = errors.New("the two nodes are of releases that are too far apart")
+// ErrVersion indicates that the two nodes have no version of the API in common. The request was not sent.
+var ErrVersion = errors.New("the nodes run incompatible releases")
 
-// versionRange is the supported versions of an API.
+// versionRange is the range of supported versions of an API.
 type versionRange struct{ min, max int16 }
 
-// versions holds the ranges by API key.
+// versions maps API keys to their supported versions.
 type versions map[int16]versionRange
 
-// askVersion is the version of ApiVersions that every release supports.
-const askVersion = 3
+// apiVersionsVersion is the version of ApiVersions that every release supports.
+const apiVersionsVersion = 3
 
-// negotiate asks a newly connected node for its supported versions.
+// negotiate requests the supported versions from a newly connected node.
 func (c *Conn) negotiate(nc net.Conn) error {
 	if !c.o.Negotiate || c.versions.Load() != nil {
 		return nil
@@ -31,7 +30,7 @@ func (c *Conn) negotiate(nc net.Conn) error {
 	req.SetDefaults()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = wire.NodeSoftwareName, "1"
 	c.next++
-	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: askVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
+	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: apiVersionsVersion, CorrelationID: c.next, ClientID: &c.o.ClientID}
 	c.out = appendRequest(c.out[:0], h, req)
 	var resp wire.ApiVersionsResponse
 	began := time.Now()
@@ -43,28 +42,29 @@ func (c *Conn) negotiate(nc net.Conn) error {
 	if resp.ErrorCode != wire.None {
 		return fmt.Errorf("%w: ApiVersions: %w", errResponse, resp.ErrorCode)
 	}
-	spoken := make(versions, len(resp.ApiKeys))
+	supported := make(versions, len(resp.ApiKeys))
 	for _, k := range resp.ApiKeys {
-		spoken[k.ApiKey] = versionRange{k.MinVersion, k.MaxVersion}
+		supported[k.ApiKey] = versionRange{k.MinVersion, k.MaxVersion}
 	}
-	c.versions.Store(&spoken)
+	c.versions.Store(&supported)
 	return nil
 }
 
 // version returns the newest version that both nodes support, up to newest.
 func (c *Conn) version(key, newest int16) (int16, error) {
-	spoken := c.versions.Load()
-	if spoken == nil {
+	supported := c.versions.Load()
+	if supported == nil {
 		return newest, nil
 	}
-	theirs, known := (*spoken)[key]
+	theirs, known := (*supported)[key]
 	ours, _ := wire.LookupAPI(key)
 	if !known && key == wire.APIKeyRaftMessages {
-		theirs, known = versionRange{}, true // the first releases list public APIs only
+		theirs, known = versionRange{}, true // the earliest releases list only public APIs
 	}
 	v := min(newest, theirs.max)
 	if !known || v < theirs.min || v < ours.MinVersion {
-		return 0, fmt.Errorf("%w: %s is spoken there in versions %d to %d, here in %d to %d: upgrade by way of a release between them",
+		return 0, fmt.Errorf("%w: the remote node supports %s versions %d to %d, but this node supports %d to %d; upgrade through an "+
+			"intermediate release",
 			ErrVersion, ours.Name, theirs.min, theirs.max, ours.MinVersion, newest)
 	}
 	return v, nil
@@ -73,10 +73,10 @@ func (c *Conn) version(key, newest int16) (int16, error) {
 // Serves returns the versions of an API that the last connected node supports, or false if
 // they are unknown.
 func (c *Conn) Serves(key int16) (lowest, highest int16, ok bool) {
-	spoken := c.versions.Load()
-	if spoken == nil {
+	supported := c.versions.Load()
+	if supported == nil {
 		return 0, 0, false
 	}
-	r, ok := (*spoken)[key]
+	r, ok := (*supported)[key]
 	return r.min, r.max, ok
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// serveVersions is a node of another release. It answers ApiVersions with a range for
-// FindCoordinator, and records the version of the requests it gets.
+// serveVersions simulates a node running another release. It advertises a version range for FindCoordinator and records
+// the versions of the requests that it receives.
 func serveVersions(t *testing.T, lowest, highest int16, asked *[]int16) Dial {
 	return func(string, time.Duration) (net.Conn, error) {
 		here, there := net.Pipe()
@@ -47,12 +47,12 @@ func serveVersions(t *testing.T, lowest, highest int16, asked *[]int16) Dial {
 	}
 }
 
-// TestVersionsAreNegotiated: with an older node its latest version is used, with a newer node
-// ours. If they have no version in common, requests fail.
+// TestVersionsAreNegotiated verifies that the newest common version is used with both older and newer nodes, and that
+// requests fail if there is none.
 func TestVersionsAreNegotiated(t *testing.T) {
 	ours, _ := wire.LookupAPI(wire.APIKeyFindCoordinator)
 	for _, c := range []struct {
-		lowest, highest, want int16 // -1: refused
+		lowest, highest, want int16 // want is -1 if the request must fail
 	}{
 		{0, ours.MaxVersion - 2, ours.MaxVersion - 2}, {0, ours.MaxVersion, ours.MaxVersion}, {2, ours.MaxVersion + 3, ours.MaxVersion},
 		{ours.MaxVersion + 1, ours.MaxVersion + 3, -1},

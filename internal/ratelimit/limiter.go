@@ -1,9 +1,8 @@
-// Package ratelimit provides the rate limiter behind every throttle of brolga.
+// Package ratelimit provides the rate limiter used by all throttles in brolga.
 //
-// It is the token bucket of golang.org/x/time/rate with an injected clock and one addition: work
-// is charged after it is done, and may exceed the burst size. The size of a fetch response or of a
-// record batch is not known in advance and cannot be split, so the limiter goes into debt and the
-// caller pauses until the debt is paid.
+// It is the token bucket of golang.org/x/time/rate with an injected clock and one addition: work is charged after it is
+// done, and may exceed the burst size. The size of a fetch response or record batch is not known in advance and cannot
+// be split, so the limiter goes into debt and the caller pauses until the debt is repaid.
 package ratelimit
 
 import (
@@ -28,7 +27,7 @@ type Limiter struct {
 	now    func() time.Time
 	window time.Duration
 
-	mu        sync.Mutex // orders the readings of the clock, and makes the steps of Take atomic
+	mu        sync.Mutex // orders clock reads and makes Take atomic
 	perSecond float64
 	bucket    *rate.Limiter // nil if unlimited
 }

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// Pauses before accepting again when the process has run out of descriptors or memory. They
-// grow up to the maximum.
+// Bounds of the exponential backoff after Accept fails, typically because the process is out of file descriptors or
+// memory.
 const (
 	minAcceptPause = 5 * time.Millisecond
 	maxAcceptPause = time.Second
 )
 
-// runAccept accepts connections of a listener until it is closed.
+// runAccept accepts connections on a listener until it is closed.
 func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	defer s.loops.Done()
 	pause := minAcceptPause
 	own := s.newCreationLimiter()
-	for s.waitForRoom(name) {
+	for s.waitForSlot(name) {
 		nc, err := l.Accept()
 		if err == nil {
 			pause = minAcceptPause
@@ -31,7 +31,7 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 		if errors.Is(err, net.ErrClosed) || s.stopped() {
 			return
 		}
-		s.log.Warn("Accepting a connection failed", "listener", name, "err", err, "pause", pause)
+		s.log.Warn("Failed to accept connection", "listener", name, "err", err, "pause", pause)
 		if !s.sleep(pause) {
 			return
 		}
@@ -39,7 +39,7 @@ func (s *Server) runAccept(name string, l net.Listener, security *Security) {
 	}
 }
 
-// start admits a connection and runs it, or closes it.
+// start serves a new connection, or closes it if it is not admitted.
 func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	if tcp, ok := nc.(*net.TCPConn); ok && (s.cfg.SendBufferBytes > 0 || s.cfg.ReceiveBufferBytes > 0) {
 		s.tune(tcp)
@@ -47,9 +47,9 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	c := newConn(s, nc, listener, security)
 	if reason := s.admit(c); reason != "" {
 		s.cfg.Metrics.ConnectionsRefused.Inc()
-		s.log.Info("Refused a connection", "listener", listener, "from", c.ip, "reason", reason)
+		s.log.Info("Rejected connection", "listener", listener, "from", c.ip, "reason", reason)
 		if err := nc.Close(); err != nil {
-			s.log.Debug("Closing a refused connection failed", "remote", c.remote, "err", err)
+			s.log.Debug("Failed to close rejected connection", "remote", c.remote, "err", err)
 		}
 		return
 	}
@@ -62,9 +62,8 @@ func (s *Server) start(nc net.Conn, listener string, security *Security) {
 	go c.runRequests()
 }
 
-// tune sets the sizes of the socket's buffers. After an error the system's defaults apply, which
-// only costs speed. TCP_NODELAY is on already, because package net sets it, and keep-alive is the
-// listener's.
+// tune sets the socket buffer sizes. On error the system defaults apply, which affects only performance. Package net
+// already sets TCP_NODELAY, and keep-alive is inherited from the listener.
 func (s *Server) tune(tcp *net.TCPConn) {
 	var err error
 	if n := s.cfg.SendBufferBytes; n > 0 {
@@ -74,7 +73,7 @@ func (s *Server) tune(tcp *net.TCPConn) {
 		err = errors.Join(err, tcp.SetReadBuffer(n))
 	}
 	if err != nil {
-		s.log.Debug("Setting socket options failed", "remote", tcp.RemoteAddr(), "err", err)
+		s.log.Debug("Failed to set socket options", "remote", tcp.RemoteAddr(), "err", err)
 	}
 }
 
@@ -87,7 +86,7 @@ func (s *Server) stopped() bool {
 	}
 }
 
-// sleep pauses, and returns false if the server stops in the meantime.
+// sleep waits for d. It returns false if the server stops first.
 func (s *Server) sleep(d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -12,14 +12,14 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// Attach returns an in-process connection to a listener that the server treats as one from the
-// address from, for ACLs, connection limits and logs. The listener's TLS and SASL apply as usual.
-// It fails if the listener is not being served or has reached max.connections.
+// Attach returns an in-process connection to a listener. The server treats it as coming from the address from, for
+// ACLs, connection limits and logging. The listener's TLS and SASL settings apply as usual. Attach fails if the
+// listener is not being served or has reached max.connections.
 func (s *Server) Attach(listener string, from netip.Addr) (net.Conn, error) {
 	return s.attach(listener, from, nil)
 }
 
-// AttachAs is like Attach for the node's own use: the connection is already authenticated as who, and has no TLS.
+// AttachAs is like Attach, for use by the node itself: the connection has no TLS and is already authenticated as who.
 // It must never carry the requests of a user.
 func (s *Server) AttachAs(listener string, who auth.Principal) (net.Conn, error) {
 	return s.attach(listener, netip.AddrFrom4([4]byte{127, 0, 0, 1}), &Security{preset: &who})
@@ -27,10 +27,10 @@ func (s *Server) AttachAs(listener string, who auth.Principal) (net.Conn, error)
 
 func (s *Server) attach(listener string, from netip.Addr, override *Security) (net.Conn, error) {
 	s.mu.Lock()
-	security, room := s.security[listener], s.roomLocked(listener)
+	security, hasSlot := s.security[listener], s.hasSlotLocked(listener)
 	s.mu.Unlock()
-	if security == nil || !room {
-		return nil, fmt.Errorf("listener %s accepts no connections now", listener)
+	if security == nil || !hasSlot {
+		return nil, fmt.Errorf("listener %s is not accepting connections", listener)
 	}
 	client, own, err := socketPair()
 	if err != nil {

@@ -18,15 +18,15 @@ import (
 	"time"
 )
 
-// Bad input at the level of framing and transport (test/lint/testdata/bad-input.md).
+// Tests for invalid input at the framing and transport level (see test/lint/testdata/bad-input.md).
 
-// mustWork checks that requests on a new connection are answered.
+// mustWork checks that a new connection is served.
 func mustWork(t *testing.T, l *pipeListener, what string) {
 	t.Helper()
 	c := l.dial()
 	defer c.Close()
 	mustWrite(t, c, frame(keyEcho, 42))
-	if id, _ := readAnswer(t, c); id != 42 {
+	if id, _ := readResponse(t, c); id != 42 {
 		t.Errorf("%s: the next request is answered with %d", what, id)
 	}
 }
@@ -66,8 +66,8 @@ func TestInvalidFrameLengthClosesConnection(t *testing.T) {
 	})
 }
 
-// TestOtherProtocolsAreNamed: repeated attempts lead to the same log line, which is then only
-// counted.
+// TestOtherProtocolsAreNamed verifies that the log names the wrong protocol, and that repeated attempts produce
+// identical messages that can be deduplicated.
 func TestOtherProtocolsAreNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var lines strings.Builder
@@ -94,7 +94,7 @@ func TestOtherProtocolsAreNamed(t *testing.T) {
 		defer mu.Unlock()
 		different := map[string]bool{}
 		for line := range strings.Lines(lines.String()) {
-			different[line] = strings.Contains(line, "does not speak Kafka")
+			different[line] = strings.Contains(line, "not using the Kafka protocol")
 		}
 		if len(different) != 2 {
 			t.Errorf("%d different lines, want one for HTTP and one for TLS:\n%s", len(different), lines.String())
@@ -141,7 +141,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 		s, l, silent := startPipe(t, Config{MaxIdle: time.Minute}, h)
 		used, busy := l.dial(), l.dial()
 		mustWrite(t, used, frame(keyEcho, 1))
-		readAnswer(t, used)
+		readResponse(t, used)
 		mustWrite(t, busy, frame(keyBlock, 1))
 		begin := time.Now()
 		awaitClose(t, silent)
@@ -157,7 +157,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 			t.Errorf("%d connections, want the one with a request under way", n)
 		}
 		close(h.unblock)
-		if id, _ := readAnswer(t, busy); id != 1 {
+		if id, _ := readResponse(t, busy); id != 1 {
 			t.Errorf("answer %d", id)
 		}
 	})
@@ -181,7 +181,7 @@ func TestConnectionLimitsAreEnforced(t *testing.T) {
 		s, l, first := startPipe(t, Config{Limits: Limits{MaxConnections: 3}}, h)
 		second, third := l.dial(), l.dial()
 		mustWrite(t, third, frame(keyEcho, 1))
-		readAnswer(t, third)
+		readResponse(t, third)
 		var fourth net.Conn
 		dialled := make(chan struct{})
 		go func() {
@@ -192,18 +192,18 @@ func TestConnectionLimitsAreEnforced(t *testing.T) {
 		if n := s.ConnectionCount(); n != 3 {
 			t.Errorf("%d connections, want 3", n)
 		}
-		mustWrite(t, first, frame(keyEcho, 2)) // old ones go on
-		readAnswer(t, first)
+		mustWrite(t, first, frame(keyEcho, 2)) // existing connections keep working
+		readResponse(t, first)
 		second.Close()
 		<-dialled
 		mustWrite(t, fourth, frame(keyEcho, 3))
-		if id, _ := readAnswer(t, fourth); id != 3 {
+		if id, _ := readResponse(t, fourth); id != 3 {
 			t.Errorf("answer %d", id)
 		}
 		s.SetLimits(Limits{})
 		fifth := l.dial()
 		mustWrite(t, fifth, frame(keyEcho, 4))
-		readAnswer(t, fifth)
+		readResponse(t, fifth)
 	})
 }
 
@@ -231,7 +231,7 @@ func TestConnectionLimitPerAddressIsEnforced(t *testing.T) {
 		works := func(c net.Conn) {
 			t.Helper()
 			mustWrite(t, c, frame(keyEcho, 1))
-			readAnswer(t, c)
+			readResponse(t, c)
 		}
 		a, b := dialFrom("10.0.0.1"), dialFrom("::ffff:10.0.0.1")
 		works(a)
@@ -248,14 +248,14 @@ func TestConnectionLimitPerAddressIsEnforced(t *testing.T) {
 	})
 }
 
-// tiredListener fails as if the process had no file descriptors left.
-type tiredListener struct {
+// exhaustedListener fails as if the process had run out of file descriptors.
+type exhaustedListener struct {
 	*pipeListener
 	failures int
 	at       []time.Time
 }
 
-func (l *tiredListener) Accept() (net.Conn, error) {
+func (l *exhaustedListener) Accept() (net.Conn, error) {
 	if l.failures > 0 {
 		l.failures--
 		l.at = append(l.at, time.Now())
@@ -268,7 +268,7 @@ func TestAcceptBacksOffAfterErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{}, newTestHandler())
 		defer s.Shutdown(time.Second)
-		l := &tiredListener{pipeListener: newPipeListener(), failures: 12}
+		l := &exhaustedListener{pipeListener: newPipeListener(), failures: 12}
 		s.Serve("TEST", l)
 		mustWork(t, l.pipeListener, "accept failed")
 		for i := 2; i < len(l.at); i++ {
@@ -322,8 +322,8 @@ func (r *watchedRaw) Read(f func(fd uintptr) bool) error {
 	})
 }
 
-// TestAnnouncedFramesTakeNoMemory: a thousand connections announce a hundred megabytes
-// each, but only send ten bytes.
+// TestAnnouncedFramesTakeNoMemory verifies that memory use stays low when 1,000 connections each announce a 100 MB
+// frame but send only ten bytes.
 func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -344,7 +344,7 @@ func TestAnnouncedFramesTakeNoMemory(t *testing.T) {
 	}
 	c := dialTCP(t, tcp.Addr().String())
 	mustWrite(t, c, frame(keyEcho, 7))
-	if id, _ := readAnswer(t, c); id != 7 {
+	if id, _ := readResponse(t, c); id != 7 {
 		t.Errorf("answer %d", id)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Rows 7, 8 and 13 of the list of bad inputs.
+// pipelined is the number of requests that the tests in this file send without waiting for responses.
 
 const pipelined = 10_000
 
@@ -27,15 +27,15 @@ func TestPipeliningWithoutReadingAppliesBackpressure(t *testing.T) {
 		time.Sleep(time.Second)
 		mustWork(t, l, "nobody reads")
 		for i := range int32(pipelined) {
-			if id, _ := readAnswer(t, c); id != i {
+			if id, _ := readResponse(t, c); id != i {
 				t.Fatalf("answer %d, want %d", id, i)
 			}
 		}
 	})
 }
 
-// TestAtMost100RequestsArePending: ten thousand requests arrive at once and cannot be answered
-// yet. The server reads a hundred of them and leaves the rest to the client.
+// TestAtMost100RequestsArePending verifies that if 10,000 pipelined requests cannot complete yet, the server processes
+// only 100 of them and applies backpressure.
 func TestAtMost100RequestsArePending(t *testing.T) {
 	for _, kind := range []byte{stageWait, stageTwoWait} {
 		synctest.Test(t, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAtMost100RequestsArePending(t *testing.T) {
 			done := collect(t, c, pipelined)
 			for range pipelined * perRequest {
 				w := <-h.tickets
-				if n := w.conn.queue.Load().answers.len(); n > 100 {
+				if n := w.conn.queue.Load().responses.len(); n > 100 {
 					t.Fatalf("%d answers wait", n)
 				}
 				w.conn.Complete(w.ticket, 0)
@@ -75,7 +75,8 @@ func TestAtMost100RequestsArePending(t *testing.T) {
 	}
 }
 
-// TestPipelinedImmediateAndDelayedRequestsAreServed: some requests can be answered immediately, others have to wait.
+// TestPipelinedImmediateAndDelayedRequestsAreServed pipelines a mix of requests that complete immediately and requests
+// that must wait.
 func TestPipelinedImmediateAndDelayedRequestsAreServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
@@ -112,7 +113,7 @@ func TestPipelinedImmediateAndDelayedRequestsAreServed(t *testing.T) {
 	})
 }
 
-// TestWaitingRequestDelaysOnlyLaterResponses: a waiting request, such as a Fetch without data, delays
+// TestWaitingRequestDelaysOnlyLaterResponses verifies that a waiting request, such as a Fetch without data, delays
 // later responses but not earlier ones.
 func TestWaitingRequestDelaysOnlyLaterResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -121,18 +122,18 @@ func TestWaitingRequestDelaysOnlyLaterResponses(t *testing.T) {
 		in := slices.Concat(frame(keyEcho, 1), frame(keyStaged, 2, stageWait), frame(keyBlock, 3), frame(keyStaged, 4, stageOK),
 			frame(keyEcho, 5))
 		mustWrite(t, c, in)
-		if id, _ := readAnswer(t, c); id != 1 {
+		if id, _ := readResponse(t, c); id != 1 {
 			t.Errorf("answer %d, want 1", id)
 		}
 		w := <-h.tickets
 		w.conn.Complete(w.ticket, 0)
-		if id, _ := readAnswer(t, c); id != 2 {
+		if id, _ := readResponse(t, c); id != 2 {
 			t.Errorf("answer %d, want 2", id)
 		}
 		mustWork(t, l, "a request waits")
 		close(h.unblock)
 		for want := int32(3); want <= 5; want++ {
-			if id, _ := readAnswer(t, c); id != want {
+			if id, _ := readResponse(t, c); id != want {
 				t.Errorf("answer %d, want %d", id, want)
 			}
 		}
@@ -153,9 +154,8 @@ func (l *keptListener) Accept() (net.Conn, error) {
 	return c, err
 }
 
-// TestConnectionsUseTCPKeepAlive: TCP keep-alive detects a client that has disappeared. A client that only
-// answers these probes is closed as idle (TestIdleConnectionsAreClosed), which frees its
-// descriptor.
+// TestConnectionsUseTCPKeepAlive verifies that TCP keep-alive is enabled, to detect clients that have disappeared. A
+// client that only responds to the probes is closed as idle; see TestIdleConnectionsAreClosed.
 func TestConnectionsUseTCPKeepAlive(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -167,7 +167,7 @@ func TestConnectionsUseTCPKeepAlive(t *testing.T) {
 	defer s.Shutdown(time.Second)
 	c := dialTCP(t, tcp.Addr().String())
 	mustWrite(t, c, frame(keyEcho, 1))
-	readAnswer(t, c) // the options are set before the first request
+	readResponse(t, c) // the options are set before the first request
 	raw, err := (<-l.conns).SyscallConn()
 	if err != nil {
 		t.Fatal(err)
@@ -184,14 +184,14 @@ func TestConnectionsUseTCPKeepAlive(t *testing.T) {
 	}
 }
 
-// TestHalfOpenConnectionIsClosedAsIdle: a client that sends half a request and disappears without a FIN uses
-// no resources after the idle timeout.
+// TestHalfOpenConnectionIsClosedAsIdle verifies that a client that sends half a request and disappears without a FIN is
+// closed after the idle timeout.
 func TestHalfOpenConnectionIsClosedAsIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, c := startPipe(t, Config{MaxIdle: time.Minute}, h)
 		mustWrite(t, c, frame(keyEcho, 1))
-		readAnswer(t, c)
+		readResponse(t, c)
 		mustWrite(t, c, lengthOnly(100, make([]byte, 10)...))
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
@@ -205,8 +205,8 @@ func TestHalfOpenConnectionIsClosedAsIdle(t *testing.T) {
 	})
 }
 
-// TestConnectionCreationRateIsLimited: connections above the limit wait in the listener's queue, while open
-// ones are served.
+// TestConnectionCreationRateIsLimited verifies that connections above the rate limit wait in the listen backlog while
+// open ones are served.
 func TestConnectionCreationRateIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, l, old := startPipe(t, Config{Limits: Limits{MaxCreationRate: 100}}, newTestHandler())
@@ -214,10 +214,10 @@ func TestConnectionCreationRateIsLimited(t *testing.T) {
 		for range 1000 {
 			c := l.dial()
 			mustWrite(t, c, frame(keyEcho, 1))
-			readAnswer(t, c)
+			readResponse(t, c)
 			c.Close()
 			mustWrite(t, old, frame(keyEcho, 2))
-			readAnswer(t, old)
+			readResponse(t, old)
 		}
 		// A burst of one second's worth is accepted immediately, the rest later.
 		if took := time.Since(begin); took < 8900*time.Millisecond || took > 9100*time.Millisecond {

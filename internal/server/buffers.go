@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Read and write buffers have sizes of powers of two. Buffers above maxPooledBytes are not
-// pooled: they are rare and would pin memory.
+// Read and write buffer sizes are powers of two. Buffers larger than maxPooledBytes are not pooled, because they are
+// rare and would pin memory.
 const (
 	minClassBits   = 9  // 512 B
 	maxClassBits   = 22 // 4 MiB
@@ -30,7 +30,7 @@ func classFor(n int) int {
 	return max(bits.Len(uint(max(n, 1)-1)), minClassBits)
 }
 
-// sizeFor returns the length of the buffer that get(n) returns, or somewhat more.
+// sizeFor returns the length of a new buffer for get(n).
 func sizeFor(n int) int {
 	if class := classFor(n); class <= maxClassBits {
 		return 1 << class
@@ -38,7 +38,7 @@ func sizeFor(n int) int {
 	return n
 }
 
-// get returns a buffer with len(b) = capacity ≥ n.
+// get returns a buffer of at least n bytes, whose length equals its capacity.
 func (p *bufferPool) get(n int) *buffer {
 	class := classFor(n)
 	if class > maxClassBits {
@@ -50,8 +50,7 @@ func (p *bufferPool) get(n int) *buffer {
 	return &buffer{b: make([]byte, 1<<class)}
 }
 
-// put returns a buffer to the pool. A slice that has grown goes to the largest class that it
-// can serve.
+// put returns a buffer to the pool. A slice that has grown is placed in the largest size class that it can serve.
 func (p *bufferPool) put(buf *buffer) {
 	c := cap(buf.b)
 	if c < 1<<minClassBits || c > maxPooledBytes {

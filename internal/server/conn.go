@@ -16,26 +16,26 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// Conn is a client connection. The handler may call its exported methods while it processes a
-// request of this connection; Complete may be called by anyone at any time.
+// Conn is a client connection. The handler may call its exported methods while it processes one of the connection's
+// requests. Complete may be called from any goroutine at any time.
 type Conn struct {
-	// State belongs to the handler, Login to what it lets clients in with.
+	// State is reserved for the handler, and Login for its authentication state.
 	State, Login any
 
 	srv      *Server
 	socket   net.Conn
-	nc       net.Conn        // what is read and written: socket, or TLS on it
-	secured  *tls.Conn       // nc if it is TLS
+	nc       net.Conn        // used for I/O: socket, or a TLS connection on top of it
+	secured  *tls.Conn       // nc if the connection uses TLS, otherwise nil
 	raw      syscall.RawConn // nil if nc has no descriptor
 	listener string
 	security *Security
 	session  session
 	remote   netip.AddrPort
-	ip       netip.Addr        // the address that counts for the limits
-	opening  [lengthBytes]byte // of a request, read while there is no buffer
+	ip       netip.Addr        // address used for per-IP limits
+	opening  [lengthBytes]byte // first bytes of a request, read before a buffer is allocated
 
-	handshaking    bool // with TLS; used by the goroutine only
-	handshakeBytes int  // counted in loginMemory
+	handshaking    bool // a TLS handshake is in progress; owned by the connection's goroutine
+	handshakeBytes int  // bytes charged to loginMemory
 
 	in         inbox
 	readErr    error
@@ -43,19 +43,19 @@ type Conn struct {
 	nowMs      int64                 // when the current bytes were read
 	acceptedMs int64
 
-	queue atomic.Pointer[responseQueue] // created at the first hole, then kept
+	queue atomic.Pointer[responseQueue] // created for the first delayed response and kept afterwards
 
-	phase           atomic.Int64 // what the goroutine does and since when, see sweep.go
-	writingSince    atomic.Int64 // milliseconds, 0 if nothing is being written
-	sending         atomic.Bool  // a response with counted memory is being written
-	memoryWaitSince atomic.Int64 // milliseconds, since when its request has waited for memory, else 0
-	partSince       atomic.Int64 // milliseconds, since when it has waited for the rest of a request, else 0
-	closing         atomic.Bool
-	spoken          atomic.Bool // with TLS: something has arrived
-	renewing        atomic.Bool // the goroutine is about to be replaced, see renew.go
-	used            atomic.Bool // the goroutine has run a handler
+	phase            atomic.Int64 // current phase and its start time; see sweep.go
+	writingSince     atomic.Int64 // time of the last write progress in ms, or 0 if not writing
+	sending          atomic.Bool  // a response that is charged to the memory limit is being written
+	memoryWaitSince  atomic.Int64 // when the request started waiting for memory, in ms, or 0
+	partSince        atomic.Int64 // when the wait for the rest of a request started, in ms, or 0
+	closing          atomic.Bool
+	handshakeStarted atomic.Bool // TLS handshake bytes have been received
+	renewing         atomic.Bool // the goroutine is about to be replaced; see renew.go
+	used             atomic.Bool // the goroutine has run a handler
 
-	place      *list.Element // before the login, see entering.go; guarded by Server.mu
+	unauthElem *list.Element // entry in the list of unauthenticated connections; guarded by Server.mu
 	peerClosed bool          // set before Disconnected
 }
 
@@ -65,21 +65,20 @@ func (c *Conn) Listener() string { return c.listener }
 // RemoteAddr returns the peer's address, or the zero AddrPort for connections other than TCP.
 func (c *Conn) RemoteAddr() netip.AddrPort { return c.remote }
 
-// PeerClosed reports, in Disconnected, whether the other end closed or reset the connection,
-// which also happens when its process dies. It is false if this end closed the connection.
+// PeerClosed reports whether the peer closed or reset the connection, which includes its process dying. It is false if
+// the server closed the connection, and is valid only in Handler.Disconnected.
 func (c *Conn) PeerClosed() bool { return c.peerClosed }
 
-// NowMs returns the wall clock, in milliseconds, at which the current bytes were read. All
-// requests of one read share it.
+// NowMs returns the Unix time in milliseconds at which the current request was read. All requests from one read share
+// it.
 func (c *Conn) NowMs() int64 { return c.nowMs }
 
-// Stopping is closed when the server shuts down: a handler that waits in Serve
-// must then answer with what it has.
+// Stopping returns a channel that is closed when the server shuts down. A handler that is blocked in Serve must then
+// respond with the data it has.
 func (c *Conn) Stopping() <-chan struct{} { return c.srv.stopping }
 
-// Complete fills the hole with the given ticket (from Answers.Hole) with an error code, 0 for
-// none. Tickets of responses that were sent, timed out or dropped are ignored. It never blocks
-// on the socket.
+// Complete sets the pending error code identified by ticket (from StagedResponses.Hole); 0 means success. Tickets of
+// responses that were already sent, timed out or dropped are ignored. Complete never blocks on the socket.
 func (c *Conn) Complete(ticket uint64, code int16) {
 	if q := c.queue.Load(); q != nil {
 		q.complete(ticket, code)
@@ -105,7 +104,7 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 		c.remote = tcp.AddrPort()
 		c.ip = c.remote.Addr().Unmap()
 	}
-	c.in = inbox{pool: &s.buffers, mem: &s.memory, leastBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
+	c.in = inbox{pool: &s.buffers, mem: &s.memory, minBytes: minFrameBytes, maxBytes: s.cfg.MaxRequestBytes}
 	if security.Login {
 		c.session.openUntilMs = 0
 		c.in.mem = &s.loginMemory
@@ -123,14 +122,13 @@ func newConn(s *Server, nc net.Conn, listener string, security *Security) *Conn 
 func (c *Conn) runRequests() {
 	for c.serveNext() {
 		if c.used.Load() {
-			c.serveOn()
+			c.serveActive()
 			return
 		}
 	}
 }
 
-// serveNext waits for bytes and processes the requests that are complete then. It returns false if
-// the goroutine has to return.
+// serveNext waits for data and processes all complete requests. It returns false if the goroutine must exit.
 func (c *Conn) serveNext() bool {
 	if err := c.fill(); err != nil {
 		if !c.renewed(err) {
@@ -142,7 +140,7 @@ func (c *Conn) serveNext() bool {
 		c.end(err)
 		return false
 	}
-	size, frame := c.in.makeRoom()
+	size, frame := c.in.prepareRead()
 	if size > 0 && !c.grow(size, frame) {
 		c.end(errBroken)
 		return false
@@ -150,9 +148,9 @@ func (c *Conn) serveNext() bool {
 	return true
 }
 
-// grow gets a larger read buffer for a large request, as soon as there is memory.
+// grow enlarges the read buffer for a large request, waiting for memory if necessary.
 func (c *Conn) grow(size, frame int) bool {
-	c.in.hold(len(c.in.buf.b)) // also while it waits
+	c.in.hold(len(c.in.buf.b)) // account for the current buffer while waiting
 	if c.in.mem == &c.srv.loginMemory {
 		if !c.in.mem.tryAcquire(size - c.in.held) {
 			c.srv.closeOldestPart()
@@ -201,9 +199,8 @@ func (c *Conn) fill() error {
 	return err
 }
 
-// readReady is called by RawConn.Read, first at once and then each time the socket becomes
-// readable. Returning false parks the goroutine in the network poller; by then it has returned
-// its buffer.
+// readReady is the RawConn.Read callback, called once immediately and then whenever the socket becomes readable.
+// Returning false parks the goroutine in the network poller, so the read buffer is released first.
 func (c *Conn) readReady(fd uintptr) bool {
 	for {
 		n, err := syscall.Read(int(fd), c.in.free())
@@ -228,7 +225,7 @@ func (c *Conn) readReady(fd uintptr) bool {
 	}
 }
 
-// awaitRest records since when the connection waits for the rest of a request.
+// awaitRest records the time at which the connection started waiting for the rest of a request.
 func (c *Conn) awaitRest() {
 	if c.in.pending() > 0 {
 		c.partSince.Store(c.srv.now().UnixMilli())
@@ -238,8 +235,8 @@ func (c *Conn) awaitRest() {
 	}
 }
 
-// abort makes all current and later operations on the socket fail. Then the connection's
-// goroutine closes it; closing it here could block on that goroutine.
+// abort makes all current and future operations on the socket fail. The connection's goroutine then closes it; closing
+// it here could block on that goroutine.
 func (c *Conn) abort() {
 	if c.closing.Swap(true) {
 		return
@@ -251,34 +248,34 @@ func (c *Conn) abort() {
 	}
 }
 
-// end is the last step of the connection's goroutine; err is the reason.
+// end tears down the connection when its goroutine exits. err is the cause.
 func (c *Conn) end(err error) {
 	defer c.srv.conns.Done()
 	c.srv.logClose(c, err)
 	c.in.release()
-	c.srv.memory.answered(c)
+	c.srv.memory.requestDone(c)
 	if q := c.queue.Load(); q != nil {
 		if c.srv.stopped() {
-			q.waitBelow(1) // returns at the latest when Shutdown aborts the connection
+			q.waitBelow(1) // unblocks at the latest when Shutdown aborts the connection
 		}
 		q.fail()
 	}
-	givenUp := c.closing.Swap(true)
-	c.peerClosed = !givenUp && !c.srv.stopped() && (errors.Is(err, io.EOF) ||
+	aborted := c.closing.Swap(true)
+	c.peerClosed = !aborted && !c.srv.stopped() && (errors.Is(err, io.EOF) ||
 		errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE))
 	c.srv.handler.Disconnected(c)
-	if err := c.closeSocket(givenUp); err != nil && !errors.Is(err, net.ErrClosed) {
-		c.srv.log.Debug("Closing a connection failed", "remote", c.remote, "err", err)
+	if err := c.closeSocket(aborted); err != nil && !errors.Is(err, net.ErrClosed) {
+		c.srv.log.Debug("Failed to close connection", "remote", c.remote, "err", err)
 	}
 	c.srv.forget(c)
 }
 
-// write sends b. Only one goroutine at a time may call it. The write timeout starts again for
-// every writeStepBytes, so it limits the time without progress.
+// write sends b. It must not be called concurrently. The write timeout restarts after every writeStepBytes, so it
+// limits the time without progress.
 func (c *Conn) write(b []byte) error {
 	defer c.writingSince.Store(0)
 	if len(b) > readBufBytes && c.raw != nil {
-		return c.writeOn(b)
+		return c.writeRaw(b)
 	}
 	for len(b) > writeStepBytes {
 		c.writeStarts()
@@ -294,8 +291,8 @@ func (c *Conn) write(b []byte) error {
 
 const writeStepBytes = copyMaxBytes
 
-// writeOn sends b and records the progress.
-func (c *Conn) writeOn(b []byte) error {
+// writeRaw sends b on the raw socket, restarting the write timeout whenever it makes progress.
+func (c *Conn) writeRaw(b []byte) error {
 	var failed error
 	c.writeStarts()
 	err := c.raw.Write(func(fd uintptr) bool {
@@ -325,8 +322,7 @@ func (c *Conn) writeStarts() {
 	c.writingSince.Store(c.srv.now().UnixMilli())
 }
 
-// stopReading wakes a parked connection because the server stops. Requests in progress are
-// finished and answered.
+// stopReading interrupts a blocked read. Requests in progress still complete and get their responses.
 func (c *Conn) stopReading() {
 	_ = c.nc.SetReadDeadline(time.Unix(1, 0)) // fails only if the socket is already closed
 	if c.srv.draining.Load() {

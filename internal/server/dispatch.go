@@ -6,13 +6,12 @@ import (
 	"time"
 )
 
-// ErrClose is returned by a handler that deliberately closes a connection without a response.
-// It is not logged.
-var ErrClose = errors.New("closed by the answer")
+// ErrClose is returned by a handler to close a connection without a response. It is not logged.
+var ErrClose = errors.New("connection closed by the handler")
 
-// dispatch processes every complete request in the inbox. Consecutive staged requests form a
-// run. Every other request is served alone, after all earlier responses have been written. An
-// error closes the connection, after the responses to the requests before it.
+// dispatch processes every complete request in the inbox. Consecutive staged requests form a run. Any other request is
+// served on its own, after all earlier responses have been written. An error closes the connection once the responses
+// to the preceding requests have been sent.
 func (c *Conn) dispatch() error {
 	c.nowMs = c.srv.now().UnixMilli()
 	defer c.enterPhase(phaseParked)
@@ -38,7 +37,7 @@ func (c *Conn) dispatch() error {
 					return failed
 				}
 			}
-			if run.answers.Next() < run.room {
+			if run.responses.Next() < run.capacity {
 				continue
 			}
 			if err := c.commitRun(run); err != nil {
@@ -63,8 +62,8 @@ func (c *Conn) dispatch() error {
 	return failed
 }
 
-// stageLater stages a request that was not ready, as the first one of a new run. It returns no
-// run if the connection is over.
+// stageLater commits the current run, prepares a request that was not ready, and stages it in a new run. It returns a
+// nil run if the connection must be closed.
 func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 	if err := c.commitRun(run); err != nil {
 		return nil, err
@@ -74,11 +73,11 @@ func (c *Conn) stageLater(run *stagedRun, frame []byte) (*stagedRun, error) {
 	return run, run.handler.Stage(frame)
 }
 
-// stagedRun is the server's part of a run; it is pooled.
+// stagedRun is the server's state for a run. Instances are pooled.
 type stagedRun struct {
-	handler Run
-	answers StagedResponses
-	room    int // further responses until MaxWaitingResponses is reached
+	handler   Run
+	responses StagedResponses
+	capacity  int // number of responses that fit before MaxWaitingResponses is reached
 }
 
 func (c *Conn) beginRun() *stagedRun {
@@ -86,27 +85,27 @@ func (c *Conn) beginRun() *stagedRun {
 	if run == nil {
 		run = &stagedRun{}
 	}
-	var nextHole uint64
-	run.room = MaxWaitingResponses
+	var nextTicket uint64
+	run.capacity = MaxWaitingResponses
 	if q := c.queue.Load(); q != nil {
 		var waiting int
-		waiting, nextHole = q.waiting()
-		run.room -= waiting // commitRun has left room for at least one
+		waiting, nextTicket = q.waiting()
+		run.capacity -= waiting // commitRun guarantees capacity for at least one
 	}
-	run.answers.reset(nextHole)
-	run.handler = c.srv.handler.NewRun(c, &run.answers)
+	run.responses.reset(nextTicket)
+	run.handler = c.srv.handler.NewRun(c, &run.responses)
 	return run
 }
 
-// commitRun commits the run's requests and sends the responses: in one write if none has to
-// wait, else through the queue.
+// commitRun commits the run's requests and sends the responses: in a single write if none is delayed, and otherwise
+// through the queue.
 func (c *Conn) commitRun(run *stagedRun) error {
 	err := run.handler.Commit()
-	queued, sendErr := c.sendStaged(&run.answers)
+	queued, sendErr := c.sendStaged(&run.responses)
 	run.handler.Armed()
 	run.handler = nil
 	c.srv.runs.Put(run)
-	c.srv.memory.answered(c)
+	c.srv.memory.requestDone(c)
 	if queued && !c.queue.Load().waitBelow(MaxWaitingResponses) {
 		sendErr = errBroken
 	}
@@ -116,11 +115,10 @@ func (c *Conn) commitRun(run *stagedRun) error {
 	return err
 }
 
-// sendStaged writes the responses, or queues them if one of them or an earlier one has to
-// wait.
+// sendStaged writes the responses, or queues them if any of them, or an earlier response, is delayed.
 func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 	q := c.queue.Load()
-	if q == nil && len(a.holes) > 0 {
+	if q == nil && len(a.pendingCodes) > 0 {
 		q = newResponseQueue()
 		c.queue.Store(q)
 	}
@@ -128,7 +126,7 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 	if q != nil {
 		idle = q.idle()
 	}
-	if idle && len(a.holes) == 0 {
+	if idle && len(a.pendingCodes) == 0 {
 		if len(a.b) == 0 {
 			return false, nil
 		}
@@ -141,22 +139,22 @@ func (c *Conn) sendStaged(a *StagedResponses) (queued bool, err error) {
 	return true, nil
 }
 
-// serve answers a request that is not staged.
+// serve handles a request that is not staged.
 func (c *Conn) serve(frame []byte) error {
 	if q := c.queue.Load(); q != nil && !q.waitBelow(1) {
 		return errBroken
 	}
 	request, own, held := c.in.detach(frame)
-	mem := c.in.mem // a login changes it
-	giveBack := func() {
+	mem := c.in.mem // authentication changes c.in.mem
+	release := func() {
 		c.srv.buffers.put(own)
 		if held > 0 {
 			mem.release(held)
 		}
 	}
-	// The size of the response is not known yet: it waits until some memory is free.
+	// The response size is not known yet, so wait until some memory is available.
 	if c.Open() && c.srv.handler.LargeResponse(int16(binary.BigEndian.Uint16(request))) && !c.srv.memory.acquire(c, 0, 0) {
-		giveBack()
+		release()
 		return errBroken
 	}
 	out, _ := c.srv.responses.Get().(*Response)
@@ -166,7 +164,7 @@ func (c *Conn) serve(frame []byte) error {
 	defer c.srv.recycle(out)
 	out.begin(out.B)
 	err := c.srv.handler.Serve(c, request, out)
-	giveBack()
+	release()
 	if err != nil {
 		return err
 	}
@@ -176,7 +174,7 @@ func (c *Conn) serve(frame []byte) error {
 		return err
 	}
 	out.sent(sending)
-	c.srv.memory.answered(c)
+	c.srv.memory.requestDone(c)
 	c.nowMs = c.srv.now().UnixMilli()
 	if out.CloseAfter {
 		return ErrClose

@@ -1,22 +1,33 @@
-// Package server owns the sockets: listeners, framing, the order of responses, connection
-// limits, idle close and shutdown. It passes whole requests to a Handler and sends what the
-// handler has encoded. It does not know what a request means; it only distinguishes whether an
-// API key is staged (all requests of one read are committed together) or served one by one.
+// Package server implements the network layer of the Kafka protocol: listeners, TLS, framing, response ordering,
+// connection and memory limits, idle timeouts and shutdown. It passes complete requests to a [Handler] and sends the
+// responses that the handler encodes.
 //
-// Invariants. Responses are sent in request order. A request that is not staged starts only
-// after all earlier responses of its connection have been written. No memory is allocated for
-// bytes that were announced but have not arrived, and the memory of all connections is limited
-// (memory.go). A parked connection holds no buffer unless part of a request has arrived, and
-// then one in proportion to that part. At most MaxWaitingResponses responses of a connection
-// wait; then nothing more is read from it.
+// # Staged and served requests
 //
-// Concurrency. One goroutine per connection (runRequests) reads, calls the handler and writes.
-// Responses that wait for something else (replication) stay in the connection's queue, with
-// holes in them; Conn.Complete fills a hole from any goroutine and never touches the socket. A
-// second goroutine per connection (runResponses) exists only while that queue is not empty. One
-// goroutine per server (runSweep) closes idle and stuck connections, so that no connection has
-// a timer of its own.
+// The handler classifies each API key. Staged requests (Produce) that arrive in one read form a [Run] and are committed
+// together. All other requests are served one at a time. A staged response can contain pending error codes, which are
+// filled in later by [Conn.Complete], for example once the records are replicated. Until then the response waits in the
+// connection's queue.
 //
-// It deliberately does not decode requests, check permissions, enforce quotas or retry
-// anything: a misbehaving connection is closed, and the client reconnects.
+// # Invariants
+//
+//   - Responses are sent in request order.
+//   - A request that is not staged starts only after all earlier responses on its connection have been written.
+//   - Memory is allocated in proportion to the bytes received, not to the announced frame length, and the total across
+//     connections is limited (see memory.go).
+//   - An idle connection holds no buffer unless it has received part of a request.
+//   - At most [MaxWaitingResponses] responses are queued per connection. At that limit, the server stops reading from
+//     it.
+//
+// # Concurrency
+//
+// One goroutine per connection (runRequests) reads, calls the handler and writes. A second one (runResponses) exists
+// only while the response queue is not empty. Conn.Complete may be called from any goroutine and never touches the
+// socket. One goroutine per server (runSweep) closes idle and stalled connections, so connections need no timers of
+// their own.
+//
+// # Scope
+//
+// The package does not decode requests, authorize them, enforce quotas or retry. A misbehaving connection is closed,
+// and the client reconnects. See DESIGN.md for details.
 package server

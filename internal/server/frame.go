@@ -5,31 +5,31 @@ import (
 	"errors"
 )
 
-// growFactor limits the buffer for a partly received request: at most this many bytes for each
-// byte that has arrived, and above largeBytes only two. While memory is scarce and the
-// connection waits for the rest, the factor is scarceFactor.
+// growFactor limits the buffer for a partially received request to this multiple of the bytes received. Above
+// largeBytes, the buffer only doubles. While memory is scarce, a connection that is waiting for the rest of a request
+// uses scarceFactor instead.
 const (
 	growFactor   = 16
 	scarceFactor = 4
 	largeBytes   = 1 << 20
 )
 
-// minFrameBytes is the size of API key, API version and correlation id.
+// minFrameBytes is the combined size of the API key, API version and correlation ID.
 const minFrameBytes = 8
 
 var (
-	errFrameSize = errors.New("frame length outside 8 .. socket.request.max.bytes")
+	errFrameSize = errors.New("frame length is not between 8 and socket.request.max.bytes")
 )
 
 // inbox collects the bytes of a connection and splits them into frames.
 type inbox struct {
-	pool       *bufferPool
-	mem        *memory
-	maxBytes   int // largest accepted frame
-	leastBytes int // smallest frame accepted
+	pool     *bufferPool
+	mem      *memory
+	maxBytes int // largest accepted frame
+	minBytes int // smallest frame accepted
 
-	buf  *buffer // nil while the connection is parked and nothing has arrived
-	held int     // bytes of buf that mem has counted: 0 for a normal read buffer in use
+	buf  *buffer // nil while the connection is idle with no partial request
+	held int     // bytes of buf charged to mem; 0 for a regular read buffer in use
 	at   int     // start of the first frame that was not returned yet
 	have int     // end of the received bytes
 
@@ -52,10 +52,10 @@ func (in *inbox) free() []byte {
 	return in.buf.b[in.have:]
 }
 
-// received records that n bytes were read into free().
+// received records that n bytes were read into the slice returned by free.
 func (in *inbox) received(n int) { in.have += n }
 
-// pending returns the number of received bytes that were not returned yet.
+// pending returns the number of received bytes that have not been consumed.
 func (in *inbox) pending() int { return in.have - in.at }
 
 // next returns the next complete frame without its length, or nil if there is none. The slice
@@ -65,7 +65,7 @@ func (in *inbox) next() ([]byte, error) {
 		return nil, nil
 	}
 	size := int(int32(binary.BigEndian.Uint32(in.buf.b[in.at:])))
-	if size < in.leastBytes || size > in.maxBytes {
+	if size < in.minBytes || size > in.maxBytes {
 		return nil, errFrameSize
 	}
 	if in.pending() < 4+size {
@@ -80,11 +80,10 @@ func (in *inbox) next() ([]byte, error) {
 	return frame, nil
 }
 
-// makeRoom prepares for the next read after all complete frames were returned. It moves the rest
-// to the front of a buffer with room for more of its frame. If that buffer is a large one,
-// makeRoom returns its size instead: the caller has to get the memory first and then call move.
-// frame is the size of the whole frame.
-func (in *inbox) makeRoom() (size, frame int) {
+// prepareRead prepares for the next read after all complete frames have been consumed, by moving any partial frame to the
+// front of a sufficiently large buffer. If that requires a large buffer, it returns the buffer size and the frame's
+// total size instead; the caller must then acquire the memory and call move.
+func (in *inbox) prepareRead() (size, frame int) {
 	rest := in.pending()
 	if rest == 0 {
 		in.release()
@@ -104,8 +103,7 @@ func (in *inbox) makeRoom() (size, frame int) {
 	return 0, 0
 }
 
-// grown returns how large the buffer may be for a frame that does not fit and of which rest
-// bytes have arrived.
+// grown returns the maximum buffer size for an incomplete frame of which rest bytes have arrived.
 func (in *inbox) grown(rest int) int {
 	size := len(in.buf.b)
 	switch {
@@ -117,7 +115,7 @@ func (in *inbox) grown(rest int) int {
 	return size
 }
 
-// move moves the rest to the front of a buffer of at least size bytes.
+// move moves the unconsumed bytes to the front of a buffer of at least size bytes.
 func (in *inbox) move(size int) {
 	rest := in.buf.b[in.at:in.have]
 	if size <= len(in.buf.b) {
@@ -131,7 +129,7 @@ func (in *inbox) move(size int) {
 	in.at, in.have = 0, len(rest)
 }
 
-// hold counts n bytes for the buffer.
+// hold sets the number of bytes charged for the buffer to n.
 func (in *inbox) hold(n int) {
 	switch more := n - in.held; {
 	case more > 0:
@@ -142,7 +140,7 @@ func (in *inbox) hold(n int) {
 	in.held = n
 }
 
-// countIn makes another memory count the buffer.
+// countIn transfers the buffer's charge to another memory limit.
 func (in *inbox) countIn(mem *memory) {
 	held := in.held
 	in.hold(0)
@@ -150,8 +148,8 @@ func (in *inbox) countIn(mem *memory) {
 	in.hold(held)
 }
 
-// park is called when nothing can be read. It returns the buffer or, if part of a frame has
-// arrived, replaces an oversized one.
+// park is called when the socket has no data. It releases the buffer or, if it holds a partial frame, shrinks it when
+// it is oversized.
 func (in *inbox) park() {
 	if in.buf == nil {
 		return
@@ -174,7 +172,7 @@ func (in *inbox) park() {
 	in.hold(len(in.buf.b))
 }
 
-// release returns the buffer. Frames from it are no longer valid.
+// release returns the buffer to the pool, which invalidates all frames in it.
 func (in *inbox) release() {
 	if in.buf != nil {
 		in.pool.put(in.buf)
@@ -184,9 +182,9 @@ func (in *inbox) release() {
 	in.at, in.have = 0, 0
 }
 
-// detach moves a frame out of the read buffer, because the request may wait for minutes. A
-// small one is copied, so that the read buffer can be returned; a large one keeps the read
-// buffer. The caller returns own to the pool, and held to mem.
+// detach moves a frame out of the read buffer, because serving it may take minutes. A small frame is copied, so that
+// the read buffer can be released; a large one takes over the read buffer. The caller must return own to the pool and
+// release held bytes from mem.
 func (in *inbox) detach(frame []byte) (request []byte, own *buffer, held int) {
 	if len(frame) > readBufBytes && in.pending() == 0 {
 		own, held = in.buf, in.held

@@ -8,9 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestInboxCutsAnyStream passes frames in arbitrary pieces and checks that they come out
-// complete. The memory used must be in proportion to what has arrived.
-func TestInboxCutsAnyStream(t *testing.T) {
+// TestInboxSplitsAnyStream verifies that frames fed in arbitrary pieces come out complete, and that memory use is
+// proportional to the bytes received.
+func TestInboxSplitsAnyStream(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var stream []byte
 		var want [][]byte
@@ -20,7 +20,7 @@ func TestInboxCutsAnyStream(t *testing.T) {
 			want = append(want, frame)
 			stream = append(binary.BigEndian.AppendUint32(stream, uint32(size)), frame...)
 		}
-		in := inbox{pool: &bufferPool{}, mem: &memory{}, leastBytes: minFrameBytes, maxBytes: 1 << 20}
+		in := inbox{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: 1 << 20}
 		got := 0
 		for len(stream) > 0 {
 			room := in.free()
@@ -46,7 +46,7 @@ func TestInboxCutsAnyStream(t *testing.T) {
 				}
 				got++
 			}
-			if size, _ := in.makeRoom(); size > 0 {
+			if size, _ := in.prepareRead(); size > 0 {
 				in.move(size)
 				in.hold(size)
 			}

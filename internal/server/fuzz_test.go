@@ -23,9 +23,8 @@ func splitFrames(b []byte, maxBytes int) (frames [][]byte, ok bool) {
 	return frames, true
 }
 
-// FuzzFrames: the frames do not depend on how a stream is divided into reads, nor on whether
-// the connection is idle in between. The memory for an incomplete frame is in proportion to
-// what has arrived.
+// FuzzFrames verifies that the frames do not depend on how a stream is split into reads, or on whether the connection
+// is parked in between. The memory for an incomplete frame must be proportional to the bytes received.
 func FuzzFrames(f *testing.F) {
 	f.Add(append(frame(1, 2, []byte("body")...), frame(3, 4)...), []byte{1, 3, 200}, false)
 	f.Add(lengthOnly(1<<20, make([]byte, 100)...), []byte{7}, true)
@@ -33,7 +32,7 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stream, cuts []byte, parks bool) {
 		const maxBytes = 1 << 20
 		want, wantOK := splitFrames(stream, maxBytes)
-		in := inbox{pool: &bufferPool{}, mem: &memory{}, leastBytes: minFrameBytes, maxBytes: maxBytes}
+		in := inbox{pool: &bufferPool{}, mem: &memory{}, minBytes: minFrameBytes, maxBytes: maxBytes}
 		var got [][]byte
 		gotOK := true
 		for rest := stream; len(rest) > 0 && gotOK; {
@@ -57,7 +56,7 @@ func FuzzFrames(f *testing.F) {
 			if !gotOK {
 				break
 			}
-			if size, _ := in.makeRoom(); size > 0 {
+			if size, _ := in.prepareRead(); size > 0 {
 				in.move(size)
 				in.hold(size)
 			}

@@ -7,20 +7,18 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// Limits limits the number of connections; zero means no limit. It can be changed while the
-// server runs.
+// Limits holds the connection limits, where zero means unlimited. They can be changed at run time with SetLimits.
 type Limits struct {
-	MaxConnections      int                // max.connections: accepting waits
-	MaxConnectionsPerIP int                // max.connections.per.ip: closed at once
+	MaxConnections      int                // max.connections; at the limit, accepting pauses
+	MaxConnectionsPerIP int                // max.connections.per.ip; excess connections are closed immediately
 	PerIP               map[netip.Addr]int // max.connections.per.ip.overrides
-	MaxCreationRate     int                // max.connection.creation.rate, per second: accepting waits
+	MaxCreationRate     int                // max.connection.creation.rate, per second; above it, accepting pauses
 
-	// PerListener holds the limits of single listeners (listener.name.….max.connections and
-	// listener.name.….max.connection.creation.rate), by the name passed to Serve.
+	// PerListener holds the listener-specific max.connections and max.connection.creation.rate, keyed by the name
+	// passed to Serve.
 	PerListener map[string]ListenerLimits
-	// Protected is the listener that accepts connections beyond MaxConnections; each then closes
-	// the longest idle one of another listener. Use the listener between brokers, if clients have
-	// their own.
+	// Protected names the listener that may accept connections beyond MaxConnections, by closing the longest idle
+	// connections on other listeners. Set it to the inter-broker listener if clients use a different one.
 	Protected string
 }
 
@@ -35,26 +33,26 @@ func (s *Server) SetLimits(l Limits) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.limits = l
-	s.room.Broadcast()
+	s.slotFreed.Broadcast()
 }
 
-// waitForRoom blocks while max.connections is reached. It returns false if the server stops.
-func (s *Server) waitForRoom(listener string) bool {
+// waitForSlot blocks while max.connections is reached. It returns false if the server stops.
+func (s *Server) waitForSlot(listener string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for !s.stopped() && !(s.roomLocked(listener) && s.entranceOpenLocked(listener)) {
-		s.room.Wait()
+	for !s.stopped() && !(s.hasSlotLocked(listener) && s.hasUnauthSlotLocked(listener)) {
+		s.slotFreed.Wait()
 	}
 	return !s.stopped()
 }
 
-// roomLocked reports whether a listener may accept one more connection.
-func (s *Server) roomLocked(listener string) bool {
+// hasSlotLocked reports whether a listener may accept one more connection.
+func (s *Server) hasSlotLocked(listener string) bool {
 	if most := s.limits.PerListener[listener].MaxConnections; most > 0 && s.perListener[listener] >= most {
 		return false
 	}
 	if most := s.cfg.MaxOpen; most > 0 && len(s.open) >= most+closingSlack {
-		return false // makeRoomLocked has closed some, and they are about to end
+		return false // connections closed by evictIdleLocked have not finished yet
 	}
 	return s.limits.MaxConnections <= 0 || len(s.open) < s.limits.MaxConnections || listener == s.limits.Protected
 }
@@ -86,7 +84,7 @@ func (s *Server) waitForRate(listener string, own *ratelimit.Limiter) bool {
 	return pause <= 0 || s.sleep(pause)
 }
 
-// admit counts a connection, or returns why it is refused.
+// admit registers a connection, or returns the reason for rejecting it.
 func (s *Server) admit(c *Conn) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,22 +98,21 @@ func (s *Server) admit(c *Conn) string {
 	if c.ip.IsValid() && (override || limit > 0) && s.perIP[c.ip] >= limit {
 		return "max.connections.per.ip"
 	}
-	if s.cfg.MaxOpen > 0 && len(s.open) >= s.cfg.MaxOpen && !s.makeRoomLocked("") {
-		return "the process has no descriptor to spare"
+	if s.cfg.MaxOpen > 0 && len(s.open) >= s.cfg.MaxOpen && !s.evictIdleLocked("") {
+		return "file descriptor limit reached"
 	}
 	if most := s.limits.MaxConnections; most > 0 && len(s.open) >= most {
-		s.makeRoomLocked(c.listener) // it is protected
+		s.evictIdleLocked(c.listener) // only the protected listener accepts beyond the limit
 	}
 	s.open[c] = struct{}{}
 	s.perIP[c.ip]++
 	s.perListener[c.listener]++
-	s.enterLocked(c)
+	s.trackUnauthLocked(c)
 	s.conns.Add(1)
 	return ""
 }
 
-// WaitingResponses returns the number of responses of all connections that wait for something,
-// or for an earlier response.
+// WaitingResponses returns the total number of queued responses, which are either delayed or behind a delayed one.
 func (s *Server) WaitingResponses() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

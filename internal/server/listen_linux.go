@@ -9,15 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Keep-alive of accepted connections, as package net sets it.
+// TCP keep-alive settings for accepted connections, matching the defaults of package net.
 const (
 	keepAliveSeconds = 15
 	keepAliveProbes  = 9
 )
 
-// Listen opens a listener whose connections inherit their keep-alive from it. Package net would make four
-// system calls for it on each of them, and would offer Multipath TCP, which Kafka does not and which
-// makes accepting slower.
+// Listen opens a TCP listener whose connections inherit its keep-alive settings. Package net would make four system
+// calls per connection to set them. Listen also disables Multipath TCP, which Kafka does not use and which slows down
+// accepting.
 func Listen(address string) (net.Listener, error) {
 	lc := net.ListenConfig{KeepAlive: -1, Control: func(_, _ string, socket syscall.RawConn) error {
 		var failed error

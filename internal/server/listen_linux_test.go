@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Connections are watched over as those of package net are.
+// TestAcceptedConnectionsInheritKeepAlive verifies that accepted connections have the same keep-alive settings as with
+// package net.
 func TestAcceptedConnectionsInheritKeepAlive(t *testing.T) {
 	options := func(l net.Listener) (values [5]int) {
 		defer l.Close()

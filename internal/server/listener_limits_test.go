@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestRateOfOneListener: the limit for one listener does not affect another.
+// TestRateOfOneListener verifies that one listener's rate limit does not affect another listener.
 func TestRateOfOneListener(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{Limits: Limits{PerListener: map[string]ListenerLimits{"A": {MaxCreationRate: 10}}}}, nil)

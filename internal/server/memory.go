@@ -6,39 +6,38 @@ import (
 	"sync/atomic"
 )
 
-// memory limits the memory of all connections (queued.max.request.bytes): partly received
-// requests, large requests until they are answered, and large responses until they are sent.
-// Its rules:
+// memory enforces queued.max.request.bytes across all connections. It accounts for partially received requests, large
+// requests until they are handled, and large responses until they are sent. The rules are:
 //
-//   - What fits into a read buffer is counted while the rest has not arrived, but never delayed,
-//     so small requests always pass.
-//   - A request that needs more memory waits while there is none, and is not read in the meantime.
-//     The smallest goes first. The same goes for a request whose response may be large.
-//   - One connection at a time may exceed the limit until its request is answered, so that there
-//     is progress even when partly received requests use all memory.
-//   - While somebody waits, connections are closed that hold memory without making progress: see
-//     Conn.overdue.
+//   - A partial request that fits in a read buffer is counted but never delayed, so small requests
+//     always get through.
+//   - A request that needs more memory, or whose response may be large, waits until memory is
+//     available. Its connection is not read in the meantime. The smallest request goes first.
+//   - One connection at a time may exceed the limit until its request completes. This guarantees
+//     progress even if partial requests hold all the memory.
+//   - While requests are waiting, connections that hold memory without making progress are closed.
+//     See Conn.overdue.
 //
-// Small requests and responses that arrive and leave in one piece are not counted.
+// Small requests and responses that are transferred in one piece are not counted.
 type memory struct {
-	max  int64        // 0: no limit
+	max  int64        // 0 means unlimited
 	used atomic.Int64 // changed only while mu is held
 
-	mu     sync.Mutex
-	peak   int64         // maximum of used since resetPeak
-	waits  []*memoryWait // sorted by request size
-	beyond *Conn         // may exceed the limit
+	mu        sync.Mutex
+	peak      int64         // maximum of used since resetPeak
+	waits     []*memoryWait // sorted by request size
+	overdraft *Conn         // the connection that may exceed the limit
 }
 
-// memoryWait is a connection that waits for memory.
+// memoryWait is a connection that is waiting for memory.
 type memoryWait struct {
 	c       *Conn
-	bytes   int       // additional bytes that it needs
-	size    int       // of the whole request
-	granted chan bool // gets false if the connection ends first
+	bytes   int       // additional bytes needed
+	size    int       // size of the whole request
+	granted chan bool // receives false if the connection closes first
 }
 
-// add counts n more bytes that are already in use.
+// add charges n bytes that are already allocated, regardless of the limit.
 func (m *memory) add(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -47,7 +46,7 @@ func (m *memory) add(n int) {
 
 func (m *memory) addLocked(n int) { m.peak = max(m.peak, m.used.Add(int64(n))) }
 
-// release frees counted bytes, and grants them to others.
+// release frees n charged bytes and grants them to waiting connections.
 func (m *memory) release(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -55,12 +54,12 @@ func (m *memory) release(n int) {
 	m.grantLocked()
 }
 
-// freeLocked reports whether n more bytes are free and nobody waits for them.
+// freeLocked reports whether n more bytes are available and no connection is waiting.
 func (m *memory) freeLocked(n int) bool {
 	return len(m.waits) == 0 && (m.max == 0 || m.used.Load()+int64(n) <= m.max)
 }
 
-// tryAcquire counts n bytes if they are free.
+// tryAcquire charges n bytes if they are available without waiting.
 func (m *memory) tryAcquire(n int) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -71,11 +70,11 @@ func (m *memory) tryAcquire(n int) bool {
 	return true
 }
 
-// acquire counts n bytes for a request of size bytes as soon as they are free. It returns false
-// if the connection ends first.
+// acquire waits until n bytes are available for a request of the given size, and charges them. It returns false if the
+// connection closes first.
 func (m *memory) acquire(c *Conn, n, size int) bool {
 	m.mu.Lock()
-	if m.beyond == c || m.freeLocked(n) {
+	if m.overdraft == c || m.freeLocked(n) {
 		defer m.mu.Unlock()
 		m.addLocked(n)
 		return true
@@ -96,16 +95,15 @@ func (m *memory) acquire(c *Conn, n, size int) bool {
 	return <-w.granted
 }
 
-// grantLocked grants memory to waiting connections while there is some, and lets one
-// connection exceed the limit.
+// grantLocked grants the available memory to waiting connections, and lets one connection exceed the limit.
 func (m *memory) grantLocked() {
 	for len(m.waits) > 0 {
 		w := m.waits[0]
 		if m.used.Load()+int64(w.bytes) > m.max {
-			if m.beyond != nil {
+			if m.overdraft != nil {
 				return
 			}
-			m.beyond = w.c
+			m.overdraft = w.c
 		}
 		m.waits = slices.Delete(m.waits, 0, 1)
 		m.addLocked(w.bytes)
@@ -113,22 +111,21 @@ func (m *memory) grantLocked() {
 	}
 }
 
-// answered is called when a request of the connection was answered: now another one may exceed
-// the limit.
-func (m *memory) answered(c *Conn) {
+// requestDone is called when a request of c completes. If c was allowed to exceed the limit, another connection now may.
+func (m *memory) requestDone(c *Conn) {
 	if c.memoryWaitSince.Load() == 0 {
 		return
 	}
 	c.memoryWaitSince.Store(0)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.beyond == c {
-		m.beyond = nil
+	if m.overdraft == c {
+		m.overdraft = nil
 		m.grantLocked()
 	}
 }
 
-// cancel ends a connection's wait without memory.
+// cancel aborts a connection's wait for memory.
 func (m *memory) cancel(c *Conn) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -139,7 +136,7 @@ func (m *memory) cancel(c *Conn) {
 	}
 }
 
-// contended reports whether a connection waits for memory.
+// contended reports whether any connection is waiting for memory.
 func (m *memory) contended() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -149,7 +146,7 @@ func (m *memory) contended() bool {
 // scarce reports whether more than half of the memory is used.
 func (m *memory) scarce() bool { return m.max > 0 && m.used.Load() > m.max/2 }
 
-// resetPeak returns the maximum that was used since the last call.
+// resetPeak returns the peak usage since the last call, and resets it.
 func (m *memory) resetPeak() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -158,7 +155,8 @@ func (m *memory) resetPeak() int64 {
 	return high
 }
 
-// After a burst of large requests the process would keep its memory for minutes.
+// Thresholds for returning memory to the OS after a burst of large requests. The Go runtime would otherwise retain it
+// for minutes.
 const (
 	trimBytes      = 64 << 20
 	trimIntervalMs = 10_000

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// TestRequestsHaveBoundedMemory: many connections each send the beginning of a huge request
-// and then stop. Together they stay within the memory limit, other connections are served, and
-// large requests are processed because stalled connections are closed.
+// TestRequestsHaveBoundedMemory opens many connections that each send the start of a huge request and then stall. They
+// must stay within the memory limit, other connections must be served, and large requests must complete once the
+// stalled connections are closed.
 func TestRequestsHaveBoundedMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const most, size, part = 4 << 20, 2 << 20, 750_000
@@ -30,7 +30,7 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 
 		large := l.dial()
 		mustWrite(t, large, frame(keyEcho, 2, make([]byte, size-12)...))
-		readAnswer(t, large)
+		readResponse(t, large)
 		// One request may exceed the limit, and every connection always gets a read buffer.
 		if high := s.memory.resetPeak(); high > most+2*size+21*readBufBytes {
 			t.Errorf("%d bytes were held, of %d", high, most)
@@ -38,9 +38,9 @@ func TestRequestsHaveBoundedMemory(t *testing.T) {
 	})
 }
 
-// TestAnswersHaveBoundedMemory: clients that request large responses without reading them stay
-// within the limit together, and are closed in favour of a client that reads.
-func TestAnswersHaveBoundedMemory(t *testing.T) {
+// TestResponsesHaveBoundedMemory verifies that clients that request large responses without reading them stay within the
+// memory limit, and are closed in favor of a client that reads.
+func TestResponsesHaveBoundedMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const most, size = 4 << 20, 2 << 20
 		s, l, reader := startPipe(t, Config{MaxMemory: most}, newTestHandler())
@@ -54,7 +54,7 @@ func TestAnswersHaveBoundedMemory(t *testing.T) {
 			t.Fatal("nobody waits for memory")
 		}
 		mustWrite(t, reader, request)
-		if _, body := readAnswer(t, reader); len(body) != size-12 {
+		if _, body := readResponse(t, reader); len(body) != size-12 {
 			t.Errorf("an answer of %d bytes", len(body))
 		}
 		if high := s.memory.resetPeak(); high > most+2*size {
@@ -63,10 +63,9 @@ func TestAnswersHaveBoundedMemory(t *testing.T) {
 	})
 }
 
-// TestOneConnectionGoesBeyond: a connection that may exceed the limit is not delayed again,
-// even if it has released memory in the meantime. The next one follows when its request has
-// been answered.
-func TestOneConnectionGoesBeyond(t *testing.T) {
+// TestOneConnectionMayExceedMemoryLimit verifies that the connection that may exceed the limit keeps that right until its request
+// completes, even if it releases memory in between, and that the next connection follows.
+func TestOneConnectionMayExceedMemoryLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{MaxMemory: 10}, newTestHandler())
 		defer s.Shutdown(time.Second)
@@ -82,7 +81,7 @@ func TestOneConnectionGoesBeyond(t *testing.T) {
 		if granted {
 			t.Error("two are beyond the bound")
 		}
-		m.answered(b)
+		m.requestDone(b)
 		synctest.Wait()
 		if !granted {
 			t.Error("nobody follows")
@@ -90,9 +89,8 @@ func TestOneConnectionGoesBeyond(t *testing.T) {
 	})
 }
 
-// TestBoundedMemoryIsNoDeadlock: the beginnings of valid requests use all the memory, and yet
-// all requests are answered.
-func TestBoundedMemoryIsNoDeadlock(t *testing.T) {
+// TestMemoryLimitDoesNotDeadlock verifies that all requests complete even if partial requests hold all the memory.
+func TestMemoryLimitDoesNotDeadlock(t *testing.T) {
 	const size = 2 << 20
 	s, address := startTCP(t, Config{MaxMemory: size, ReceiveBufferBytes: 256 << 10}, newTestHandler())
 	request := frame(keyEcho, 1, make([]byte, size)...)
@@ -113,8 +111,7 @@ func TestBoundedMemoryIsNoDeadlock(t *testing.T) {
 	waitFor(t, func() bool { return s.memory.used.Load() == 0 })
 }
 
-// TestShutdownWhileMemoryIsAwaited: connections that wait for memory do not delay the
-// shutdown.
+// TestShutdownWhileMemoryIsAwaited verifies that connections waiting for memory do not delay shutdown.
 func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
 	s, address := startTCP(t, Config{MaxMemory: 1 << 20}, newTestHandler())
 	for range 3 {
@@ -132,26 +129,26 @@ func TestShutdownWhileMemoryIsAwaited(t *testing.T) {
 	}
 }
 
-// TestCrowdMakesRoom: when there are no descriptors left, connections that have never sent
-// anything are closed first, then those that have been idle longest. Active ones stay open.
-func TestCrowdMakesRoom(t *testing.T) {
+// TestIdleConnectionsAreEvicted verifies the eviction order at the file descriptor limit: first connections that have never sent a
+// request, then those that have been idle longest. Active connections stay open.
+func TestIdleConnectionsAreEvicted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, l, busy := startPipe(t, Config{MaxOpen: 4}, h)
 		mustWrite(t, busy, frame(keyBlock, 1))
 		idle := l.dial()
 		mustWrite(t, idle, frame(keyEcho, 1))
-		readAnswer(t, idle)
+		readResponse(t, idle)
 		silent := []net.Conn{l.dial(), nil}
-		time.Sleep(10 * time.Millisecond) // of two connections of the same age, either may be closed first
+		time.Sleep(10 * time.Millisecond) // connections of equal age are evicted in arbitrary order
 		silent[1] = l.dial()
 		synctest.Wait()
-		mustBeClosed(t, l.dial()) // all are active or new
+		mustBeClosed(t, l.dial()) // all connections are active or new
 		time.Sleep(2 * time.Second)
 		works := func(c net.Conn) {
 			t.Helper()
 			mustWrite(t, c, frame(keyEcho, 2))
-			readAnswer(t, c)
+			readResponse(t, c)
 		}
 		works(l.dial())
 		mustBeClosed(t, silent[0])
@@ -161,12 +158,12 @@ func TestCrowdMakesRoom(t *testing.T) {
 		time.Sleep(11 * time.Second)
 		works(l.dial())
 		close(h.unblock)
-		readAnswer(t, busy)
+		readResponse(t, busy)
 	})
 }
 
-// TestLimitsOfListeners: each listener has its own limit, and the one for brokers may exceed
-// the common limit.
+// TestLimitsOfListeners verifies that each listener has its own limit, and that the inter-broker listener may exceed
+// the broker-wide limit.
 func TestLimitsOfListeners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := New(Config{Limits: Limits{
@@ -179,7 +176,7 @@ func TestLimitsOfListeners(t *testing.T) {
 		works := func(c net.Conn) {
 			t.Helper()
 			mustWrite(t, c, frame(keyEcho, 1))
-			readAnswer(t, c)
+			readResponse(t, c)
 		}
 		first, second := clients.dial(), clients.dial()
 		works(first)

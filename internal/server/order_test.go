@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// start starts a server in the test's bubble and returns a connection to it.
+// startPipe starts a server in the test's synctest bubble and returns a connection to it.
 func startPipe(t *testing.T, cfg Config, h Handler) (*Server, *pipeListener, net.Conn) {
 	t.Helper()
 	s := New(cfg, h)
@@ -26,7 +26,7 @@ func collect(t *testing.T, c net.Conn, n int) <-chan []int32 {
 	go func() {
 		var got []int32
 		for range n {
-			id, _ := readAnswer(t, c)
+			id, _ := readResponse(t, c)
 			got = append(got, id)
 		}
 		out <- got
@@ -69,7 +69,7 @@ func TestFramesSplitAtEveryByte(t *testing.T) {
 	})
 }
 
-func TestAnswersKeepOrderBehindAWaitingOne(t *testing.T) {
+func TestResponsesStayOrderedBehindDelayedOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
@@ -98,7 +98,7 @@ func TestAnswersKeepOrderBehindAWaitingOne(t *testing.T) {
 	})
 }
 
-func TestOtherRequestsWaitForEarlierAnswers(t *testing.T) {
+func TestOtherRequestsWaitForEarlierResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
@@ -113,22 +113,22 @@ func TestOtherRequestsWaitForEarlierAnswers(t *testing.T) {
 	})
 }
 
-func TestHoleGetsItsCode(t *testing.T) {
+func TestPendingCodeIsCompleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
 		mustWrite(t, c, frame(keyStaged, 1, stageTwoWait))
 		first, second := <-h.tickets, <-h.tickets
 		first.conn.Complete(first.ticket, 20)
-		first.conn.Complete(first.ticket, 99) // a missing response can only be filled in once
+		first.conn.Complete(first.ticket, 99) // an error code can be set only once
 		second.conn.Complete(second.ticket, 0)
-		if _, body := readAnswer(t, c); !bytes.Equal(body, []byte{0, 20, 0, 0}) {
+		if _, body := readResponse(t, c); !bytes.Equal(body, []byte{0, 20, 0, 0}) {
 			t.Errorf("body %v, want codes 20 and 0", body)
 		}
 	})
 }
 
-func TestWaitingAnswerTimesOut(t *testing.T) {
+func TestDelayedResponseTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
@@ -136,24 +136,24 @@ func TestWaitingAnswerTimesOut(t *testing.T) {
 		mustWrite(t, c, append(frame(keyStaged, 1, stageTwoWait), frame(keyStaged, 2, stageWait)...))
 		late := <-h.tickets
 		late.conn.Complete(late.ticket, 0)
-		if _, body := readAnswer(t, c); !bytes.Equal(body, []byte{0, 0, 0, 7}) {
+		if _, body := readResponse(t, c); !bytes.Equal(body, []byte{0, 0, 0, 7}) {
 			t.Errorf("body %v, want code 7 in the hole left open", body)
 		}
 		if waited := time.Since(begin); waited != time.Second {
 			t.Errorf("timed out after %v, want 1s", waited)
 		}
-		if _, body := readAnswer(t, c); !bytes.Equal(body, []byte{0, 7}) {
+		if _, body := readResponse(t, c); !bytes.Equal(body, []byte{0, 7}) {
 			t.Errorf("body %v, want code 7", body)
 		}
-		late.conn.Complete(late.ticket, 0) // for a response that was already sent, so it is ignored
+		late.conn.Complete(late.ticket, 0) // ignored, because the response was already sent
 		mustWrite(t, c, frame(keyEcho, 3))
-		if id, _ := readAnswer(t, c); id != 3 {
+		if id, _ := readResponse(t, c); id != 3 {
 			t.Errorf("answer %d, want 3", id)
 		}
 	})
 }
 
-func TestReadingStopsAtTheLimitOfWaitingAnswers(t *testing.T) {
+func TestReadingStopsAtMaxWaitingResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		_, _, c := startPipe(t, Config{}, h)
@@ -180,25 +180,25 @@ func TestReadingStopsAtTheLimitOfWaitingAnswers(t *testing.T) {
 	})
 }
 
-func TestStageErrorClosesAfterEarlierAnswers(t *testing.T) {
+func TestStageErrorClosesAfterEarlierResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, c := startPipe(t, Config{}, newTestHandler())
 		in := append(frame(keyStaged, 1, stageOK), frame(keyStaged, 2, stageClose)...)
 		in = append(in, frame(keyStaged, 3, stageOK)...)
 		mustWrite(t, c, in)
-		if id, _ := readAnswer(t, c); id != 1 {
+		if id, _ := readResponse(t, c); id != 1 {
 			t.Errorf("answer %d, want 1", id)
 		}
 		mustBeClosed(t, c)
 	})
 }
 
-func TestServeErrorClosesAfterEarlierAnswers(t *testing.T) {
+func TestServeErrorClosesAfterEarlierResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, _, c := startPipe(t, Config{}, h)
 		mustWrite(t, c, append(frame(keyStaged, 1, stageOK), frame(keyClose, 2)...))
-		if id, _ := readAnswer(t, c); id != 1 {
+		if id, _ := readResponse(t, c); id != 1 {
 			t.Errorf("answer %d, want 1", id)
 		}
 		mustBeClosed(t, c)

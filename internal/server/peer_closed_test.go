@@ -9,7 +9,7 @@ import (
 // goneHandler records how connections have ended.
 type goneHandler struct {
 	*testHandler
-	ended chan bool // PeerClosed of each
+	ended chan bool // receives PeerClosed for each connection
 }
 
 func (h *goneHandler) Disconnected(c *Conn) { h.ended <- c.PeerClosed() }

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 )
 
-// A staged request that has to wait is staged again after Prepare, and later requests do not
-// overtake it.
+// TestStagedRequestThatIsNotReady verifies that a request that is not ready is staged again after Prepare, and that
+// later requests do not overtake it.
 func TestStagedRequestThatIsNotReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()

@@ -6,41 +6,39 @@ import (
 	"time"
 )
 
-// responseQueue holds the responses of a connection that have open holes, and all later ones, in
-// request order.
+// responseQueue holds a connection's delayed responses, and all responses after them, in request order.
 //
-// Positions count bytes from the start of the connection, so they stay valid when the front of
-// the buffer is cut off.
+// Positions are byte offsets in the stream of all queued responses, so they stay valid when the front of the buffer is
+// removed.
 type responseQueue struct {
 	mu sync.Mutex
-	// changed is signalled when responses are sent, when the first one becomes complete, and when
-	// the connection breaks.
+	// changed is signaled when responses are sent, when the queue drains, and when the connection fails.
 	changed *sync.Cond
 
-	b       []byte // encoded responses that were not written yet
-	base    uint64 // position of b[0]
-	answers ring[queuedResponse]
-	holes   ring[queuedHole]
+	b            []byte // encoded responses that were not written yet
+	base         uint64 // position of b[0]
+	responses    ring[queuedResponse]
+	pendingCodes ring[queuedCode]
 
 	writing bool // runResponses is running
-	broken  bool // nothing can be sent any more
+	broken  bool // the connection has failed
 
-	wake chan struct{} // tells runResponses that the first response may be complete
+	wake chan struct{} // notifies runResponses that the first response may be complete
 }
 
 type queuedResponse struct {
-	end         uint64 // position after its last byte
-	open        int    // number of open holes
-	firstHole   uint64 // ticket of its first hole
-	holes       int
-	deadline    time.Time
-	timeoutCode int16
+	end          uint64 // position after its last byte
+	open         int    // number of error codes still pending
+	firstTicket  uint64 // ticket of its first pending error code
+	pendingCodes int
+	deadline     time.Time
+	timeoutCode  int16
 }
 
-type queuedHole struct {
-	pos    uint64
-	answer uint64 // number of its response in the ring
-	filled bool
+type queuedCode struct {
+	pos      uint64
+	response uint64 // sequence number of its response in the ring
+	filled   bool
 }
 
 func newResponseQueue() *responseQueue {
@@ -49,19 +47,19 @@ func newResponseQueue() *responseQueue {
 	return q
 }
 
-// idle reports whether all responses have been written. Only the connection's own goroutine
-// can end that state.
+// idle reports whether all responses have been written. Only the connection's goroutine adds responses, so a true
+// result stays valid for it.
 func (q *responseQueue) idle() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.answers.len() == 0 && !q.writing
+	return q.responses.len() == 0 && !q.writing
 }
 
-// waiting returns the number of waiting responses, and the ticket of the next hole.
-func (q *responseQueue) waiting() (answers int, nextHole uint64) {
+// waiting returns the number of queued responses and the ticket for the next pending error code.
+func (q *responseQueue) waiting() (responses int, nextTicket uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.answers.len(), q.holes.next
+	return q.responses.len(), q.pendingCodes.next
 }
 
 // push appends the responses of a run and reports whether runResponses must be started for them.
@@ -74,28 +72,28 @@ func (q *responseQueue) push(a *StagedResponses, now time.Time) (start bool) {
 	}
 	from := q.base + uint64(len(q.b))
 	q.b = append(q.b, a.b...)
-	hole := 0
+	code := 0
 	for _, e := range a.ends {
-		number := q.answers.next
-		for i := range e.holes {
-			q.holes.push(queuedHole{pos: from + uint64(a.holes[hole+i].pos), answer: number})
+		number := q.responses.next
+		for i := range e.pendingCodes {
+			q.pendingCodes.push(queuedCode{pos: from + uint64(a.pendingCodes[code+i].pos), response: number})
 		}
-		q.answers.push(queuedResponse{
-			end:         from + uint64(e.end),
-			open:        e.holes,
-			firstHole:   a.firstHole + uint64(hole),
-			holes:       e.holes,
-			deadline:    now.Add(time.Duration(e.timeoutMs) * time.Millisecond),
-			timeoutCode: e.timeoutCode,
+		q.responses.push(queuedResponse{
+			end:          from + uint64(e.end),
+			open:         e.pendingCodes,
+			firstTicket:  a.firstTicket + uint64(code),
+			pendingCodes: e.pendingCodes,
+			deadline:     now.Add(time.Duration(e.timeoutMs) * time.Millisecond),
+			timeoutCode:  e.timeoutCode,
 		})
-		hole += e.holes
+		code += e.pendingCodes
 	}
 	start = !q.writing
 	q.writing = true
 	return start
 }
 
-// complete fills a hole. Tickets of sent responses are ignored.
+// complete sets a pending error code. Tickets of responses that were already sent are ignored.
 func (q *responseQueue) complete(ticket uint64, code int16) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -103,7 +101,7 @@ func (q *responseQueue) complete(ticket uint64, code int16) {
 }
 
 func (q *responseQueue) fillLocked(ticket uint64, code int16) {
-	h := q.holes.at(ticket)
+	h := q.pendingCodes.at(ticket)
 	if h == nil || h.filled || q.broken {
 		return
 	}
@@ -111,9 +109,9 @@ func (q *responseQueue) fillLocked(ticket uint64, code int16) {
 	if code != 0 {
 		binary.BigEndian.PutUint16(q.b[h.pos-q.base:], uint16(code))
 	}
-	a := q.answers.at(h.answer)
+	a := q.responses.at(h.response)
 	a.open--
-	if a.open == 0 && h.answer == q.answers.first() {
+	if a.open == 0 && h.response == q.responses.first() {
 		q.wakeWriter()
 	}
 }
@@ -125,44 +123,43 @@ func (q *responseQueue) wakeWriter() {
 	}
 }
 
-// expire fills the holes of the first response if it has timed out.
+// expire sets the remaining error codes of the first response to its timeout code if its deadline has passed.
 func (q *responseQueue) expire(now time.Time) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	head := q.answers.head()
+	head := q.responses.head()
 	if head == nil || now.Before(head.deadline) {
 		return
 	}
 	code := head.timeoutCode
-	for t := head.firstHole; t < head.firstHole+uint64(head.holes); t++ {
+	for t := head.firstTicket; t < head.firstTicket+uint64(head.pendingCodes); t++ {
 		q.fillLocked(t, code)
 	}
 }
 
-// takeComplete moves the complete responses at the front to dst. If there are none, it returns the
-// deadline of the first one. If the queue is empty or broken, it returns done, and runResponses
-// ends.
+// takeComplete moves the complete responses at the front of the queue to dst. If there are none, it returns the
+// deadline of the first response. If the queue is empty or has failed, it returns done, and runResponses exits.
 func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time, done bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.broken || q.answers.len() == 0 {
+	if q.broken || q.responses.len() == 0 {
 		q.writing = false
-		if cap(q.b) > busyQueueBytes || len(q.answers.items) > busyQueueAnswers || len(q.holes.items) > busyQueueAnswers {
+		if cap(q.b) > busyQueueBytes || len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {
 			q.shrinkLocked()
 		}
 		q.changed.Broadcast()
 		return dst, time.Time{}, true
 	}
 	end := q.base
-	for a := q.answers.head(); a != nil && a.open == 0; a = q.answers.head() {
+	for a := q.responses.head(); a != nil && a.open == 0; a = q.responses.head() {
 		end = a.end
-		for range a.holes {
-			q.holes.pop()
+		for range a.pendingCodes {
+			q.pendingCodes.pop()
 		}
-		q.answers.pop()
+		q.responses.pop()
 	}
 	if end == q.base {
-		return dst, q.answers.head().deadline, false
+		return dst, q.responses.head().deadline, false
 	}
 	n := int(end - q.base)
 	dst = append(dst, q.b[:n]...)
@@ -171,34 +168,34 @@ func (q *responseQueue) takeComplete(dst []byte) (out []byte, deadline time.Time
 	return dst, time.Time{}, false
 }
 
-// Memory that an empty queue keeps while its connection is in use: most queues become empty
-// many times per second and would have to grow again.
+// Capacity that an empty queue retains while its connection is active. Most queues drain many times per second and
+// would otherwise have to grow again.
 const (
-	busyQueueBytes   = 64 << 10
-	busyQueueAnswers = 256
+	busyQueueBytes     = 64 << 10
+	busyQueueResponses = 256
 )
 
-// rest releases what only a connection in use needs.
-func (q *responseQueue) rest() {
+// shrinkIfIdle shrinks the queue of an idle connection.
+func (q *responseQueue) shrinkIfIdle() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.answers.len() == 0 && !q.writing {
+	if q.responses.len() == 0 && !q.writing {
 		q.shrinkLocked()
 	}
 }
 
-// keepQueueBytes is how much memory the queue of an idle connection keeps.
+// keepQueueBytes is the buffer capacity that the queue of an idle connection retains.
 const keepQueueBytes = 512
 
 func (q *responseQueue) shrinkLocked() {
 	if cap(q.b) > keepQueueBytes {
 		q.b = nil
 	}
-	q.answers.shrink()
-	q.holes.shrink()
+	q.responses.shrink()
+	q.pendingCodes.shrink()
 }
 
-// written notifies those who wait for room that responses were sent.
+// written wakes the callers of waitBelow after responses were sent.
 func (q *responseQueue) written() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -214,12 +211,12 @@ func (q *responseQueue) fail() {
 	q.changed.Broadcast()
 }
 
-// waitBelow blocks until fewer than n responses wait or, if n is 1, until all of them have
-// been written. It returns false if the connection broke.
+// waitBelow blocks until fewer than n responses are queued or, if n is 1, until all of them have been written. It
+// returns false if the connection has failed.
 func (q *responseQueue) waitBelow(n int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	for !q.broken && (q.answers.len() >= n || n == 1 && q.writing) {
+	for !q.broken && (q.responses.len() >= n || n == 1 && q.writing) {
 		q.changed.Wait()
 	}
 	return !q.broken

@@ -5,11 +5,10 @@ import (
 	"time"
 )
 
-// MaxWaitingResponses is the number of responses of a connection that may wait before the server
-// stops reading from it.
+// MaxWaitingResponses is the number of queued responses at which the server stops reading from a connection.
 const MaxWaitingResponses = 100
 
-var errBroken = errors.New("connection broke while answers were waiting")
+var errBroken = errors.New("connection closed while responses were pending")
 
 // runResponses writes the queued responses as they become complete, and ends when the queue is
 // empty.

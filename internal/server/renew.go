@@ -6,20 +6,18 @@ import (
 	"time"
 )
 
-// A goroutine's stack grows when a request is processed and does not shrink
-// below twice its first size again, which is more than all else that an idle
-// connection holds. So a connection that was used and then left alone gets a new
-// goroutine: the sweep wakes the parked one, and that starts its successor and
-// ends. The memory of its answer queue goes the same way. It costs about a microsecond, once per pause of the client.
+// A goroutine's stack grows while it processes a request and never shrinks below twice its initial size, which is more
+// than all the other memory of an idle connection. A connection that becomes idle therefore gets a new goroutine: the
+// sweep wakes the parked one, which starts its successor and exits. The response queue is shrunk at the same time. This
+// costs about a microsecond per idle period.
 
-// The memory that comes free that way goes back to the system with the next
-// garbage collection, which in an idle process is minutes away. So after a wave
-// of renewals the sweep asks for it, through Config.Trim.
+// The freed memory is returned to the OS by the next garbage collection, which in an idle process can be minutes away.
+// After many renewals, the sweep therefore requests one through Config.Trim.
 
-// serveOn serves a connection that is in use. It has the 8 KiB of stack that nearly all requests need,
-// and keeps them: the garbage collector halves a stack of which less than a quarter is in use, and the
-// next request of each connection would have to make it grow again.
-func (c *Conn) serveOn() {
+// serveActive serves an active connection. It grows the stack to the 8 KiB that nearly all requests need, and keeps enough
+// of it in use to prevent shrinking. The garbage collector halves a stack that is less than a quarter full, and each
+// connection's next request would then have to grow it again.
+func (c *Conn) serveActive() {
 	growStack()
 	var kept [3 << 9]byte
 	occupy(kept[:])
@@ -27,15 +25,15 @@ func (c *Conn) serveOn() {
 	}
 }
 
-// growStack makes the stack grow in one step, while there is little on it to be moved.
+// growStack grows the stack in one step, while there is little on it to copy.
 //
 //go:noinline
 func growStack() {
-	var room [4 << 10]byte // does not fit into the next smaller stack
-	occupy(room[:])
+	var pad [4 << 10]byte // does not fit into the next smaller stack
+	occupy(pad[:])
 }
 
-// occupy keeps the compiler from leaving b out.
+// occupy prevents the compiler from optimizing its argument away.
 //
 //go:noinline
 func occupy([]byte) {}
@@ -65,7 +63,7 @@ func (c *Conn) renewed(err error) bool {
 	}
 	c.used.Store(false)
 	if q := c.queue.Load(); q != nil {
-		q.rest()
+		q.shrinkIfIdle()
 	}
 	if err := c.nc.SetReadDeadline(time.Time{}); err != nil {
 		return false
@@ -80,14 +78,14 @@ const (
 	waveIntervalMs = 60_000
 )
 
-// renewals counts the replaced goroutines since memory was trimmed.
+// renewals counts the goroutines replaced since memory was last trimmed.
 type renewals struct {
 	count  int
 	lastMs int64
 }
 
-// due adds n and reports whether to trim memory. While a sweep still renews goroutines it
-// waits for the next one, so that they have ended by then.
+// due adds n renewals and reports whether to trim memory. It waits for a sweep without renewals, so that the replaced
+// goroutines have exited.
 func (r *renewals) due(n int, nowMs int64) bool {
 	r.count += n
 	if n > 0 || r.count < waveSize || nowMs-r.lastMs < waveIntervalMs {

@@ -24,7 +24,7 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 		s, _, c := startPipe(t, Config{}, newTestHandler())
 		for i := range int32(3) {
 			mustWrite(t, c, frame(keyEcho, i))
-			readAnswer(t, c)
+			readResponse(t, c)
 			synctest.Wait()
 			if !only(t, s).used.Load() {
 				t.Error("a request has been served, but nobody knows")
@@ -40,7 +40,7 @@ func TestIdleConnectionGetsANewGoroutine(t *testing.T) {
 		mustWrite(t, c, in[:6])
 		time.Sleep(time.Minute)
 		mustWrite(t, c, in[6:])
-		if id, body := readAnswer(t, c); id != 9 || string(body) != "abc" {
+		if id, body := readResponse(t, c); id != 9 || string(body) != "abc" {
 			t.Errorf("answer %d %q", id, body)
 		}
 	})
@@ -51,7 +51,7 @@ func TestRenewedConnectionIsClosedWhenIdle(t *testing.T) {
 		h := newTestHandler()
 		s, _, c := startPipe(t, Config{MaxIdle: time.Minute}, h)
 		mustWrite(t, c, frame(keyEcho, 1))
-		readAnswer(t, c)
+		readResponse(t, c)
 		begin := time.Now()
 		awaitClose(t, c)
 		if d := time.Since(begin); d < time.Minute || d > 70*time.Second {
@@ -71,7 +71,7 @@ func TestShutdownOfRenewedConnections(t *testing.T) {
 		conns := []net.Conn{first, l.dial(), l.dial()}
 		for i, c := range conns {
 			mustWrite(t, c, frame(keyEcho, int32(i)))
-			readAnswer(t, c)
+			readResponse(t, c)
 		}
 		time.Sleep(time.Minute)
 		begin := time.Now()

@@ -7,17 +7,17 @@ import (
 	"github.com/brolga-io/brolga/internal/metrics"
 )
 
-// Response is an encoded response: the bytes in B, with slices of files between them. The
-// server reuses it; a handler must not keep it or B after Serve.
+// Response is an encoded response: the bytes in B, interleaved with file slices. The server reuses it, so a handler
+// must not retain it or B after Serve returns.
 type Response struct {
-	// B holds the response from the header on; the handler appends to it. The first lengthBytes
-	// bytes are the frame length, which the server fills in.
+	// B holds the encoded response, and the handler appends to it. It starts with lengthBytes bytes for the frame
+	// length, which the server fills in.
 	B []byte
 
-	// CloseAfter closes the connection after the response.
+	// CloseAfter closes the connection after the response is sent.
 	CloseAfter bool
 
-	// Owner, if not nil, is released when the response was sent or dropped.
+	// Owner, if not nil, is released after the response has been sent or dropped.
 	Owner Releaser
 
 	measured *metrics.API // may be nil
@@ -35,11 +35,10 @@ type fileCut struct {
 
 const lengthBytes = 4
 
-// Measure records the time from begin to the end of sending, and that of sending alone, in an
-// API's metrics.
+// Measure arranges for the response's send time, and its total time since begin, to be recorded in m.
 func (r *Response) Measure(m *metrics.API, begin time.Time) { r.measured, r.began = m, begin }
 
-// sent records the times of a response whose sending began at since.
+// sent records the response's timings. since is when sending started.
 func (r *Response) sent(since time.Time) {
 	if r.measured == nil {
 		return
@@ -56,7 +55,7 @@ func (r *Response) AddFile(at int, s FileSlice) {
 	r.fileBytes += s.Len()
 }
 
-// Len returns the size of the response with its length field.
+// Len returns the size of the response, including its length prefix.
 func (r *Response) Len() int { return len(r.B) + r.fileBytes }
 
 // begin empties r for a new response.
@@ -71,7 +70,7 @@ func (r *Response) seal() {
 	binary.BigEndian.PutUint32(r.B, uint32(r.Len()-lengthBytes))
 }
 
-// release tells the owner that the response no longer needs it.
+// release releases the response's owner and drops its file slices.
 func (r *Response) release() {
 	clear(r.cuts)
 	r.cuts, r.fileBytes = r.cuts[:0], 0

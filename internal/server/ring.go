@@ -1,7 +1,6 @@
 package server
 
-// ring is a first-in first-out queue whose elements are numbered in the order of push. Its
-// buffer doubles when full and is reused when empty.
+// ring is a FIFO queue whose elements are numbered in push order. Its buffer doubles when it is full.
 type ring[T any] struct {
 	items []T    // length is a power of two, or zero
 	next  uint64 // number of the next element pushed

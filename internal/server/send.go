@@ -2,9 +2,9 @@ package server
 
 import "fmt"
 
-// copyMaxBytes is the largest response that is copied into one buffer and written at once. On
-// loopback, copying costs the reader less than sendfile and the broker no more. Above this
-// size a write needs several wake-ups of the peer anyway, and sendfile saves the copy.
+// copyMaxBytes is the largest response that is copied into one buffer and sent with a single write. On loopback,
+// copying is cheaper than sendfile for the reader and no more expensive for the broker. Above this size, a write wakes
+// the peer several times anyway, and sendfile saves the copy.
 const copyMaxBytes = 1<<20 + 64<<10
 
 // send writes a whole response.
@@ -19,7 +19,7 @@ func (c *Conn) send(r *Response) error {
 	if len(r.cuts) == 0 {
 		c.srv.memory.add(size)
 	} else if size > copyMaxBytes || !c.srv.memory.tryAcquire(size) {
-		return c.sendParts(r) // directly from the file
+		return c.sendParts(r) // send directly from the file
 	}
 	c.sending.Store(true)
 	defer func() {
@@ -32,7 +32,7 @@ func (c *Conn) send(r *Response) error {
 	return c.sendCopied(r)
 }
 
-// countedResponseBytes is the largest response whose memory is not counted while it is sent.
+// countedResponseBytes is the largest response that is not charged to the memory limit while it is sent.
 const countedResponseBytes = 16 << 10
 
 // sendCopied builds the response in one pooled buffer.
@@ -52,7 +52,7 @@ func (c *Conn) sendCopied(r *Response) error {
 	return c.write(buf.b[:n])
 }
 
-// sendParts writes bytes and file slices one after the other.
+// sendParts writes the response's bytes and file slices in sequence.
 func (c *Conn) sendParts(r *Response) error {
 	at := 0
 	for _, cut := range r.cuts {
@@ -99,7 +99,7 @@ func readSlice(s FileSlice, p []byte, off int64) error {
 	if n == len(p) {
 		return nil
 	}
-	return fmt.Errorf("read %d of %d bytes to send: %w", n, len(p), err)
+	return fmt.Errorf("failed to read response data (got %d of %d bytes): %w", n, len(p), err)
 }
 
 // recycle returns a Response to the pool.

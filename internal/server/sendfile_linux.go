@@ -14,9 +14,8 @@ const sendfileStepBytes = 256 << 10
 
 var errSliceChanged = errors.New("the file changed while it was being sent")
 
-// sendfile writes head and s, which is in fd at pos, without copying the file through this
-// process. done is false if nothing was written because the kernel does not support it for
-// this pair of descriptors.
+// sendfile writes head followed by s, which is at position pos in fd, without copying the file data through user space.
+// If done is false, nothing was written and the caller must copy instead.
 func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	sent, left := 0, s.Len()
 	var opErr error
@@ -24,7 +23,7 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 	defer c.writingSince.Store(0)
 	werr := c.raw.Write(func(sock uintptr) bool {
 		for sent < len(head) {
-			// MSG_MORE: the head is sent in one segment with the first file bytes.
+			// MSG_MORE sends the head in the same TCP segment as the first file bytes.
 			m, err := unix.SendmsgN(int(sock), head[sent:], nil, nil, unix.MSG_MORE|unix.MSG_NOSIGNAL)
 			if again, stop := retry(err, &opErr); again {
 				continue
@@ -34,7 +33,7 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 			sent += m
 		}
 		for left > 0 {
-			// A slow peer can take long enough for the file to be truncated and written again.
+			// With a slow peer, the file may be truncated and overwritten during the transfer.
 			if _, _, ok := s.Region(); !ok {
 				opErr = errSliceChanged
 				return true
@@ -60,8 +59,8 @@ func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done b
 	return true, opErr
 }
 
-// retry decides how to continue after a step: again for EINTR, stop for other errors. fatal
-// gets the error unless the socket buffer is just full.
+// retry classifies the error of a system call: again for EINTR, and stop for any other error. It stores the error in
+// fatal unless it is EAGAIN.
 func retry(err error, fatal *error) (again, stop bool) {
 	switch err {
 	case nil:

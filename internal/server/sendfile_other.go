@@ -2,7 +2,7 @@
 
 package server
 
-// sendfile returns false: the caller has to copy, because only Linux's call is supported.
+// sendfile is implemented only on Linux. It returns false, so that the caller copies the data.
 func (c *Conn) sendfile(head []byte, s FileSlice, fd uintptr, pos int64) (done bool, err error) {
 	return false, nil
 }

@@ -16,18 +16,17 @@ import (
 	"github.com/brolga-io/brolga/internal/ratelimit"
 )
 
-// Config configures a Server. All durations and counts must be positive; WithDefaults replaces
-// zeros.
+// Config configures a Server. WithDefaults fills in the fields that are zero.
 type Config struct {
 	MaxRequestBytes     int           // socket.request.max.bytes
-	MaxMemory           int64         // queued.max.request.bytes, see memory; at least MaxRequestBytes, 0 for no limit
+	MaxMemory           int64         // queued.max.request.bytes; at least MaxRequestBytes, or 0 for no limit
 	MaxIdle             time.Duration // connections.max.idle.ms
-	FirstRequestTimeout time.Duration // from accept to the first whole request
+	FirstRequestTimeout time.Duration // limit from accept to the first complete request
 	WriteTimeout        time.Duration // limit for a write without progress
-	SendBufferBytes     int           // socket.send.buffer.bytes; 0: the system tunes it
-	ReceiveBufferBytes  int           // socket.receive.buffer.bytes; 0: the system tunes it
+	SendBufferBytes     int           // socket.send.buffer.bytes; 0 uses the OS default
+	ReceiveBufferBytes  int           // socket.receive.buffer.bytes; 0 uses the OS default
 	Limits              Limits
-	MaxOpen             int // connections for which the process has descriptors, see make_room.go; 0 for no limit
+	MaxOpen             int // connection limit derived from the file descriptor limit; 0 means none
 
 	// Trim, if not nil, is called when many connections have become idle. It returns memory to the
 	// system (debug.FreeOSMemory).
@@ -39,7 +38,7 @@ type Config struct {
 	Now func() time.Time
 }
 
-// WithDefaults returns cfg with Kafka's defaults where a value is zero.
+// WithDefaults returns cfg with its zero values replaced by defaults.
 func (cfg Config) WithDefaults() Config {
 	if cfg.MaxRequestBytes == 0 {
 		cfg.MaxRequestBytes = 100 << 20
@@ -74,32 +73,32 @@ type Server struct {
 
 	buffers bufferPool
 	memory  memory
-	// loginMemory counts what connections hold before their login. It has no waits.
+	// loginMemory accounts for the memory of unauthenticated connections. Connections never wait for it.
 	loginMemory memory
-	runs        sync.Pool // of *stagedRun
-	responses   sync.Pool // of *Response
+	runs        sync.Pool // pool of *stagedRun
+	responses   sync.Pool // pool of *Response
 
 	stopping chan struct{}
 	draining atomic.Bool // set when stopping is closed
 	stopOnce sync.Once
-	loops    sync.WaitGroup // accept loops, the sweep and the watch of peers
+	loops    sync.WaitGroup // accept loops, the sweep and the peer watcher
 	peers    peerWatch
 	conns    sync.WaitGroup // connection goroutines
 
-	mu          sync.Mutex
-	open        map[*Conn]struct{}
-	perIP       map[netip.Addr]int
-	perListener map[string]int
-	entrances   map[string]*entrance // by listener
-	limits      Limits
-	creations   *ratelimit.Limiter // new connections of all listeners
-	roomState   roomState
-	listeners   []net.Listener
-	security    map[string]*Security // by listener name
-	room        *sync.Cond           // signalled when a connection closes or the limits change
+	mu            sync.Mutex
+	open          map[*Conn]struct{}
+	perIP         map[netip.Addr]int
+	perListener   map[string]int
+	unauth        map[string]*unauthList // keyed by listener name
+	limits        Limits
+	creations     *ratelimit.Limiter // limits the connection rate across all listeners
+	evictionState evictionState
+	listeners     []net.Listener
+	security      map[string]*Security // keyed by listener name
+	slotFreed     *sync.Cond           // signaled when a connection closes or the limits change
 }
 
-// New returns a server that calls h. Until Serve it only runs the sweep.
+// New returns a server that passes requests to h. It accepts no connections until Serve is called.
 func New(cfg Config, h Handler) *Server {
 	cfg = cfg.WithDefaults()
 	s := &Server{
@@ -111,11 +110,11 @@ func New(cfg Config, h Handler) *Server {
 		open:        make(map[*Conn]struct{}),
 		perIP:       make(map[netip.Addr]int),
 		perListener: make(map[string]int),
-		entrances:   make(map[string]*entrance),
+		unauth:      make(map[string]*unauthList),
 		limits:      cfg.Limits,
 	}
 	s.creations = s.newCreationLimiter()
-	s.room = sync.NewCond(&s.mu)
+	s.slotFreed = sync.NewCond(&s.mu)
 	s.memory.max = cfg.MaxMemory
 	s.loginMemory.max = loginMemoryBytes
 	s.loops.Add(1)
@@ -123,11 +122,10 @@ func New(cfg Config, h Handler) *Server {
 	return s
 }
 
-// Serve accepts connections from l, with the given listener name, until Shutdown. It returns
-// at once.
+// Serve accepts connections on l, under the given listener name, until Shutdown is called. It returns immediately.
 func (s *Server) Serve(name string, l net.Listener) { s.ServeSecured(name, l, Security{}) }
 
-// ServeSecured is Serve for a listener that wants something of its connections.
+// ServeSecured is like Serve, for a listener with TLS or authentication.
 func (s *Server) ServeSecured(name string, l net.Listener, security Security) {
 	s.mu.Lock()
 	s.listeners = append(s.listeners, l)
@@ -147,8 +145,8 @@ func (s *Server) ConnectionCount() int {
 	return len(s.open)
 }
 
-// Disconnect closes all open connections; new ones are accepted. When a disk hangs, a request
-// may be stuck for good, so it does not wait for requests to finish.
+// Disconnect closes all open connections but keeps accepting new ones. It does not wait for requests to finish, because
+// they may be blocked indefinitely on an unresponsive disk.
 func (s *Server) Disconnect() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -160,9 +158,9 @@ func (s *Server) Disconnect() {
 	}
 }
 
-// breakWait is how long Shutdown waits for connections that it has closed. Only a handler that
-// ignores Conn.Stopping needs longer; it is abandoned.
-const breakWait = 500 * time.Millisecond
+// abortWait is how long Shutdown waits for aborted connections to exit. Only a handler that ignores Conn.Stopping takes
+// longer, and it is abandoned.
+const abortWait = 500 * time.Millisecond
 
 // Shutdown stops accepting and reading, and lets requests in progress finish and send their
 // responses for at most grace. Then it closes the remaining connections and waits for the
@@ -174,10 +172,10 @@ func (s *Server) Shutdown(grace time.Duration) {
 	s.mu.Lock()
 	for _, l := range s.listeners {
 		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
-			s.log.Warn("Closing a listener failed", "err", err)
+			s.log.Warn("Failed to close listener", "err", err)
 		}
 	}
-	s.room.Broadcast()
+	s.slotFreed.Broadcast()
 	for c := range s.open {
 		c.stopReading()
 	}
@@ -198,7 +196,7 @@ func (s *Server) Shutdown(grace time.Duration) {
 		c.abort()
 	}
 	s.mu.Unlock()
-	timer.Reset(breakWait)
+	timer.Reset(abortWait)
 	select {
 	case <-done:
 	case <-timer.C:
@@ -221,8 +219,8 @@ func (s *Server) forget(c *Conn) {
 		delete(s.perIP, c.ip)
 	}
 	s.perListener[c.listener]--
-	s.leaveLocked(c)
-	s.room.Broadcast()
+	s.untrackUnauthLocked(c)
+	s.slotFreed.Broadcast()
 }
 
 // logClose logs why a connection ended.
@@ -231,16 +229,15 @@ func (s *Server) logClose(c *Conn, err error) {
 	var handshake handshakeError
 	switch {
 	case errors.As(err, &wrong):
-		s.log.Warn("Closed a connection that does not speak Kafka", "protocol", wrong.name, "listener", c.listener, "from", c.ip)
+		s.log.Warn("Closed connection: client is not using the Kafka protocol", "protocol", wrong.name, "listener", c.listener, "from", c.ip)
 	case errors.As(err, &handshake):
 		s.log.Info("Failed authentication (SSL handshake failed)", "listener", c.listener, "from", c.ip, "err", handshake.err)
 	case err == io.EOF, errors.Is(err, net.ErrClosed), errors.Is(err, os.ErrDeadlineExceeded),
 		errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE), errors.Is(err, ErrClose):
-		// Clients that disconnect are normal.
+		// A client disconnect is normal and is not logged.
 	default:
-		// Without the port and the reason, which differ each time, repeated lines of one client
-		// are equal and can be counted.
-		s.log.Info("Closed a connection that sent what is no request (DEBUG tells more)", "listener", c.listener, "from", c.ip)
-		s.log.Debug("Closed a connection", "listener", c.listener, "remote", c.remote, "err", err)
+		// Omit the port and the error, which vary, so that repeated messages for one client can be deduplicated.
+		s.log.Info("Closed connection: malformed request (enable DEBUG logging for details)", "listener", c.listener, "from", c.ip)
+		s.log.Debug("Closed connection", "listener", c.listener, "remote", c.remote, "err", err)
 	}
 }

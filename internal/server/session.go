@@ -10,20 +10,19 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// Security is what a listener requires from clients. The zero value accepts plaintext
-// connections as auth.Anonymous.
+// Security holds a listener's encryption and authentication settings. The zero value accepts plaintext connections as
+// auth.Anonymous.
 type Security struct {
-	// TLS returns the settings for the next connection, so that a new certificate does not require
-	// a new listener. It is nil for a listener without TLS.
+	// TLS returns the TLS config for the next connection, so that a certificate can be rotated without reopening the
+	// listener. It is nil for a listener without TLS.
 	TLS func() *tls.Config
 	// Certified returns the principal for the client's certificate. If it is nil, certificates are
 	// ignored. An error closes the connection.
 	Certified func(tls.ConnectionState) (auth.Principal, error)
-	// Login requires clients to log in first. Until then all requests go to Handler.Serve, which
-	// calls Conn.LoggedIn.
+	// Login requires clients to authenticate with SASL. Until they do, all requests go to Handler.Serve, which calls
+	// Conn.LoggedIn on success.
 	Login bool
-	// MaxLoginBytes limits the size of requests before the login (sasl.server.max.receive.size). 0
-	// means 512 KiB.
+	// MaxLoginBytes limits the size of requests before authentication (sasl.server.max.receive.size); 0 means 512 KiB.
 	MaxLoginBytes int
 
 	preset *auth.Principal // see AttachAs
@@ -32,29 +31,28 @@ type Security struct {
 // session is the principal of a connection and the time until which it is valid.
 type session struct {
 	principal auth.Principal
-	// openUntilMs is the wall-clock time until which requests are accepted, or 0 before a login.
-	// So a single comparison decides whether a request may be staged.
+	// openUntilMs is the Unix time in ms until which requests are accepted, or 0 before authentication. A single
+	// comparison therefore determines whether a request may be staged.
 	openUntilMs int64
 }
 
-// forever is the end of a session without a time limit.
+// forever is the expiry time of a session that never expires.
 const forever = math.MaxInt64
 
 // Principal returns the connection's principal.
 func (c *Conn) Principal() auth.Principal { return c.session.principal }
 
-// Open reports whether the client is logged in, or does not have to be, and its session has
-// not expired.
+// Open reports whether the client is authenticated, or need not be, and its session has not expired.
 func (c *Conn) Open() bool { return c.nowMs < c.session.openUntilMs }
 
-// SessionEndMs returns the wall-clock time until which the session is valid.
+// SessionEndMs returns the Unix time in milliseconds at which the session expires.
 func (c *Conn) SessionEndMs() int64 { return c.session.openUntilMs }
 
 // Encrypted reports whether the connection uses TLS.
 func (c *Conn) Encrypted() bool { return c.secured != nil }
 
-// LoggedIn sets the principal, which is valid until the wall clock reaches untilMs, or without
-// a time limit if that is 0. Only the handler may call it, in Serve.
+// LoggedIn sets the authenticated principal. The session expires at the Unix time untilMs, or never if that is 0. Only
+// the handler may call it, from Serve.
 func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	if untilMs == 0 {
 		untilMs = forever
@@ -63,22 +61,22 @@ func (c *Conn) LoggedIn(p auth.Principal, untilMs int64) {
 	c.in.maxBytes = c.srv.cfg.MaxRequestBytes
 	if c.in.mem == &c.srv.loginMemory {
 		c.in.countIn(&c.srv.memory)
-		c.srv.entered(c)
+		c.srv.markAuthenticated(c)
 	}
 }
 
-// TakeTokens with true accepts frames that are shorter than a request, because tokens without a
-// header follow the first version of SaslHandshake. TakeTokens(false) ends that.
+// TakeTokens sets whether frames shorter than a request header are accepted. This is needed after SaslHandshake version
+// 0, which is followed by raw SASL tokens.
 func (c *Conn) TakeTokens(bare bool) {
-	c.in.leastBytes = minFrameBytes
+	c.in.minBytes = minFrameBytes
 	if bare {
-		c.in.leastBytes = 0
+		c.in.minBytes = 0
 	}
 }
 
 const defaultLoginBytes = 512 << 10
 
-// handshakeError is a failed TLS handshake, or a certificate without a principal.
+// handshakeError indicates a failed TLS handshake, or a certificate that maps to no principal.
 type handshakeError struct{ err error }
 
 func (e handshakeError) Error() string { return fmt.Sprintf("SSL handshake failed: %v", e.err) }
@@ -97,7 +95,7 @@ func (c *Conn) runSecured() {
 
 func (c *Conn) handshake() error {
 	err := c.secured.Handshake()
-	c.handshakeOver()
+	c.endHandshake()
 	if err != nil {
 		return err
 	}
@@ -111,7 +109,7 @@ func (c *Conn) handshake() error {
 		}
 		c.session.principal = p
 	}
-	c.srv.entered(c)
+	c.srv.markAuthenticated(c)
 	return nil
 }
 
@@ -128,15 +126,15 @@ func (c *Conn) readSecured() (int, error) {
 	return copy(c.in.free(), c.opening[:n]), nil
 }
 
-// closeSocket closes the connection. With givenUp it skips TLS's closing message, because
-// sending that could block until the client reads.
-func (c *Conn) closeSocket(givenUp bool) error {
-	if givenUp || c.secured == nil {
+// closeSocket closes the connection. If aborted is set, it skips the TLS close_notify alert, because sending that could
+// block until the client reads.
+func (c *Conn) closeSocket(aborted bool) error {
+	if aborted || c.secured == nil {
 		return c.socket.Close()
 	}
 	err := c.nc.Close()
 	if errors.Is(err, net.ErrClosed) {
 		return err
 	}
-	return nil // the client may already be gone
+	return nil // the client may have disconnected already
 }

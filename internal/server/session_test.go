@@ -46,8 +46,8 @@ func startTLS(t *testing.T, cfg Config, h Handler) (s *Server, dial func() *tls.
 	}
 }
 
-// TestTLS: requests of all sizes, in one piece and byte by byte, and responses with file
-// content.
+// TestTLS sends requests of various sizes over TLS, whole and byte by byte, and checks responses that include file
+// data.
 func TestTLS(t *testing.T) {
 	f, content := testFile(t, 5<<20)
 	h := newTestHandler()
@@ -61,7 +61,7 @@ func TestTLS(t *testing.T) {
 			_, err := c.Write(frame(keyEcho, int32(n), body...))
 			sent <- err
 		}()
-		if id, got := readAnswer(t, c); id != int32(n) || !bytes.Equal(got, body) || <-sent != nil {
+		if id, got := readResponse(t, c); id != int32(n) || !bytes.Equal(got, body) || <-sent != nil {
 			t.Fatalf("echo of %d bytes: answer %d of %d bytes", n, id, len(got))
 		}
 	}
@@ -71,19 +71,19 @@ func TestTLS(t *testing.T) {
 		mustWrite(t, c, several[i:i+1])
 	}
 	for want := range int32(2) {
-		if id, _ := readAnswer(t, c); id != want+1 {
+		if id, _ := readResponse(t, c); id != want+1 {
 			t.Errorf("answer %d, want %d", id, want+1)
 		}
 	}
 	mustWrite(t, c, frame(keyFile, 3))
-	if _, body := readAnswer(t, c); !bytes.Equal(body[:len(content)], content) || string(body[len(content):]) != "tail" {
+	if _, body := readResponse(t, c); !bytes.Equal(body[:len(content)], content) || string(body[len(content):]) != "tail" {
 		t.Error("a file arrives changed")
 	}
 	c.Close()
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
 }
 
-// TestIncompleteHandshakeTimesOut: a client that does not complete its handshake is disconnected.
+// TestIncompleteHandshakeTimesOut verifies that a client that does not complete its handshake is disconnected.
 func TestIncompleteHandshakeTimesOut(t *testing.T) {
 	s, _ := startTLS(t, Config{FirstRequestTimeout: 100 * time.Millisecond}, newTestHandler())
 	c := dialTCP(t, s.listeners[0].Addr().String())
@@ -92,8 +92,8 @@ func TestIncompleteHandshakeTimesOut(t *testing.T) {
 	waitFor(t, func() bool { return s.ConnectionCount() == 0 })
 }
 
-// TestResetDuringHandshakeLeaksNothing: clients that reset their connections during the handshake leave
-// nothing behind and disturb nobody.
+// TestResetDuringHandshakeLeaksNothing verifies that connections reset during the handshake leak no resources and do
+// not affect other clients.
 func TestResetDuringHandshakeLeaksNothing(t *testing.T) {
 	s, dial := startTLS(t, Config{}, newTestHandler())
 	before := runtime.NumGoroutine()
@@ -106,12 +106,12 @@ func TestResetDuringHandshakeLeaksNothing(t *testing.T) {
 	}
 	c := dial()
 	mustWrite(t, c, frame(keyEcho, 1))
-	readAnswer(t, c)
+	readResponse(t, c)
 	waitFor(t, func() bool { return s.ConnectionCount() == 1 && runtime.NumGoroutine() <= before+10 })
 }
 
-// TestIdleTLSIsLean: an idle connection uses at most 60 KiB. The client's end, which is in the
-// same process, uses about the same.
+// TestIdleTLSIsLean verifies that an idle TLS connection uses at most 60 KiB. The client's end, which is in the same
+// process, uses about the same amount.
 func TestIdleTLSIsLean(t *testing.T) {
 	s, dial := startTLS(t, Config{}, newTestHandler())
 	const n = 300
@@ -119,7 +119,7 @@ func TestIdleTLSIsLean(t *testing.T) {
 	for i := range n {
 		c := dial()
 		mustWrite(t, c, frame(keyEcho, int32(i), make([]byte, 1000)...))
-		readAnswer(t, c)
+		readResponse(t, c)
 	}
 	waitFor(t, func() bool { return s.ConnectionCount() == n })
 	if both := (heapInUse() - before) / n; both > 2*60<<10 {

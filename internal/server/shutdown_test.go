@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-func TestShutdownLetsStartedAnswersOut(t *testing.T) {
+func TestShutdownSendsInFlightResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, blocked := startPipe(t, Config{}, h)
@@ -23,7 +23,7 @@ func TestShutdownLetsStartedAnswersOut(t *testing.T) {
 			stopped <- time.Since(begin)
 		}()
 		mustBeClosed(t, idle)
-		if id, _ := readAnswer(t, blocked); id != 1 {
+		if id, _ := readResponse(t, blocked); id != 1 {
 			t.Errorf("answer %d, want 1", id)
 		}
 		done := collect(t, waiting, 2)
@@ -41,13 +41,13 @@ func TestShutdownLetsStartedAnswersOut(t *testing.T) {
 	})
 }
 
-func TestShutdownBreaksWhatDoesNotEnd(t *testing.T) {
+func TestShutdownAbortsStuckConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newTestHandler()
 		s, l, waiting := startPipe(t, Config{}, h)
 		unread := l.dial()
-		mustWrite(t, waiting, frame(keyStaged, 1, stageWait)) // nothing will complete it
-		mustWrite(t, unread, frame(keyEcho, 2))               // nobody reads it
+		mustWrite(t, waiting, frame(keyStaged, 1, stageWait)) // never completed
+		mustWrite(t, unread, frame(keyEcho, 2))               // the response is never read
 		synctest.Wait()
 		begin := time.Now()
 		s.Shutdown(300 * time.Millisecond)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// otherProtocols are the first bytes of protocols that are often sent to a Kafka port by
-// mistake. As a frame length each of them exceeds the default limit.
+// otherProtocols lists the first bytes of protocols that are often sent to a Kafka port by mistake. Read as a frame
+// length, each exceeds the default limit.
 var otherProtocols = []struct {
 	opening string
 	name    string
@@ -47,5 +47,5 @@ type wrongProtocolError struct {
 }
 
 func (e wrongProtocolError) Error() string {
-	return fmt.Sprintf("%s on a plain Kafka port", e.name)
+	return fmt.Sprintf("received %s on a plaintext Kafka listener", e.name)
 }

@@ -2,31 +2,31 @@ package server
 
 import "encoding/binary"
 
-// StagedResponses collects the encoded responses of a run of staged requests. A response may have
-// holes: int16 error codes whose value is not known yet.
+// StagedResponses collects the encoded responses of a run of staged requests. A response may contain pending error
+// codes: int16 fields whose values are not known yet.
 type StagedResponses struct {
-	b     []byte
-	ends  []responseEnd
-	holes []responseHole
+	b            []byte
+	ends         []responseEnd
+	pendingCodes []pendingCode
 
-	start     int    // of the response being written
-	firstHole uint64 // ticket of holes[0]
+	start       int    // start of the response being written
+	firstTicket uint64 // ticket of the first pending error code
 }
 
-// responseEnd is the end of a response in b. A hole that is still open after timeoutMs gets
+// responseEnd marks the end of a response in b. Error codes that are still pending after timeoutMs are set to
 // timeoutCode.
 type responseEnd struct {
-	end         int
-	holes       int
-	timeoutMs   int32
-	timeoutCode int16
+	end          int
+	pendingCodes int
+	timeoutMs    int32
+	timeoutCode  int16
 }
 
-type responseHole struct {
-	pos int // of the int16 in b
+type pendingCode struct {
+	pos int // position of the int16 in b
 }
 
-// Next returns the number that End will return for the next response.
+// Next returns the index that End will return for the next response.
 func (a *StagedResponses) Next() int { return len(a.ends) }
 
 // Begin starts a response and returns the buffer to which the caller appends it, starting with
@@ -36,8 +36,8 @@ func (a *StagedResponses) Begin() []byte {
 	return append(a.b, 0, 0, 0, 0)
 }
 
-// End finishes the current response and returns its number for Hole. A hole that is still open
-// after timeoutMs gets timeoutCode.
+// End finishes the current response and returns its index, for use with Hole. Error codes that are still pending after
+// timeoutMs are set to timeoutCode.
 func (a *StagedResponses) End(b []byte, timeoutMs int32, timeoutCode int16) int {
 	binary.BigEndian.PutUint32(b[a.start:], uint32(len(b)-a.start-lengthBytes))
 	a.b = b
@@ -49,16 +49,16 @@ func (a *StagedResponses) End(b []byte, timeoutMs int32, timeoutCode int16) int 
 // returned. Error codes and offsets may be changed in place.
 func (a *StagedResponses) Bytes() []byte { return a.b }
 
-// Hole marks the two bytes at pos as an error code that Conn.Complete fills in with the
-// returned ticket. Mark holes in the order of their responses.
-func (a *StagedResponses) Hole(answer, pos int) (ticket uint64) {
-	a.ends[answer].holes++
-	a.holes = append(a.holes, responseHole{pos: pos})
-	return a.firstHole + uint64(len(a.holes)-1)
+// Hole marks the two bytes at pos in the given response as a pending error code, and returns the ticket to pass to
+// Conn.Complete. Calls must be made in response order.
+func (a *StagedResponses) Hole(response, pos int) (ticket uint64) {
+	a.ends[response].pendingCodes++
+	a.pendingCodes = append(a.pendingCodes, pendingCode{pos: pos})
+	return a.firstTicket + uint64(len(a.pendingCodes)-1)
 }
 
-// reset empties a for a run whose first hole gets the given ticket.
-func (a *StagedResponses) reset(firstHole uint64) {
-	a.b, a.ends, a.holes = a.b[:0], a.ends[:0], a.holes[:0]
-	a.start, a.firstHole = 0, firstHole
+// reset empties a for a new run, whose tickets start at the given value.
+func (a *StagedResponses) reset(firstTicket uint64) {
+	a.b, a.ends, a.pendingCodes = a.b[:0], a.ends[:0], a.pendingCodes[:0]
+	a.start, a.firstTicket = 0, firstTicket
 }

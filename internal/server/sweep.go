@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// phase is what a connection's goroutine is doing. It shares an int64 with its start time, so
-// that the sweep reads both at once without a lock.
+// phase is the state of a connection's goroutine. It is packed into one int64 with its start time, so that the sweep
+// can read both atomically.
 type phase int64
 
 const (
@@ -16,15 +16,14 @@ const (
 	phaseBits   = 2
 )
 
-// enterPhase records the connection's new phase. Until the first complete request it stays in
-// the first one.
+// enterPhase records the connection's new phase. A connection stays in phaseFirst until its first complete request.
 func (c *Conn) enterPhase(p phase) {
 	old := phase(c.phase.Load() & (1<<phaseBits - 1))
 	if p == phaseParked && old == phaseFirst {
 		return
 	}
 	if p == phaseParked && c.session.openUntilMs == 0 {
-		c.phase.Store(c.acceptedMs<<phaseBits | int64(phaseFirst)) // the login counts as a part of connecting
+		c.phase.Store(c.acceptedMs<<phaseBits | int64(phaseFirst)) // authentication must complete within FirstRequestTimeout
 		return
 	}
 	if p == old && p == phaseBusy {
@@ -36,15 +35,15 @@ func (c *Conn) enterPhase(p phase) {
 	c.phase.Store(c.nowMs<<phaseBits | int64(p))
 }
 
-// overdue returns why the connection should be closed now, or "". It is stricter while others
-// wait for memory.
+// overdue returns the reason to close the connection now, or "". The limits are stricter while other connections are
+// waiting for memory.
 func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
 	v := c.phase.Load()
 	ageMs := nowMs - v>>phaseBits
 	switch phase(v & (1<<phaseBits - 1)) {
 	case phaseFirst:
 		if ageMs > cfg.FirstRequestTimeout.Milliseconds() {
-			return "no request after connecting"
+			return "timed out waiting for the first request"
 		}
 	case phaseParked:
 		if ageMs > cfg.MaxIdle.Milliseconds() && !c.responsesWait() {
@@ -53,7 +52,7 @@ func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
 	case phaseBusy:
 	}
 	if since := c.writingSince.Load(); since != 0 && nowMs-since > cfg.WriteTimeout.Milliseconds() {
-		return "peer does not read"
+		return "write timed out: the client is not reading"
 	}
 	if memoryAwaited {
 		return c.overdueWithMemory(nowMs, cfg.WriteTimeout.Milliseconds())
@@ -61,27 +60,25 @@ func (c *Conn) overdue(nowMs int64, cfg *Config, memoryAwaited bool) string {
 	return ""
 }
 
-// overdueWithMemory returns why the connection should not keep memory that others wait for, or
-// "".
+// overdueWithMemory returns the reason to close the connection while others are waiting for memory, or "".
 func (c *Conn) overdueWithMemory(nowMs, timeoutMs int64) string {
 	late := func(since *atomic.Int64, limitMs int64) bool {
 		ms := since.Load()
 		return ms != 0 && nowMs-ms > limitMs
 	}
 	switch busy := phase(c.phase.Load()&(1<<phaseBits-1)) == phaseBusy; {
-	case late(&c.partSince, timeoutMs/stallPart):
-		return "part of a request, and others wait for memory"
-	case c.sending.Load() && late(&c.writingSince, timeoutMs/stallPart):
-		return "peer does not read, and others wait for memory"
+	case late(&c.partSince, timeoutMs/stallDivisor):
+		return "incomplete request is holding memory that other requests need"
+	case c.sending.Load() && late(&c.writingSince, timeoutMs/stallDivisor):
+		return "unread response is holding memory that other requests need"
 	case !busy && late(&c.memoryWaitSince, timeoutMs):
-		return "no memory for its request" // its client has given up
+		return "timed out waiting for request memory" // the client has probably timed out
 	}
 	return ""
 }
 
-// stallPart is the fraction of the write timeout for which a peer may stop reading while
-// others wait for the memory.
-const stallPart = 10
+// stallDivisor divides the write timeout to give the time for which a peer may stall while others are waiting for memory.
+const stallDivisor = 10
 
 // responsesWait reports whether some responses have not been sent yet.
 func (c *Conn) responsesWait() bool {
@@ -92,14 +89,14 @@ func (c *Conn) responsesWait() bool {
 	return !q.idle()
 }
 
-// sweepInterval is so short that a connection exceeds its limit by a tenth at most.
+// sweepInterval returns a tenth of the shortest timeout, within fixed bounds, so that timeouts are enforced with about
+// 10% accuracy.
 func (cfg *Config) sweepInterval() time.Duration {
 	shortest := min(cfg.MaxIdle, cfg.FirstRequestTimeout, cfg.WriteTimeout)
 	return min(max(shortest/10, 10*time.Millisecond), 5*time.Second)
 }
 
-// runSweep aborts connections that are idle or whose peer does not read. One goroutine does it
-// for all, so that no connection needs a timer.
+// runSweep aborts idle and stalled connections. A single goroutine checks all connections, so that they need no timers.
 func (s *Server) runSweep() {
 	defer s.loops.Done()
 	tick := time.NewTicker(s.cfg.sweepInterval())
@@ -116,7 +113,7 @@ func (s *Server) runSweep() {
 		nowMs := s.now().UnixMilli()
 		awaited := s.memory.contended()
 		if awaited {
-			s.log.Warn("Requests wait for memory: queued.max.request.bytes is in use")
+			s.log.Warn("Requests are waiting for memory: queued.max.request.bytes has been reached")
 		}
 		due, grown = due[:0], grown[:0]
 		s.mu.Lock()
@@ -130,7 +127,7 @@ func (s *Server) runSweep() {
 		}
 		s.mu.Unlock()
 		for _, c := range due {
-			s.log.Debug("Closing a connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg, awaited))
+			s.log.Debug("Closing connection", "remote", c.remote, "reason", c.overdue(nowMs, &s.cfg, awaited))
 			c.abort()
 		}
 		for _, c := range grown {

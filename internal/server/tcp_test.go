@@ -76,7 +76,7 @@ func testFile(t *testing.T, size int) (*os.File, []byte) {
 	return f, content
 }
 
-func TestAnswersWithFiles(t *testing.T) {
+func TestResponsesWithFiles(t *testing.T) {
 	f, content := testFile(t, 5<<20)
 	for _, n := range []int{1, 4096, copyMaxBytes - 100, copyMaxBytes + 1, 5<<20 - 3} {
 		for _, real := range []bool{true, false} {
@@ -86,7 +86,7 @@ func TestAnswersWithFiles(t *testing.T) {
 			c := dialTCP(t, addr)
 			for i := range int32(3) {
 				mustWrite(t, c, frame(keyFile, i))
-				id, body := readAnswer(t, c)
+				id, body := readResponse(t, c)
 				if id != i || !bytes.Equal(body[:n], content[3:3+n]) || string(body[n:]) != "tail" {
 					t.Fatalf("%d bytes, real descriptor %v: answer %d of %d bytes is wrong", n, real, id, len(body))
 				}
@@ -113,8 +113,8 @@ func TestFileToASlowReader(t *testing.T) {
 	}
 }
 
-// TestDisconnectDuringFileTransferReleasesSlice: the slice is released and other connections are not
-// affected.
+// TestDisconnectDuringFileTransferReleasesSlice verifies that a disconnect during a file transfer releases the slice
+// and does not affect other connections.
 func TestDisconnectDuringFileTransferReleasesSlice(t *testing.T) {
 	f, content := testFile(t, 8<<20)
 	h := newTestHandler()
@@ -144,7 +144,7 @@ func TestRequestSentByteByByteIsServed(t *testing.T) {
 		mustWrite(t, c, in[i:i+1])
 	}
 	for want := range int32(2) {
-		if id, _ := readAnswer(t, c); id != want+1 {
+		if id, _ := readResponse(t, c); id != want+1 {
 			t.Errorf("answer %d, want %d", id, want+1)
 		}
 	}
@@ -160,7 +160,7 @@ func TestLargeFramesOverTCP(t *testing.T) {
 			_, err := c.Write(frame(keyEcho, int32(n), body...))
 			done <- err
 		}()
-		if id, got := readAnswer(t, c); id != int32(n) || !bytes.Equal(got, body) {
+		if id, got := readResponse(t, c); id != int32(n) || !bytes.Equal(got, body) {
 			t.Fatalf("echo of %d bytes: answer %d of %d bytes", n, id, len(got))
 		}
 		if err := <-done; err != nil {
@@ -178,9 +178,9 @@ func TestIdleConnectionIsLean(t *testing.T) {
 	for i := range n {
 		c := dialTCP(t, addr)
 		mustWrite(t, c, frame(keyStaged, 1, stageOK))
-		readAnswer(t, c)
+		readResponse(t, c)
 		mustWrite(t, c, frame(keyEcho, int32(i), make([]byte, 1000)...))
-		readAnswer(t, c)
+		readResponse(t, c)
 	}
 	waitFor(t, func() bool { return s.ConnectionCount() == n })
 	s.mu.Lock()
@@ -217,7 +217,8 @@ func (r *changingRange) Region() (uintptr, int64, bool) {
 	return r.f.Fd(), r.pos, r.calls <= 3
 }
 
-// TestFileChangesDuringTransfer: the connection is closed before the response is complete.
+// TestFileChangesDuringTransfer verifies that the connection is closed before the response completes if the file
+// changes.
 func TestFileChangesDuringTransfer(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("sendfile is used on Linux only")

@@ -44,11 +44,11 @@ func (l *pipeListener) dial() net.Conn {
 	return client
 }
 
-// Keys of the test protocol. A frame is key(2) version(2) correlation(4) body.
+// API keys of the test protocol. A frame is key (2 bytes), version (2), correlation ID (4) and body.
 const (
 	keyStaged = 0 // body[0] determines what happens, see testRun
 	keyEcho   = 1 // the response is the body
-	keyBlock  = 2 // answered when testHandler.unblock is closed or the server stops
+	keyBlock  = 2 // responds when testHandler.unblock is closed or the server stops
 	keyClose  = 3 // closes the connection without a response
 	keyFile   = 4 // the response consists of slices of testHandler.file
 )
@@ -56,10 +56,10 @@ const (
 // Values of the first byte of a staged request.
 const (
 	stageOK      = 0
-	stageWait    = 1 // the response is missing at first; its ticket goes to testHandler.tickets
-	stageSilent  = 2 // no answer
+	stageWait    = 1 // the response is delayed; its ticket is sent to testHandler.tickets
+	stageSilent  = 2 // no response
 	stageClose   = 3 // Stage fails
-	stageTwoWait = 4 // two holes
+	stageTwoWait = 4 // two pending error codes
 	stageLater   = 5 // only ready after Prepare
 )
 
@@ -119,12 +119,12 @@ func (h *testHandler) Serve(c *Conn, frame []byte, out *Response) error {
 }
 
 type testRun struct {
-	h     *testHandler
-	c     *Conn
-	out   *StagedResponses
-	count int
-	holes [][2]int // answer, position
-	armed []uint64
+	h            *testHandler
+	c            *Conn
+	out          *StagedResponses
+	count        int
+	pendingCodes [][2]int // response index and position
+	armed        []uint64
 }
 
 func (r *testRun) Stage(frame []byte) error {
@@ -144,9 +144,9 @@ func (r *testRun) Stage(frame []byte) error {
 		at = append(at, len(b))
 		b = append(b, 0, 0)
 	}
-	answer := r.out.End(b, 1000, 7)
+	response := r.out.End(b, 1000, 7)
 	for _, pos := range at {
-		r.holes = append(r.holes, [2]int{answer, pos})
+		r.pendingCodes = append(r.pendingCodes, [2]int{response, pos})
 	}
 	return nil
 }
@@ -155,7 +155,7 @@ func (r *testRun) Commit() error {
 	r.h.mu.Lock()
 	r.h.commits = append(r.h.commits, r.count)
 	r.h.mu.Unlock()
-	for _, hole := range r.holes {
+	for _, hole := range r.pendingCodes {
 		r.armed = append(r.armed, r.out.Hole(hole[0], hole[1]))
 	}
 	return nil
@@ -176,8 +176,8 @@ func frame(key int16, correlation int32, body ...byte) []byte {
 	return append(b, body...)
 }
 
-// readAnswer reads a response and splits it.
-func readAnswer(t *testing.T, c io.Reader) (correlation int32, body []byte) {
+// readResponse reads a response and splits it.
+func readResponse(t *testing.T, c io.Reader) (correlation int32, body []byte) {
 	t.Helper()
 	var size [4]byte
 	if _, err := io.ReadFull(c, size[:]); err != nil {
@@ -197,8 +197,8 @@ func mustWrite(t *testing.T, c io.Writer, b []byte) {
 	}
 }
 
-// mustBeClosed checks that the server closes the connection without sending anything else, and
-// sooner than the default timeouts, which close every connection in the end.
+// mustBeClosed checks that the server closes the connection without sending anything else, and before the default
+// timeouts, which would close any connection eventually.
 func mustBeClosed(t *testing.T, c io.Reader) {
 	t.Helper()
 	begin := time.Now()

@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// peerWatch notices that peers have gone whose connections' goroutines are in a handler, and so do not
-// read. One goroutine does it for all. It begins with the first watch and waits in the network poller.
+// peerWatch detects disconnects on connections whose goroutine is blocked in a handler and is therefore not reading. A
+// single goroutine serves all connections. It starts with the first watch and waits in the network poller.
 type peerWatch struct {
 	mu     sync.Mutex
 	closed bool
@@ -17,13 +17,13 @@ type peerWatch struct {
 	gone   map[uint64]func()
 }
 
-// WatchPeer calls gone, on another goroutine, if the other end closes or resets the connection before stop
-// is called. It is for handlers that may wait for long in Serve, and costs them two system calls. gone must
-// not block, and may still be running when stop returns.
+// WatchPeer calls gone, on another goroutine, if the peer closes or resets the connection before stop is called. It is
+// meant for handlers that may block for a long time in Serve, and costs two system calls. gone must not block, and may
+// still be running when stop returns.
 func (c *Conn) WatchPeer(gone func()) (stop func()) {
 	socket := c.raw
 	if sc, ok := c.socket.(syscall.Conn); ok && socket == nil {
-		socket, _ = sc.SyscallConn() // under TLS
+		socket, _ = sc.SyscallConn() // the socket underneath TLS
 	}
 	w := &c.srv.peers
 	if socket == nil || !w.start(&c.srv.loops) {
@@ -49,7 +49,7 @@ func (w *peerWatch) control(op int, socket syscall.RawConn, id uint64) {
 	})
 }
 
-// take removes and returns what to call for a peer; nil if it is no longer watched.
+// take removes and returns the callback for a peer, or nil if it is no longer watched.
 func (w *peerWatch) take(id uint64) func() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -58,7 +58,8 @@ func (w *peerWatch) take(id uint64) func() {
 	return gone
 }
 
-// start begins to watch. It returns false when the server stops, or without descriptors.
+// start starts the watcher if necessary. It returns false if the server is stopping or the epoll descriptor cannot be
+// created.
 func (w *peerWatch) start(loops *sync.WaitGroup) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -97,7 +98,7 @@ func (w *peerWatch) run() {
 			return n > 0 || failed != nil && failed != syscall.EINTR
 		})
 		if err != nil || failed != nil {
-			return // closed
+			return // the watcher was closed
 		}
 		for _, e := range events[:n] {
 			if gone := w.take(uint64(uint32(e.Fd)) | uint64(uint32(e.Pad))<<32); gone != nil {
@@ -112,6 +113,6 @@ func (w *peerWatch) close() {
 	defer w.mu.Unlock()
 	w.closed = true
 	if w.epoll != nil {
-		_ = w.epoll.Close() // nothing was written
+		_ = w.epoll.Close() // nothing was written, so the error is irrelevant
 	}
 }

@@ -2,10 +2,10 @@
 
 package server
 
-// peerWatch exists on Linux only.
+// peerWatch is implemented only on Linux.
 type peerWatch struct{}
 
 func (*peerWatch) close() {}
 
-// WatchPeer does nothing: the end of a connection is noticed when the handler returns.
+// WatchPeer is a no-op on this platform. A disconnect is detected after the handler returns.
 func (c *Conn) WatchPeer(func()) (stop func()) { return func() {} }

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// ended is how a request has ended.
+// ended describes how a request ended.
 type ended struct {
 	peer net.Addr
-	gone bool // the handler was told
+	gone bool // the handler was notified of the disconnect
 }
 
-// waitingHandler serves each request until the peer goes or the server stops.
+// waitingHandler blocks each request until the peer disconnects or the server stops.
 type waitingHandler struct {
 	*testHandler
 	began chan bool
@@ -34,7 +34,7 @@ func (h *waitingHandler) Serve(c *Conn, _ []byte, out *Response) error {
 	return nil
 }
 
-func TestPeerGoesWhileItsRequestWaits(t *testing.T) {
+func TestPeerDisconnectsDuringRequest(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells")
 	}

@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// Listener helpers for the HTTP servers of a process: the console and the metrics.
+// Listener helpers for the HTTP servers of the console and the metrics endpoint.
 
 // limitedListener limits the number of connections.
 type limitedListener struct {
@@ -19,11 +19,11 @@ type limitedListener struct {
 	limit int
 
 	mu    sync.Mutex
-	conns []*limitedConn // the least recently used is first
+	conns []*limitedConn // least recently used first
 }
 
-// LimitConns limits l to n connections. At the limit a new connection replaces an old one, so idle
-// or slow clients cannot keep others out. See WebConnContext and KeepConn.
+// LimitConns limits l to n connections. At the limit, a new connection evicts an old one, so idle or slow clients
+// cannot lock out others. See WebConnContext and KeepConn.
 func LimitConns(l net.Listener, n int) net.Listener {
 	return &limitedListener{Listener: l, limit: max(n, 1)}
 }
@@ -37,7 +37,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	c := &limitedConn{Conn: nc, l: l}
 	if tcp, ok := nc.RemoteAddr().(*net.TCPAddr); ok {
 		if c.from = tcp.AddrPort().Addr().Unmap(); c.from.Is6() {
-			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // a host can use its whole network
+			c.from = netip.PrefixFrom(c.from, 64).Masked().Addr() // one host can control a whole /64
 		}
 	}
 	var victim *limitedConn
@@ -53,8 +53,8 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// victimLocked chooses the least recently used connection of the address that has the most. Those of
-// KeepConn are considered only if they are more than three quarters of all.
+// victimLocked chooses the least recently used connection from the address with the most connections. Connections
+// protected by KeepConn are considered only if they make up more than three quarters of the total.
 func (l *limitedListener) victimLocked() *limitedConn {
 	candidates := slices.DeleteFunc(slices.Clone(l.conns), func(c *limitedConn) bool { return c.kept })
 	if 4*len(candidates) < len(l.conns) {
@@ -102,8 +102,8 @@ func WebConnContext(ctx context.Context, nc net.Conn) context.Context {
 	return context.WithValue(ctx, webConnKey{}, nc)
 }
 
-// KeepConn makes LimitConns prefer closing other connections to that of a request, until done is
-// called. Call it only when the request has been received completely and is authorized.
+// KeepConn protects a request's connection from eviction by LimitConns, where possible, until done is called. Call it
+// only after the request has been fully received and authorized.
 func KeepConn(ctx context.Context) (done func()) {
 	c, ok := ctx.Value(webConnKey{}).(*limitedConn)
 	if !ok {
@@ -113,8 +113,8 @@ func KeepConn(ctx context.Context) (done func()) {
 	return func() { c.setKept(false) }
 }
 
-// URL returns the address of a listener for users. configured is what it was opened with. If it
-// listens on all interfaces, the host is localhost.
+// URL returns a listener's URL for display to users. configured is the address that it was opened with. If it listens
+// on all interfaces, the host is localhost.
 func URL(configured string, a net.Addr, path string) string {
 	address := a.String()
 	if tcp, ok := a.(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {

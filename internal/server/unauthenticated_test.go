@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// loginHandler logs every client in with its first request.
+// loginHandler authenticates every client on its first request.
 type loginHandler struct{ *testHandler }
 
 func (h loginHandler) Serve(c *Conn, frame []byte, out *Response) error {
@@ -22,7 +22,7 @@ func (h loginHandler) Serve(c *Conn, frame []byte, out *Response) error {
 	return h.testHandler.Serve(c, frame, out)
 }
 
-// startLogins starts a server with a listener that requires logins, with TLS or without.
+// startLogins starts a server with a listener that requires authentication, with or without TLS.
 func startLogins(t *testing.T, secured bool) (*Server, string) {
 	t.Helper()
 	security := Security{Login: true}
@@ -50,25 +50,26 @@ func startLogins(t *testing.T, secured bool) (*Server, string) {
 	return s, l.Addr().String()
 }
 
-// strangers returns how many connections a test can open, at most 10,000.
-func strangers(t *testing.T) int {
+// maxTestConns returns the number of connections that a test can open, up to 10,000.
+func maxTestConns(t *testing.T) int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
 	}
-	n := min(10_000, int(min(limit.Cur, 1<<20))-3*maxEntering)
-	if n < 2*maxEntering {
+	n := min(10_000, int(min(limit.Cur, 1<<20))-3*maxUnauthConns)
+	if n < 2*maxUnauthConns {
 		t.Skipf("%d file descriptors are too few", limit.Cur)
 	}
 	return n
 }
 
-// TestStrangersKeepNobodyOut: 10,000 connections that never log in keep nobody from logging in, and
-// hold at most 64 MiB, whatever they send.
-func TestStrangersKeepNobodyOut(t *testing.T) {
-	n := strangers(t)
+// TestUnauthenticatedConnectionsDoNotLockOutClients verifies that 10,000 connections that never authenticate do not lock out other clients,
+// and use at most 64 MiB regardless of what they send.
+func TestUnauthenticatedConnectionsDoNotLockOutClients(t *testing.T) {
+	n := maxTestConns(t)
 	part := frame(keyEcho, 1, make([]byte, 60_000)...)[:40_000]
-	hello := append([]byte{22, 3, 1, 0x40, 0, 1, 0, 0xf0, 0}, make([]byte, 0x4000-4)...) // a record with the beginning of a long ClientHello
+	// a TLS record with the start of a long ClientHello
+	hello := append([]byte{22, 3, 1, 0x40, 0, 1, 0, 0xf0, 0}, make([]byte, 0x4000-4)...)
 	hello = append(hello, hello[:5]...)
 	for _, kind := range []struct {
 		name    string
@@ -77,9 +78,9 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 		sends   []byte
 	}{
 		{"silent", false, n, nil},
-		{"parts of requests", false, 2 * maxEntering, part},
-		{"silent with TLS", true, 3 * maxEntering, nil},
-		{"parts of handshakes", true, 2 * maxEntering, hello},
+		{"parts of requests", false, 2 * maxUnauthConns, part},
+		{"silent with TLS", true, 3 * maxUnauthConns, nil},
+		{"parts of handshakes", true, 2 * maxUnauthConns, hello},
 	} {
 		t.Run(kind.name, func(t *testing.T) {
 			s, addr := startLogins(t, kind.secured)
@@ -98,7 +99,7 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 					longest = max(longest, time.Since(began))
 				}
 			}
-			waitFor(t, func() bool { return s.ConnectionCount() <= maxEntering+4 })
+			waitFor(t, func() bool { return s.ConnectionCount() <= maxUnauthConns+4 })
 			held := heapInUse() - before
 			t.Logf("%d connections hold %d KiB, both ends; a login takes at most %v", kind.count, held>>10, longest)
 			if held > 64<<20 {
@@ -108,7 +109,7 @@ func TestStrangersKeepNobodyOut(t *testing.T) {
 	}
 }
 
-// logIn connects, logs in and stays connected.
+// logIn connects, authenticates and stays connected.
 func logIn(t *testing.T, addr string, secured bool) {
 	t.Helper()
 	c := dialTCP(t, addr)
@@ -116,13 +117,13 @@ func logIn(t *testing.T, addr string, secured bool) {
 		c = tls.Client(c, &tls.Config{InsecureSkipVerify: true})
 	}
 	mustWrite(t, c, frame(keyEcho, 7, 1, 2, 3))
-	if id, body := readAnswer(t, c); id != 7 || len(body) != 3 {
+	if id, body := readResponse(t, c); id != 7 || len(body) != 3 {
 		t.Fatalf("answer %d of %d bytes", id, len(body))
 	}
 }
 
-// TestLargeLoginsAreLimited: announced lengths take no memory, and long tokens of many clients are
-// not read at the same time.
+// TestLargeLoginsAreLimited verifies that announced lengths take no memory, and that large tokens from many clients are
+// not buffered at the same time.
 func TestLargeLoginsAreLimited(t *testing.T) {
 	s, addr := startLogins(t, false)
 	token := frame(keyEcho, 1, make([]byte, 500_000)...)

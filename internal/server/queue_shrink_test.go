@@ -1,0 +1,59 @@
+package server
+
+import (
+	"testing"
+	"time"
+)
+
+// drain sends n delayed responses through the queue.
+func drain(t *testing.T, q *responseQueue, n int) {
+	t.Helper()
+	_, first := q.waiting()
+	a := &StagedResponses{firstTicket: first}
+	for i := range n {
+		a.b = append(a.b, make([]byte, 50)...)
+		a.pendingCodes = append(a.pendingCodes, pendingCode{pos: 50*i + 10})
+		a.ends = append(a.ends, responseEnd{end: 50 * (i + 1), pendingCodes: 1, timeoutMs: 1000})
+	}
+	q.push(a, time.Now())
+	for i := range n {
+		q.complete(first+uint64(i), 0)
+	}
+	out, _, done := q.takeComplete(nil)
+	if len(out) != 50*n || done {
+		t.Fatalf("%d bytes of %d answers, done %t", len(out), n, done)
+	}
+	if _, _, done := q.takeComplete(nil); !done {
+		t.Fatal("the queue is not drained")
+	}
+}
+
+// TestQueueKeepsMemoryInUse verifies that a queue that drains regularly does not reallocate, that memory from a burst
+// is released, and that an idle queue uses almost none.
+func TestQueueKeepsMemoryInUse(t *testing.T) {
+	q := newResponseQueue()
+	drain(t, q, 100)
+	if n := len(q.responses.items); n < 100 || cap(q.b) < 5000 {
+		t.Errorf("room for %d answers and %d bytes was kept", n, cap(q.b))
+	}
+	q.shrinkIfIdle()
+	if len(q.responses.items) > 8 || len(q.pendingCodes.items) > 8 || cap(q.b) > keepQueueBytes {
+		t.Errorf("at rest it keeps room for %d answers, %d holes, %d bytes", len(q.responses.items), len(q.pendingCodes.items), cap(q.b))
+	}
+	drain(t, q, 2*busyQueueResponses)
+	if len(q.responses.items) > busyQueueResponses || len(q.pendingCodes.items) > busyQueueResponses {
+		t.Errorf("after a burst it keeps room for %d answers", len(q.responses.items))
+	}
+}
+
+// TestQueueShrinksOnlyWhenDrained verifies that shrinking a queue keeps its waiting responses.
+func TestQueueShrinksOnlyWhenDrained(t *testing.T) {
+	q := newResponseQueue()
+	a := &StagedResponses{b: make([]byte, 1000), pendingCodes: []pendingCode{{pos: 10}}, ends: []responseEnd{{end: 1000, pendingCodes: 1, timeoutMs: 1000}}}
+	q.push(a, time.Now())
+	q.shrinkIfIdle()
+	q.complete(0, 0)
+	if out, _, _ := q.takeComplete(nil); len(out) != 1000 {
+		t.Errorf("%d bytes of the answer are left", len(out))
+	}
+}

@@ -1,0 +1,167 @@
+package server
+
+import (
+	"container/list"
+	"net"
+	"time"
+)
+
+// Anyone who can reach a listener can connect to it, so connections get few resources until they have authenticated (or
+// completed the TLS handshake, on a listener without SASL). Each listener allows maxUnauthConns unauthenticated
+// connections. At that limit, a new client is accepted only after the oldest connection whose grace period has expired
+// is closed. Connections that never authenticate therefore cannot lock out other clients, and a burst of legitimate
+// clients is served in turn instead of evicting each other. Partial requests on unauthenticated connections are limited
+// to loginMemoryBytes across all listeners.
+const (
+	maxUnauthConns   = 1000
+	loginMemoryBytes = 24 << 20
+
+	// authGraceMs is the grace period for authenticating. silentGraceMs applies instead if the client has sent nothing,
+	// because the first bytes normally arrive right after connecting.
+	authGraceMs   = 2000
+	silentGraceMs = 100
+
+	unauthLogInterval = time.Minute
+)
+
+// unauthList holds the unauthenticated connections of a listener, oldest first. It is guarded by Server.mu.
+type unauthList struct {
+	conns    list.List // elements are *Conn
+	recheck  *time.Timer
+	logAfter time.Time
+}
+
+// trackUnauthLocked tracks a new connection as unauthenticated if it requires SASL or a TLS handshake.
+func (s *Server) trackUnauthLocked(c *Conn) {
+	if !c.security.Login && c.secured == nil {
+		return
+	}
+	e := s.unauth[c.listener]
+	if e == nil {
+		e = &unauthList{}
+		s.unauth[c.listener] = e
+	}
+	c.unauthElem = e.conns.PushBack(c)
+}
+
+// markAuthenticated stops tracking a connection as unauthenticated.
+func (s *Server) markAuthenticated(c *Conn) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.untrackUnauthLocked(c)
+	s.slotFreed.Broadcast()
+}
+
+func (s *Server) untrackUnauthLocked(c *Conn) {
+	if c.unauthElem != nil {
+		s.unauth[c.listener].conns.Remove(c.unauthElem)
+		c.unauthElem = nil
+	}
+}
+
+// hasUnauthSlotLocked reports whether a listener can accept another unauthenticated connection. If not, it closes the
+// oldest one whose grace period has expired, or schedules a wakeup for when one will have.
+func (s *Server) hasUnauthSlotLocked(listener string) bool {
+	e := s.unauth[listener]
+	if e == nil || e.conns.Len() < maxUnauthConns {
+		return true
+	}
+	now := s.now()
+	wait := int64(authGraceMs)
+	for at := e.conns.Front(); at != nil; at = at.Next() {
+		c := at.Value.(*Conn)
+		if c.closing.Load() {
+			return false // closing it will signal s.slotFreed
+		}
+		left := c.acceptedMs + authGraceMs - now.UnixMilli()
+		if !c.receivedData() {
+			left -= authGraceMs - silentGraceMs
+		}
+		if left <= 0 {
+			if now.After(e.logAfter) {
+				e.logAfter = now.Add(unauthLogInterval)
+				s.log.Warn("Too many unauthenticated connections; closing the oldest to accept new ones", "listener", listener,
+					"open", e.conns.Len())
+			}
+			c.abort()
+			return false
+		}
+		wait = min(wait, left)
+	}
+	if e.recheck == nil {
+		e.recheck = time.AfterFunc(time.Hour, s.signalSlotFreed)
+	}
+	e.recheck.Reset(time.Duration(wait) * time.Millisecond)
+	return false
+}
+
+func (s *Server) signalSlotFreed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.slotFreed.Broadcast()
+}
+
+// receivedData reports whether any data has been received from the client.
+func (c *Conn) receivedData() bool {
+	return c.used.Load() || c.partSince.Load() != 0 || c.handshakeStarted.Load()
+}
+
+// handshakeConn wraps the socket underneath TLS. During the handshake it charges received bytes to the memory limit,
+// because crypto/tls buffers messages until they are complete.
+type handshakeConn struct {
+	net.Conn
+	c *Conn
+}
+
+func (h handshakeConn) Read(b []byte) (int, error) {
+	c := h.c
+	if !c.handshaking {
+		return h.Conn.Read(b)
+	}
+	if c.handshakeBytes > 0 {
+		c.partSince.Store(c.srv.now().UnixMilli())
+		c.srv.limitLoginMemory()
+	}
+	n, err := h.Conn.Read(b)
+	if n > 0 {
+		c.handshakeStarted.Store(true)
+		c.handshakeBytes += 2 * n // crypto/tls doubles its buffers as they grow
+		c.srv.loginMemory.add(2 * n)
+	}
+	return n, err
+}
+
+// endHandshake releases the memory charged for the handshake.
+func (c *Conn) endHandshake() {
+	c.handshaking = false
+	c.partSince.Store(0)
+	c.srv.loginMemory.release(c.handshakeBytes)
+	c.handshakeBytes = 0
+}
+
+// limitLoginMemory is called when an unauthenticated connection waits for the rest of a message. If partial messages
+// exceed loginMemoryBytes, it closes the oldest connection that has one.
+func (s *Server) limitLoginMemory() {
+	if s.loginMemory.used.Load() > loginMemoryBytes {
+		s.closeOldestPart()
+	}
+}
+
+func (s *Server) closeOldestPart() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var oldest *Conn
+	for _, e := range s.unauth {
+		for at := e.conns.Front(); at != nil; at = at.Next() {
+			if c := at.Value.(*Conn); c.partSince.Load() != 0 && !c.closing.Load() {
+				if oldest == nil || c.acceptedMs < oldest.acceptedMs {
+					oldest = c
+				}
+				break
+			}
+		}
+	}
+	if oldest != nil {
+		oldest.abort()
+	}
+}
