@@ -49,7 +49,8 @@ func TestQueueKeepsMemoryInUse(t *testing.T) {
 // TestQueueShrinksOnlyWhenDrained verifies that shrinking a queue keeps its waiting responses.
 func TestQueueShrinksOnlyWhenDrained(t *testing.T) {
 	q := newResponseQueue()
-	a := &StagedResponses{b: make([]byte, 1000), pendingCodes: []pendingCode{{pos: 10}}, ends: []responseEnd{{end: 1000, pendingCodes: 1, timeoutMs: 1000}}}
+	a := &StagedResponses{b: make([]byte, 1000), pendingCodes: []pendingCode{{pos: 10}},
+		ends: []responseEnd{{end: 1000, pendingCodes: 1, timeoutMs: 1000}}}
 	q.push(a, time.Now())
 	q.shrinkIfIdle()
 	q.complete(0, 0)
