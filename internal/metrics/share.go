@@ -26,6 +26,8 @@ type AcquiredRecords struct {
 	Group, Topic string
 	Partition    int32
 	Records      int64
+	// Archived counts the records that were rejected or reached the delivery limit since this broker loaded the share partition.
+	Archived int64
 }
 
 func (s *Share) collect(out *emitter) {
@@ -46,7 +48,10 @@ func (s *Share) collect(out *emitter) {
 	if all, ok := s.Acquired.call(); ok {
 		d := out.desc("kafka_server_sharepartitionmetrics_acquiredrecordcount", "Records currently acquired by members of a share group.",
 			"group", "topic", "partition")
+		archived := out.desc("kafka_server_sharepartitionmetrics_archivedrecordcount",
+			"Records rejected or out of delivery attempts since this broker loaded the share partition.", "group", "topic", "partition")
 		for _, a := range all {
+			out.value(archived, float64(a.Archived), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
 			out.value(d, float64(a.Records), a.Group, a.Topic, strconv.Itoa(int(a.Partition)))
 		}
 	}

@@ -60,9 +60,11 @@ func (r *records) acknowledge(m *member, results []result, nowMs, renewedMs int6
 				s.state, s.deadlineMs, s.unwritten = acknowledged, 0, true
 			case release:
 				p.release(s)
+				r.countDiscarded(s)
 			case reject:
 				p.reject(s)
 				s.rejected = true
+				r.countDiscarded(s)
 			case gap:
 				s.state, s.deadlineMs, s.unwritten = archived, 0, true
 			case renew:

@@ -102,15 +102,14 @@ func (p *partition) unlocked(f func()) {
 	f()
 }
 
-// acquired returns how many records members hold; false until the state is known, and when the
-// partition is over.
-func (p *partition) acquired() (n int64, ok bool) {
+// recordCounts returns the number of acquired records and records.discarded. ok is false until the state is loaded.
+func (p *partition) recordCounts() (locked, discarded int64, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.r == nil {
-		return 0, false
+		return 0, 0, false
 	}
-	return p.r.count(acquired), true
+	return p.r.count(acquired), p.r.discarded, true
 }
 
 func (p *partition) config() *GroupConfig {

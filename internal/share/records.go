@@ -61,6 +61,8 @@ type records struct {
 	// startWritten is the start that the coordinator knows.
 	startWritten int64
 	writing      bool // some stretch is
+	// discarded counts the records that were rejected or reached the delivery limit since the state was loaded.
+	discarded int64
 }
 
 // noDeadline is later than everything.
@@ -196,6 +198,7 @@ func (r *records) giveBack(p policy, which func(*stretch) bool) (changed bool) {
 	for i := range r.stretches {
 		if s := &r.stretches[i]; s.state == acquired && which(s) {
 			p.release(s)
+			r.countDiscarded(s)
 			s.by, changed = nil, true
 		}
 	}
@@ -289,4 +292,11 @@ func (r *records) count(in state) (n int64) {
 		}
 	}
 	return n
+}
+
+// countDiscarded counts the records of s if the delivery that has just ended was their last.
+func (r *records) countDiscarded(s *stretch) {
+	if s.state == archiving || s.state == archived {
+		r.discarded += s.last - s.first + 1
+	}
 }

@@ -206,8 +206,10 @@ func (l *Leader) Acquired() []metrics.AcquiredRecords {
 	l.mu.Unlock()
 	all := make([]metrics.AcquiredRecords, 0, len(partitions))
 	for _, p := range partitions {
-		if n, ok := p.acquired(); ok {
-			all = append(all, metrics.AcquiredRecords{Group: p.key.group, Topic: p.source.Topic(), Partition: p.key.number, Records: n})
+		if n, discarded, ok := p.recordCounts(); ok {
+			all = append(all, metrics.AcquiredRecords{
+				Group: p.key.group, Topic: p.source.Topic(), Partition: p.key.number, Records: n, Archived: discarded,
+			})
 		}
 	}
 	return all
