@@ -10,6 +10,7 @@ import (
 // cluster is a sampled cluster plus the state that its requests share.
 type cluster struct {
 	*sampler.Cluster
+	markers       markerCache
 	messageCounts countCache
 	nextPartition atomic.Uint64 // round-robin counter for records without a key
 	lastMayAlter  atomic.Bool   // last result of checkMayAlter, used by checkMayControlLab

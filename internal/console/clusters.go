@@ -202,8 +202,11 @@ func (cs *clusters) start() {
 	defer cs.mu.Unlock()
 	cs.started = true
 	for _, k := range cs.all {
-		if (!k.perUser() || k.Collector != nil) && !cs.s.o.Locked {
-			k.Collecting().Start()
+		if k.Collector != nil && !cs.s.o.Locked {
+			k.Collector.Start()
+		}
+		if !k.perUser() && !cs.s.o.Locked {
+			k.Start()
 		}
 	}
 }

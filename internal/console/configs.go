@@ -20,7 +20,9 @@ func (k *cluster) resourceConfigs(ctx context.Context, kind kmsg.ConfigResourceT
 	}
 	var list view.ConfigList
 	for _, r := range all[name] {
-		list.Configs = append(list.Configs, newConfig(kind, r))
+		if !strings.HasPrefix(r.Name, searchConfigPrefix) {
+			list.Configs = append(list.Configs, newConfig(kind, r))
+		}
 	}
 	slices.SortFunc(list.Configs, func(a, b view.Config) int { return strings.Compare(a.Name, b.Name) })
 	return list, nil

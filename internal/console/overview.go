@@ -20,18 +20,28 @@ func (c *call) overview() (view.Overview, error) {
 	}
 	e, d, g := k.Ends.Newest.Load(), k.LogDirs.Newest.Load(), k.Groups.Newest.Load()
 	v := view.Overview{ClusterID: m.ClusterID, Version: k.VersionGuess(), Controller: m.Controller,
-		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal, Partitions: m.Partitions,
+		InternalTopics: m.Internal, Topics: len(m.Names) - m.Internal,
 		Brokers: brokerTiles(m, d), Bytes: -1, AsOf: view.Millis(m.At.UnixMilli())}
+	var nonEmpty []view.TopicRow
 	for _, name := range m.Names {
 		t := m.Topics[name]
 		v.UnderReplicated += t.UnderReplicated
 		v.Offline += t.Offline
+		if t.IsInternal() {
+			v.InternalPartitions += len(t.Partitions)
+			continue
+		}
+		v.Partitions += len(t.Partitions)
 		records, in, _ := e.Records(name, len(t.Partitions))
 		v.Records += view.Int64(records)
-		if in > 0 && !t.Internal {
+		if records > 0 && len(nonEmpty) <= pageSize {
+			nonEmpty = append(nonEmpty, view.TopicRow{Name: name, Records: view.Int64(records)})
+		}
+		if in > 0 {
 			v.TopTopics = append(v.TopTopics, view.TopicRate{Topic: name, In: in})
 		}
 	}
+	v.RecordsExact = k.allCountsExact(c, nonEmpty)
 	const top = 5
 	slices.SortStableFunc(v.TopTopics, func(a, b view.TopicRate) int { return cmp.Compare(b.In, a.In) })
 	v.TopTopics = v.TopTopics[:min(top, len(v.TopTopics))]

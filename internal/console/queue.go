@@ -42,13 +42,17 @@ func (c *call) queue() (view.Queue, error) {
 	}
 	for _, p := range partitions {
 		row := view.QueuePartition{Topic: p.Topic, Partition: p.Partition}
-		if n, ok := k.Acquired(c, s.Name, p); ok {
-			held := view.Int64(n)
-			row.Held = &held
+		acquired, archived, measured := k.ShareCounts(c, s.Name, p)
+		if measured {
+			row.Held = new(view.Int64(acquired))
 		}
-		if r, ok := returned[p]; ok {
-			again, givenUp := view.Int64(r.Again), view.Int64(r.GivenUp)
-			row.Again, row.GivenUp = &again, &givenUp
+		r, ok := returned[p]
+		if ok {
+			row.Again = new(view.Int64(r.Again))
+		}
+		// The coordinator forgets archived records once the start offset has passed them, so its 0 means nothing.
+		if measured || r.GivenUp > 0 {
+			row.GivenUp = new(view.Int64(max(archived, r.GivenUp)))
 		}
 		v.Partitions = append(v.Partitions, row)
 	}

@@ -23,7 +23,7 @@ type redriveMemory struct {
 }
 
 // redriveGroup returns the name of the group that stores a topic's redrive progress.
-func redriveGroup(topic string) string { return "sent-back." + topic }
+func redriveGroup(topic string) string { return sampler.RedriveGroupPrefix + topic }
 
 // loadRedriveMemory fetches the redrive progress of the partitions in bounds.
 func (k *cluster) loadRedriveMemory(ctx context.Context, topic string, bounds map[int32]sampler.Bounds) (*redriveMemory, error) {

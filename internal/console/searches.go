@@ -6,32 +6,51 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
 
-// storedSearch is a saved search as stored in the state file.
+// storedSearch is a saved search in the state file or, without Cluster, in a dynamic config (see searches_shared.go).
 type storedSearch struct {
-	Cluster string `json:"cluster"`
+	Cluster string `json:"cluster,omitempty"`
 	Topic   string `json:"topic"`
 	view.SavedSearch
 }
 
 // Limits for saved searches.
 const (
-	maxSearches      = 5000
-	maxTopicSearches = 100
-	longestSearch    = 8 << 10
+	maxSearches         = 5000 // in the state file
+	maxTopicSearches    = 100
+	maxSearchNameBytes  = 100
+	maxSearchQueryBytes = 8 << 10
 )
 
-// searchedCluster returns the cluster in the request path. Saved searches are shared and can reveal record contents, so
-// it fails if the user cannot see the topic.
+func errSearchTooLong() error { return failure.Invalid("query", "The search is too long.") }
+
+func errTooManySearches() error {
+	return failure.TooMany("The limit for saved searches has been reached. Remove a search first.")
+}
+
+// searchedCluster returns the cluster in the path. If users have their own permissions, the caller must be able to describe
+// the topic.
 func (c *call) searchedCluster() (*cluster, error) {
 	k, err := c.findCluster()
-	if err == nil && (k.Login != nil || k.Visit != nil) {
+	if err == nil && (k.Login != nil || k.Visit != nil || k.Collector != nil) {
 		_, _, _, err = c.findTopic()
 	}
 	return k, err
+}
+
+// requireTopicRead returns an error unless the caller has READ on the topic, which changing its searches requires.
+func (c *call) requireTopicRead(k *cluster, topic string) error {
+	if k.Unrestricted || k.Login == nil && k.Visit == nil && k.Collector == nil {
+		return nil
+	}
+	if !k.authorizedOperations(c, auth.Topic, topic).allows(auth.Read) {
+		return failure.NeedOnTopic(auth.Read.String(), topic)
+	}
+	return nil
 }
 
 func (c *call) listSearches() (view.SavedSearches, error) {
@@ -39,29 +58,30 @@ func (c *call) listSearches() (view.SavedSearches, error) {
 	if err != nil {
 		return view.SavedSearches{}, err
 	}
-	return view.SavedSearches{Searches: c.s.clusters.searchesOf(k.Name, c.pathValue("topic"))}, nil
+	return view.SavedSearches{Searches: c.searchesOf(k, c.pathValue("topic"))}, nil
 }
 
-// saveSearch saves a search, replacing any search with the same name.
+// saveSearch saves a search, replacing any of the same name.
 func (c *call) saveSearch(in view.SavedSearch) (view.Done, error) {
 	k, err := c.searchedCluster()
 	if err != nil {
 		return view.Done{}, err
 	}
-	const longestName = 100
+	topic := c.pathValue("topic")
 	in.Name = strings.TrimSpace(in.Name)
 	switch {
-	case in.Name == "" || len(in.Name) > longestName:
-		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Search name is required and must be at most %d characters "+
-			"long.", longestName))
-	case len(in.Query) > longestSearch:
-		return view.Done{}, failure.Invalid("query", "The search is too long.")
+	case in.Name == "" || len(in.Name) > maxSearchNameBytes:
+		return view.Done{}, failure.Invalid("name", fmt.Sprintf("Enter a name of at most %d bytes.", maxSearchNameBytes))
+	case len(in.Query) > maxSearchQueryBytes:
+		return view.Done{}, errSearchTooLong()
+	}
+	if err := cmp.Or(checkTopicName(topic), c.requireTopicRead(k, topic)); err != nil {
+		return view.Done{}, err
 	}
 	if c.dryRun {
 		return view.Done{DryRun: true, Message: "The search will be saved."}, nil
 	}
-	err = c.s.clusters.changeSearches(k.Name, c.pathValue("topic"), in.Name, &in)
-	return view.Done{Message: "Search " + in.Name + " was saved for all console users."}, err
+	return view.Done{Message: "Search " + in.Name + " was saved for all console users."}, c.changeSearch(k, topic, in.Name, &in)
 }
 
 func (c *call) removeSearch() (view.Done, error) {
@@ -69,18 +89,47 @@ func (c *call) removeSearch() (view.Done, error) {
 	if err != nil {
 		return view.Done{}, err
 	}
-	name := c.pathValue("search")
-	if !slices.ContainsFunc(c.s.clusters.searchesOf(k.Name, c.pathValue("topic")), func(s view.SavedSearch) bool { return s.Name == name }) {
+	topic, name := c.pathValue("topic"), c.pathValue("search")
+	if !slices.ContainsFunc(c.searchesOf(k, topic), func(s view.SavedSearch) bool { return s.Name == name }) {
 		return view.Done{}, failure.NotFound("Saved search not found.")
+	}
+	if err := c.requireTopicRead(k, topic); err != nil {
+		return view.Done{}, err
 	}
 	if c.dryRun {
 		return view.Done{DryRun: true, Message: "The search will be removed."}, nil
 	}
-	return view.Done{Message: "Search " + name + " was removed."}, c.s.clusters.changeSearches(k.Name, c.pathValue("topic"), name, nil)
+	return view.Done{Message: "Search " + name + " was removed."}, c.changeSearch(k, topic, name, nil)
 }
 
-// searchesOf returns the saved searches of a topic, sorted by name.
-func (cs *clusters) searchesOf(cluster, topic string) []view.SavedSearch {
+// searchesOf returns the saved searches of a topic, sorted by name. On a node, they include those that an earlier release
+// stored in its state file.
+func (c *call) searchesOf(k *cluster, topic string) []view.SavedSearch {
+	var all []view.SavedSearch
+	if k.ClusterConfigs != nil {
+		for _, s := range decodeSearches(k.ClusterConfigs()) {
+			if s.Topic == topic {
+				all = append(all, s.SavedSearch)
+			}
+		}
+	}
+	all = append(all, c.s.clusters.localSearches(k.Name, topic)...)
+	slices.SortStableFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(all, func(a, b view.SavedSearch) bool { return a.Name == b.Name })
+}
+
+// changeSearch replaces the search with a name, or deletes it if search is nil.
+func (c *call) changeSearch(k *cluster, topic, name string, search *view.SavedSearch) error {
+	if k.ClusterConfigs != nil {
+		if err := c.changeSharedSearch(k, topic, name, search); err != nil {
+			return err
+		}
+		search = nil // a local search of this name is obsolete
+	}
+	return c.s.clusters.changeLocalSearch(k.Name, topic, name, search)
+}
+
+func (cs *clusters) localSearches(cluster, topic string) []view.SavedSearch {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	var all []view.SavedSearch
@@ -89,12 +138,10 @@ func (cs *clusters) searchesOf(cluster, topic string) []view.SavedSearch {
 			all = append(all, s.SavedSearch)
 		}
 	}
-	slices.SortFunc(all, func(a, b view.SavedSearch) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 
-// changeSearches replaces the named search with now, or deletes it if now is nil.
-func (cs *clusters) changeSearches(cluster, topic, name string, now *view.SavedSearch) error {
+func (cs *clusters) changeLocalSearch(cluster, topic, name string, search *view.SavedSearch) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	before, ofTopic := cs.searches, 0
@@ -108,11 +155,14 @@ func (cs *clusters) changeSearches(cluster, topic, name string, now *view.SavedS
 		}
 		after = append(after, s)
 	}
-	if now != nil {
-		if len(after) >= maxSearches || ofTopic >= maxTopicSearches {
-			return failure.TooMany("The limit for saved searches has been reached. Remove a search first.")
-		}
-		after = append(after, storedSearch{cluster, topic, *now})
+	switch {
+	case search == nil && len(after) == len(before):
+		return nil
+	case search == nil:
+	case len(after) >= maxSearches || ofTopic >= maxTopicSearches:
+		return errTooManySearches()
+	default:
+		after = append(after, storedSearch{cluster, topic, *search})
 	}
 	cs.searches = after
 	if err := cs.saveLocked(); err != nil {

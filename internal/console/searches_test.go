@@ -25,7 +25,8 @@ func TestSearchesAreKept(t *testing.T) {
 		t.Errorf("saved %v", got)
 	}
 	w.refused("POST", "topics/t/searches", view.SavedSearch{Name: " "}, 400, "INVALID_REQUEST")
-	w.refused("POST", "topics/t/searches", view.SavedSearch{Name: "x", Query: strings.Repeat("x", longestSearch+1)}, 400, "INVALID_REQUEST")
+	tooLong := view.SavedSearch{Name: "x", Query: strings.Repeat("x", maxSearchQueryBytes+1)}
+	w.refused("POST", "topics/t/searches", tooLong, 400, "INVALID_REQUEST")
 	w.refused("DELETE", "topics/t/searches/none", nil, 404, "NOT_FOUND")
 
 	again := newWorld(t, func(o *Options) { o.StateFile = file })

@@ -12,6 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/console/budget"
 	"github.com/brolga-io/brolga/internal/console/sampler"
 	"github.com/brolga-io/brolga/internal/console/ui"
+	"github.com/brolga-io/brolga/internal/ratelimit"
 	"github.com/brolga-io/brolga/internal/server"
 )
 
@@ -31,6 +32,8 @@ type Server struct {
 	inFlight chan struct{}
 	memory   *budget.Pool
 	reads    *sampler.ReadBudget
+
+	sharedSearches sharedSearches
 
 	http  *http.Server
 	done  chan struct{}
@@ -66,6 +69,7 @@ func New(o Options) (*Server, error) {
 	s.lockout = newLockout(o.Now)
 	s.memory, s.reads = budget.New(requestMemory), sampler.NewReadBudget()
 	s.streams = newStreams()
+	s.sharedSearches.changes = ratelimit.New(o.Now, searchChangesPerSecond, searchChangeWindow)
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
 	s.people = &people{s: s}

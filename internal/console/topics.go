@@ -192,6 +192,6 @@ func (k *cluster) addPolicies(ctx context.Context, rows []view.TopicRow) {
 	known := k.TopicConfigs.Get(ctx, k.Now(), names)
 	for i, r := range rows {
 		rows[i].CleanupPolicy = known[r.Name].Cleanup
-		rows[i].Exact = rows[i].CleanupPolicy == "delete" && r.Records >= 0
 	}
+	k.markExactCounts(ctx, rows)
 }

@@ -165,6 +165,7 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		Version: "brolga, compatible with Kafka " + version.Kafka,
 	}
 	o.HostBroker, o.Unrestricted = &o.LocalBrokers[0], o.Authorizer == nil
+	o.ClusterConfigs = func() map[string]string { return n.Image().Config(metadata.BrokerResource, "") }
 	collector := o
 	for _, e := range b.Endpoints {
 		o.Listeners = append(o.Listeners, view.Advertised{Broker: n.cfg.NodeID(), Host: e.Host, Port: int32(e.Port), Note: e.Name})
@@ -175,10 +176,12 @@ func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptio
 		o.Bootstrap = []string{advertised}
 		if access.Mode == config.ConsoleClusterLogin || access.Mode == config.ConsoleAnonymous && o.Authorizer != nil {
 			o.Visit = n.visit(advertised, name)
-			o.CollectAs = n.collectAs(collector, b)
 		} else {
 			o.Dial = n.dialOwn(advertised, name)
 		}
+	}
+	if o.Visit != nil || o.Authorizer != nil && access.Mode != config.ConsoleLocked {
+		o.CollectAs = n.collectAs(collector, b)
 	}
 	return o, len(o.Bootstrap) > 0
 }

@@ -16,13 +16,13 @@ import (
 // TestShareGroup tests the display of a share group's acquired, released and archived records, and its dead letters.
 func TestShareGroup(t *testing.T) {
 	t.Parallel()
-	locked := "3"
+	locked, archived := "3", "2"
 	if harness.Kafka() {
-		locked = "–" // Apache Kafka does not report acquired records
+		locked, archived = "–", "1" // Apache Kafka reports neither acquired records nor those before the start offset
 	}
 	w := newWorld(t, append(withMetrics(t), longLocks...)...)
 	w.queue()
-	runBrowser(t, "share.test.mjs", w.env("LOCKED="+locked)...)
+	runBrowser(t, "share.test.mjs", w.env("LOCKED="+locked, "ARCHIVED="+archived)...)
 }
 
 // queue consumes seven jobs in a share group. It accepts the first, rejects the second and the sixth, releases the

@@ -171,7 +171,7 @@ func parseSamples(r io.Reader) (Samples, error) {
 	lines := bufio.NewScanner(r)
 	for lines.Scan() {
 		line := lines.Text()
-		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) && !strings.HasPrefix(line, acquiredRecords) {
+		if strings.HasPrefix(line, "#") || strings.Contains(line, `topic="`) && !strings.HasPrefix(line, sharePartitionMetrics) {
 			continue
 		}
 		end := strings.LastIndexByte(line, '}') + 1 // a label's value may contain spaces

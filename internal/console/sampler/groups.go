@@ -52,6 +52,10 @@ type Commit struct {
 	Out      float64 // records per second
 }
 
+// RedriveGroupPrefix begins the IDs of the groups in which the console records redriven dead letters. No consumer ever
+// joins them, so Groups omits them.
+const RedriveGroupPrefix = "sent-back."
+
 // groupsPerRound is the maximum number of groups whose details are requested at a time.
 const groupsPerRound = 300
 
@@ -102,6 +106,9 @@ func (k *Cluster) listGroups(ctx context.Context, g, prev *Groups) error {
 		}
 		answered++
 		for _, l := range shard.Resp.(*kmsg.ListGroupsResponse).Groups {
+			if strings.HasPrefix(l.Group, RedriveGroupPrefix) && l.ProtocolType == "" {
+				continue
+			}
 			s := &Group{Name: l.Group, Kind: strings.ToLower(l.GroupType), State: l.GroupState,
 				ProtocolType: l.ProtocolType, Coordinator: shard.Meta.NodeID}
 			if was := prev.Get(l.Group); was != nil {

@@ -49,13 +49,16 @@ type Options struct {
 
 	// HistoryFile stores the events and charts. If it is "", they are only kept in memory.
 	HistoryFile string
-	// CollectAs is the connection that collects the history of a cluster whose users have connections of their own. Its
-	// principal must be allowed to describe everything. If it is nil, each user's history ends with the session.
+	// CollectAs is the connection that collects the history if users may see only a part of the cluster. Its principal must
+	// be allowed to describe everything. Without it, the history of a user who logs in to the cluster ends with the session.
 	CollectAs *Options
 	// Collector is the cluster opened with CollectAs. If it is nil, this cluster collects its own history.
 	Collector *Cluster
 	// HostBroker is the ID of the broker that runs in this process, if any.
 	HostBroker *int32
+	// ClusterConfigs returns the cluster-wide dynamic broker configs, including hidden values. The result must not be
+	// modified. It is nil unless the cluster runs in this process.
+	ClusterConfigs func() map[string]string
 	// Unrestricted is true if the cluster is known to have no authorizer.
 	Unrestricted bool
 	// Allows evaluates the current ACLs for this connection's principal. It is nil unless the cluster runs in this process.

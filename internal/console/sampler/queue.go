@@ -130,23 +130,26 @@ func returnedOf(batches []kmsg.ReadShareGroupStateResponseTopicPartitionStateBat
 	return r
 }
 
-// acquiredRecords is the metric with the number of records that members of a share group hold.
-const acquiredRecords = "kafka_server_sharepartitionmetrics_acquiredrecordcount"
+// Metrics of a share partition, which only brolga's brokers export.
+const (
+	sharePartitionMetrics = "kafka_server_sharepartitionmetrics_"
+	acquiredRecords       = sharePartitionMetrics + "acquiredrecordcount"
+	archivedRecords       = sharePartitionMetrics + "archivedrecordcount"
+)
 
 var labelEscapes = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// Acquired returns how many records of a partition members of a share group hold; false if the
-// partition's leader has no such metric for us, as Apache Kafka's.
-func (k *Cluster) Acquired(ctx context.Context, group string, p TopicPartition) (int64, bool) {
+// ShareCounts returns the number of acquired records of a share partition, and of those archived since its leader loaded it.
+// ok is false if the leader's metrics are unavailable.
+func (k *Cluster) ShareCounts(ctx context.Context, group string, p TopicPartition) (acquired, archived int64, ok bool) {
 	m, meta := k.AllBrokerMetrics(ctx), k.Meta.Newest.Load()
 	if m == nil || meta == nil || meta.Topics[p.Topic] == nil || int(p.Partition) >= len(meta.Topics[p.Topic].Partitions) {
-		return 0, false
+		return 0, 0, false
 	}
 	samples := m.Brokers[meta.Topics[p.Topic].Partitions[p.Partition].Leader]
 	if samples == nil {
-		return 0, false
+		return 0, 0, false
 	}
-	name := acquiredRecords + `{group="` + labelEscapes.Replace(group) + `",partition="` + strconv.Itoa(int(p.Partition)) +
-		`",topic="` + p.Topic + `"}`
-	return int64(samples[name]), true // nobody reads a partition without one
+	labels := `{group="` + labelEscapes.Replace(group) + `",partition="` + strconv.Itoa(int(p.Partition)) + `",topic="` + p.Topic + `"}`
+	return int64(samples[acquiredRecords+labels]), int64(samples[archivedRecords+labels]), true // absent until the partition is loaded
 }

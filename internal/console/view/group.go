@@ -134,7 +134,7 @@ type QueuePartition struct {
 	Partition int32  `json:"partition"`
 	Held      *Int64 `json:"held" doc:"Records currently acquired by members; null if the broker does not report it, as with Apache Kafka."`
 	Again     *Int64 `json:"again" doc:"Records released and awaiting redelivery; null if unknown."`
-	GivenUp   *Int64 `json:"givenUp" doc:"Archived records; null if unknown."`
+	GivenUp   *Int64 `json:"givenUp" doc:"Archived records, possibly without those before the last leader change; null if unknown."`
 }
 
 // GroupHistory contains the charts of a group.

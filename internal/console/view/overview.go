@@ -2,24 +2,26 @@ package view
 
 // Overview contains the data for a cluster's Overview page.
 type Overview struct {
-	Verdict         Verdict      `json:"verdict"`
-	ClusterID       string       `json:"clusterId"`
-	Version         string       `json:"version"`
-	Controller      int32        `json:"controller" doc:"Node ID of the active controller, which need not be a broker; -1 if there is none."`
-	Brokers         []BrokerTile `json:"brokers"`
-	Topics          int          `json:"topics"`
-	InternalTopics  int          `json:"internalTopics"`
-	Partitions      int          `json:"partitions"`
-	UnderReplicated int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas."`
-	Offline         int          `json:"offline" doc:"Partitions without a leader."`
-	Groups          int          `json:"groups"`
-	Records         Int64        `json:"records" doc:"Sum of end offset minus start offset over all partitions. Compacted topics may contain fewer records."`
-	Bytes           Int64        `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
-	TopTopics       []TopicRate  `json:"topTopics" doc:"The busiest topics, at most 5."`
-	LaggingGroups   []GroupLag   `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
-	Events          []Event      `json:"events" doc:"The 20 most recent events."`
-	FirstRun        bool         `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
-	AsOf            Millis       `json:"asOf"`
+	Verdict            Verdict      `json:"verdict"`
+	ClusterID          string       `json:"clusterId"`
+	Version            string       `json:"version"`
+	Controller         int32        `json:"controller" doc:"Node ID of the active controller, which need not be a broker; -1 if there is none."`
+	Brokers            []BrokerTile `json:"brokers"`
+	Topics             int          `json:"topics"`
+	InternalTopics     int          `json:"internalTopics"`
+	Partitions         int          `json:"partitions" doc:"Excludes internal topics, as do topics and records."`
+	InternalPartitions int          `json:"internalPartitions"`
+	UnderReplicated    int          `json:"underReplicated" doc:"Partitions with fewer in-sync replicas than replicas."`
+	Offline            int          `json:"offline" doc:"Partitions without a leader."`
+	Groups             int          `json:"groups"`
+	Records            Int64        `json:"records" doc:"Sum of end offset minus start offset over all partitions."`
+	RecordsExact       bool         `json:"recordsExact" doc:"If false, records is an upper bound (compaction, transaction markers)."`
+	Bytes              Int64        `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
+	TopTopics          []TopicRate  `json:"topTopics" doc:"The busiest topics, at most 5."`
+	LaggingGroups      []GroupLag   `json:"laggingGroups" doc:"Up to 5 groups that have lag."`
+	Events             []Event      `json:"events" doc:"The 20 most recent events."`
+	FirstRun           bool         `json:"firstRun" doc:"Whether the cluster has no user topics yet, in which case the UI shows how to connect."`
+	AsOf               Millis       `json:"asOf"`
 }
 
 // Verdict describes the state of a cluster.

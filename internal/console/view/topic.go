@@ -36,7 +36,7 @@ type TopicRow struct {
 	UnderReplicated   int     `json:"underReplicated"`
 	Offline           int     `json:"offline"`
 	Records           Int64   `json:"records" doc:"Sum of end offset minus start offset over all partitions; -1 if unknown."`
-	Exact             bool    `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted."`
+	Exact             bool    `json:"exact" doc:"Whether records is the exact number, because the topic is not compacted and has no transaction markers."`
 	Bytes             Int64   `json:"bytes" doc:"Disk usage of all replicas; -1 if unknown."`
 	In                float64 `json:"in" doc:"Records written per second."`
 	Groups            int     `json:"groups" doc:"Number of groups with committed offsets in the topic."`

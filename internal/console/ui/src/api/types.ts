@@ -111,14 +111,18 @@ export interface Overview {
   brokers: BrokerTile[];
   topics: number;
   internalTopics: number;
+  /** Excludes internal topics, as do topics and records. */
   partitions: number;
+  internalPartitions: number;
   /** Partitions with fewer in-sync replicas than replicas. */
   underReplicated: number;
   /** Partitions without a leader. */
   offline: number;
   groups: number;
-  /** Sum of end offset minus start offset over all partitions. Compacted topics may contain fewer records. */
+  /** Sum of end offset minus start offset over all partitions. */
   records: Int64;
+  /** If false, records is an upper bound (compaction, transaction markers). */
+  recordsExact: boolean;
   /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
   /** The busiest topics, at most 5. */
@@ -320,7 +324,7 @@ export interface TopicRow {
   offline: number;
   /** Sum of end offset minus start offset over all partitions; -1 if unknown. */
   records: Int64;
-  /** Whether records is the exact number, because the topic is not compacted. */
+  /** Whether records is the exact number, because the topic is not compacted and has no transaction markers. */
   exact: boolean;
   /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
@@ -410,7 +414,7 @@ export interface Topic {
   offline: number;
   /** Sum of end offset minus start offset over all partitions; -1 if unknown. */
   records: Int64;
-  /** Whether records is the exact number, because the topic is not compacted. */
+  /** Whether records is the exact number, because the topic is not compacted and has no transaction markers. */
   exact: boolean;
   /** Disk usage of all replicas; -1 if unknown. */
   bytes: Int64;
@@ -1499,7 +1503,7 @@ export interface QueuePartition {
   held: Int64 | null;
   /** Records released and awaiting redelivery; null if unknown. */
   again: Int64 | null;
-  /** Archived records; null if unknown. */
+  /** Archived records, possibly without those before the last leader change; null if unknown. */
   givenUp: Int64 | null;
 }
 

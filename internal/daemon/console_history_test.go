@@ -1,0 +1,165 @@
+package daemon
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brolga-io/brolga/internal/auth"
+	"github.com/brolga-io/brolga/internal/console/view"
+)
+
+const ownCluster = "/api/v1/clusters/brolga"
+
+// await polls a route until its response satisfies a condition.
+func (b *browser) await(path string, done func(response string) bool) {
+	b.t.Helper()
+	tick, deadline := time.NewTicker(100*time.Millisecond), time.Now().Add(time.Minute)
+	defer tick.Stop()
+	for text := ""; !done(text); text = b.expect(http.StatusOK, "GET", path, "") {
+		if now := <-tick.C; now.After(deadline) {
+			b.t.Fatalf("%s never had the expected response; the last was %s", path, text)
+		}
+	}
+}
+
+func containing(part string) func(string) bool {
+	return func(text string) bool { return strings.Contains(text, part) }
+}
+
+func lagChart(text string) []float64 {
+	var h view.ClusterHistory
+	json.Unmarshal([]byte(text), &h)
+	return h.Lag
+}
+
+func TestHistoryIsFilteredByCurrentPermissions(t *testing.T) {
+	t.Parallel()
+	n, client := startWithLogins(t)
+	admin := kadm.NewClient(client)
+	offsets := kadm.Offsets{}
+	offsets.AddOffset("payroll", 0, 0, -1)
+	check(t, admin.CommitAllOffsets(t.Context(), "auditors", offsets))
+	setACL(t, client, "alice", "*", kmsg.ACLOperationAll, allow)
+	groupACL := kadm.NewACLs().Groups("auditors").Allow("User:alice").Operations(kadm.OpDescribe).ResourcePatternType(kadm.ACLPatternLiteral)
+	must(admin.CreateACLs(t.Context(), groupACL))(t)
+
+	b := newBrowser(t, n, "127.0.0.1").login("alice")
+	b.await(ownCluster+"/history", func(text string) bool { return slices.Contains(lagChart(text), 1) })
+	b.expect(http.StatusOK, "POST", payroll+"/partitions", `{"total":2}`)
+	b.expect(http.StatusOK, "POST", "/api/v1/logout", "{}")
+	b.login("alice")
+	mustEqual(t, slices.Max(lagChart(b.expect(http.StatusOK, "GET", ownCluster+"/history", ""))), 1)
+	b.await(ownCluster+"/events", containing("Topic payroll was expanded"))
+
+	setACL(t, client, "alice", "*", kmsg.ACLOperationAll, deny)
+	mustEqual(t, slices.Max(lagChart(b.expect(http.StatusOK, "GET", ownCluster+"/history", ""))), 0)
+	for _, path := range []string{"/events", "/events?topic=payroll", "/overview"} {
+		text := b.expect(http.StatusOK, "GET", ownCluster+path, "")
+		if strings.Contains(text, "payroll") || strings.Contains(text, "__consumer") {
+			t.Errorf("%s names a hidden topic: %s", path, text)
+		}
+	}
+}
+
+// A standalone node has no inter-broker credentials, and here no super user either.
+func TestHistoryIsCollectedWithoutALogin(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := start(t, dir, withConsole, withAuthorizer, "allow.everyone.if.no.acl.found=true",
+		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
+		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+auth.PlainModule+` required user_alice="pw";`)
+	defer n.stop()
+	awaitFile := func(part string) {
+		newBrowser(t, n, "127.0.0.1").await("/healthz", func(string) bool {
+			text, _ := os.ReadFile(filepath.Join(dir, "console-history.dat"))
+			return strings.Contains(string(text), part)
+		})
+	}
+	awaitFile(`"groups":true`)
+	client := producePayroll(t, n)
+	setACL(t, client, "alice", "*", kmsg.ACLOperationRead, allow) // hides the topic from everybody else
+	awaitFile("payroll")
+	newBrowser(t, n, "127.0.0.1").login("alice").await(ownCluster+"/events", containing("Topic payroll was created"))
+}
+
+func TestHistorySurvivesRestartsAndDamage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "console-history.dat")
+	run := func(topic string, wantEvents ...string) {
+		n := start(t, dir, withConsole)
+		defer n.stop()
+		b := newBrowser(t, n, "127.0.0.1")
+		b.expect(http.StatusOK, "POST", ownCluster+"/topics", `{"name":"`+topic+`","partitions":1}`)
+		b.await(ownCluster+"/history", func(text string) bool { return len(lagChart(text)) > 0 })
+		for _, want := range wantEvents {
+			b.await(ownCluster+"/events", containing(want))
+		}
+	}
+	run("first", "Topic first")
+	run("second", "Topic first", "Topic second", "Broker 1 restarted")
+	check(t, os.WriteFile(file, []byte("\x00garbage"), 0o600))
+	run("third", "Topic third")
+	check(t, os.Remove(file))
+	check(t, os.Symlink(file, file)) // can be neither read nor opened for writing
+	run("fourth", "Topic fourth")
+}
+
+func TestSavedSearchesAreStoredInTheClusterMetadata(t *testing.T) {
+	t.Parallel()
+	n, client := startWithLogins(t)
+	const searches, search = payroll + "/searches", `{"name":"bonus","query":"q=bonus"}`
+	b := newBrowser(t, n, "127.0.0.1").login("alice")
+	b.expect(http.StatusNotFound, "POST", searches, search)
+	setACL(t, client, "alice", "*", kmsg.ACLOperationDescribe, allow)
+	b.expect(http.StatusForbidden, "POST", searches, search)
+	setACL(t, client, "alice", "*", kmsg.ACLOperationRead, allow)
+	b.expect(http.StatusOK, "POST", searches, search)
+	b.await(searches, containing(search))
+
+	admin := kadm.NewClient(client)
+	mustEqual(t, fmt.Sprint(must(admin.ListTopicsWithInternal(t.Context()))(t).Names()), "[payroll]")
+	configs := must(admin.DescribeBrokerConfigs(t.Context()))(t)[0].Configs
+	i := slices.IndexFunc(configs, func(c kadm.Config) bool { return strings.HasPrefix(c.Key, "console.saved.search.") })
+	if i < 0 || configs[i].Value != nil || strings.Contains(configs[i].Key, "payroll") {
+		t.Errorf("want one config that reveals nothing, got %+v", configs)
+	}
+	b.expect(http.StatusOK, "DELETE", searches+"/bonus", "")
+	b.await(searches, containing(`"searches":[]`))
+
+	b.expect(http.StatusOK, "POST", searches, search)
+	setACL(t, client, "alice", "*", kmsg.ACLOperationAll, deny)
+	b.expect(http.StatusNotFound, "GET", searches, "")
+	b.expect(http.StatusNotFound, "DELETE", searches+"/bonus", "")
+}
+
+func TestSavedSearchesAreLimited(t *testing.T) {
+	t.Parallel()
+	n := start(t, t.TempDir(), withConsole)
+	defer n.stop()
+	b := newBrowser(t, n, "127.0.0.1")
+	save := func(status int, topic string, i int) {
+		b.expect(status, "POST", ownCluster+"/topics/"+topic+"/searches", fmt.Sprintf(`{"name":"%d","query":"%s"}`, i, strings.Repeat("<", 2600)))
+	}
+	for _, topic := range []string{"old", "new"} {
+		b.expect(http.StatusOK, "POST", ownCluster+"/topics", `{"name":"`+topic+`","partitions":1}`)
+	}
+	const fitting = 67 // each takes 15,640 bytes as JSON, and the limit is 1 MiB
+	for i := range fitting {
+		save(http.StatusOK, "old", i)
+	}
+	save(http.StatusTooManyRequests, "new", 0)
+	save(http.StatusOK, "old", 0) // replaces one
+	b.expect(http.StatusOK, "DELETE", ownCluster+"/topics/old", "")
+	save(http.StatusOK, "new", 0)
+}

@@ -1,0 +1,239 @@
+//go:build integration
+
+package console
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brolga-io/brolga/internal/console/view"
+	"github.com/brolga-io/brolga/test/harness"
+)
+
+// startWithConsole starts a broker and returns the API URL of its cluster.
+func startWithConsole(t testing.TB, overrides ...string) (*harness.Broker, string) {
+	t.Helper()
+	if harness.Kafka() {
+		t.Skip("needs the built-in console")
+	}
+	url := "http://" + net.JoinHostPort("127.0.0.1", strconv.Itoa(harness.FreePort(t)))
+	broker := harness.Start(t, append(overrides, "console.listener="+url)...)
+	awaitNoProblem(t, func() string {
+		resp, err := http.Get(url + "/healthz")
+		if err != nil {
+			return err.Error()
+		}
+		resp.Body.Close()
+		return ""
+	})
+	return broker, url + "/api/v1/clusters/brolga"
+}
+
+// awaitNoProblem repeats a check until it returns "", because the console's samples trail the cluster.
+func awaitNoProblem(t testing.TB, check func() string) {
+	t.Helper()
+	tick, deadline := time.NewTicker(200*time.Millisecond), time.Now().Add(time.Minute)
+	defer tick.Stop()
+	for problem := check(); problem != ""; problem = check() {
+		if now := <-tick.C; now.After(deadline) {
+			t.Fatal(problem)
+		}
+	}
+}
+
+func getJSON[T any](t testing.TB, url string) (v T) {
+	t.Helper()
+	resp, err := http.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	body, _ := io.ReadAll(resp.Body)
+	if err := json.Unmarshal(body, &v); err != nil || resp.StatusCode != http.StatusOK {
+		t.Fatalf("GET %s: %s: %s", url, resp.Status, body)
+	}
+	return v
+}
+
+// numbers maps the name of a figure, such as "records orders", to its value.
+type numbers map[string]int64
+
+// toolNumbers collects the figures from the command-line tools.
+func toolNumbers(t *testing.T, address string) numbers {
+	run := func(tool string, args ...string) []string {
+		r := harness.BrolgaTools().Run(t, "", tool, append([]string{"--bootstrap-server", address}, args...)...)
+		return strings.Split(strings.TrimSpace(r.Stdout), "\n")
+	}
+	number := func(text string) int64 {
+		n, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return n
+	}
+	n := numbers{"topics": int64(len(run("kafka-topics", "--list", "--exclude-internal")))}
+	for _, line := range run("kafka-topics", "--describe", "--exclude-internal") {
+		if f := strings.Fields(line); f[2] == "Partition:" {
+			n["partitions"]++
+			n["partitions "+f[1]]++
+		}
+	}
+	for when, sign := range map[string]int64{"latest": 1, "earliest": -1} {
+		for _, line := range run("kafka-get-offsets", "--time", when, "--exclude-internal-topics") {
+			f := strings.Split(line, ":")
+			for _, name := range []string{"records", "records " + f[0], "records " + f[0] + "-" + f[1]} {
+				n[name] += sign * number(f[2])
+			}
+		}
+	}
+	n["groups"] = int64(len(run("kafka-consumer-groups", "--list")))
+	for _, line := range run("kafka-consumer-groups", "--describe", "--all-groups") {
+		if f := strings.Fields(line); len(f) == 9 && f[0] != "GROUP" {
+			for _, name := range []string{"lag", "lag " + f[0], "lag " + f[0] + " " + f[1] + "-" + f[2]} {
+				n[name] += number(f[5])
+			}
+		}
+	}
+	var dirs struct {
+		Brokers []struct {
+			LogDirs []struct {
+				Partitions []struct {
+					Partition string
+					Size      int64
+				}
+			}
+		}
+	}
+	output := run("kafka-log-dirs", "--describe")
+	if err := json.Unmarshal([]byte(output[len(output)-1]), &dirs); err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range dirs.Brokers[0].LogDirs[0].Partitions {
+		n["bytes"] += p.Size
+		n["bytes "+p.Partition[:strings.LastIndexByte(p.Partition, '-')]] += p.Size
+	}
+	return n
+}
+
+// disagreements compares every figure on the console's pages with that of the tools.
+func disagreements(t *testing.T, api string, want numbers) string {
+	var all []string
+	compare := func(page, name string, got any) {
+		if expected, ok := want[name]; !ok || fmt.Sprint(got) != fmt.Sprint(expected) {
+			all = append(all, fmt.Sprintf("%s: %s is %v, but the tools report %d", page, name, got, expected))
+		}
+	}
+	o := getJSON[view.Overview](t, api+"/overview")
+	for name, got := range map[string]any{
+		"topics": o.Topics, "partitions": o.Partitions, "records": o.Records, "groups": o.Groups, "bytes": o.Bytes,
+	} {
+		compare("overview", name, got)
+	}
+	compare("overview", "groups", len(o.LaggingGroups))
+	for _, g := range o.LaggingGroups {
+		compare("overview", "lag "+g.Group, g.Lag)
+	}
+	compare("broker tile", "bytes", o.Brokers[0].Bytes)
+	compare("brokers", "bytes", getJSON[view.BrokerList](t, api+"/brokers").Brokers[0].Bytes)
+	last := func(values []float64) int64 { return int64(append([]float64{-1}, values...)[len(values)]) }
+	compare("chart", "lag", last(getJSON[view.ClusterHistory](t, api+"/history").Lag))
+
+	topics := getJSON[view.TopicPage](t, api+"/topics")
+	compare("topics", "topics", topics.Total)
+	for _, row := range topics.Topics {
+		topic := getJSON[view.Topic](t, api+"/topics/"+row.Name)
+		for page, r := range map[string]view.TopicRow{"topics": row, "topic": topic.TopicRow} {
+			compare(page, "partitions "+r.Name, r.Partitions)
+			compare(page, "records "+r.Name, r.Records)
+			compare(page, "bytes "+r.Name, r.Bytes)
+			if r.Exact != (r.Name != "transactional") || o.RecordsExact {
+				all = append(all, fmt.Sprintf("%s: the count of %s has exact=%t, the total has %t", page, r.Name, r.Exact, o.RecordsExact))
+			}
+		}
+		for _, p := range topic.PartitionList {
+			compare("topic", fmt.Sprintf("records %s-%d", row.Name, p.Partition), p.Records)
+		}
+	}
+	groups := getJSON[view.GroupPage](t, api+"/groups")
+	compare("groups", "groups", groups.Total)
+	for _, row := range groups.Groups {
+		group := getJSON[view.Group](t, api+"/groups/"+row.Name)
+		compare("groups", "lag "+row.Name, row.Lag)
+		compare("group", "lag "+row.Name, group.Lag)
+		compare("group chart", "lag "+row.Name, last(group.History.Values))
+		for _, p := range group.Offsets {
+			compare("group", fmt.Sprintf("lag %s %s-%d", row.Name, p.Topic, p.Partition), *p.Lag)
+		}
+	}
+	return strings.Join(all, "\n")
+}
+
+func TestNumbersAgreeWithTheTools(t *testing.T) {
+	t.Parallel()
+	broker, api := startWithConsole(t)
+	awaitNoProblem(t, func() string { // the burst must follow a sample
+		if !slices.Contains(getJSON[view.ClusterHistory](t, api+"/history").Lag, 0) {
+			return "the charts have no sample"
+		}
+		return ""
+	})
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	produce := func(client *kgo.Client, topic string, partitions, n int) {
+		records := make([]*kgo.Record, n)
+		for i := range records {
+			records[i] = &kgo.Record{Topic: topic, Partition: int32(i % partitions), Value: []byte(strconv.Itoa(i))}
+		}
+		check(client.ProduceSync(t.Context(), records...).FirstErr())
+	}
+	for topic, partitions := range map[string]int32{"orders": 3, "single": 1, "transactional": 2, "empty": 2} {
+		harness.CreateTopic(t, broker.Address, topic, partitions)
+	}
+	manual := kgo.RecordPartitioner(kgo.ManualPartitioner())
+	client := harness.NewFranz(t, broker.Address, manual)
+	produce(client, "orders", 3, 1000)
+	produce(client, "single", 1, 50_000)
+	transactional := harness.NewFranz(t, broker.Address, manual, kgo.TransactionalID("writer"))
+	for range 2 {
+		check(transactional.BeginTransaction())
+		produce(transactional, "transactional", 2, 6)
+		check(transactional.EndTransaction(t.Context(), kgo.TryCommit))
+	}
+	for _, commit := range [][3]string{{"g", "single", "20000"}, {"g", "orders", "100"}, {"h", "orders", "7"}} {
+		harness.BrolgaTools().Run(t, "", "kafka-consumer-groups", "--bootstrap-server", broker.Address,
+			"--group", commit[0], "--topic", commit[1], "--reset-offsets", "--to-offset", commit[2], "--execute")
+	}
+	awaitNoProblem(t, func() string {
+		want := toolNumbers(t, broker.Address)
+		if want["records"] != 51_016 || want["lag"] != 30_000+700+979 {
+			return fmt.Sprintf("the tools report %v", want)
+		}
+		return disagreements(t, api, want)
+	})
+
+	// The area under the chart of the rate is the number of records.
+	awaitNoProblem(t, func() string {
+		h, total := getJSON[view.ClusterHistory](t, api+"/history"), 0.0
+		for i := 1; i < len(h.Times); i++ {
+			total += max(0, h.RecordsIn[i]) * float64(h.Times[i]-h.Times[i-1]) / 1000
+		}
+		if total < 0.99*51_016 || total > 1.01*51_016 {
+			return fmt.Sprintf("the chart accounts for %.0f records: %v", total, h)
+		}
+		return ""
+	})
+}
