@@ -5,11 +5,15 @@ package compat
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/binary"
 	"fmt"
 	"io"
+	"maps"
 	"net"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +23,7 @@ import (
 
 	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/auth/authtest"
+	"github.com/brolga-io/brolga/internal/config"
 	"github.com/brolga-io/brolga/internal/oauth"
 	"github.com/brolga-io/brolga/internal/oauth/oauthtest"
 	"github.com/brolga-io/brolga/internal/peer"
@@ -133,6 +138,75 @@ func tlsCases(t *testing.T, dir string) (global []string, cases []securityCase) 
 		}
 }
 
+// inlineStoreCases has PEM stores in the configuration itself. Kafka does not allow them together with a global store file.
+func inlineStoreCases(t *testing.T, dir string) (global []string, cases []securityCase) {
+	type authority struct {
+		admin           tls.Certificate
+		roots           *x509.CertPool
+		keystore, trust []string
+	}
+	create := func() (a authority) {
+		ca, path := authtest.NewAuthority(t), filepath.Join(dir, "store.pem")
+		read := func() string {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return strings.ReplaceAll(string(text), "\n", " ")
+		}
+		a.admin = ca.Store(path, "admin")
+		ca.Store(path, "node", "localhost")
+		key, chain, _ := strings.Cut(read(), "-----BEGIN CERTIFICATE")
+		a.keystore = []string{"ssl.keystore.key=" + key, "ssl.keystore.certificate.chain=-----BEGIN CERTIFICATE" + chain}
+		a.roots = ca.Trust(path)
+		a.trust = []string{"ssl.truststore.certificates=" + read()}
+		return a
+	}
+	ca, other := create(), create()
+	probe := func(name string, trusts, as authority, want string) securityProbe {
+		return securityProbe{name, &tls.Config{
+			RootCAs: trusts.roots, ServerName: "localhost",
+			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &as.admin, nil },
+		}, nil, want}
+	}
+	global = slices.Concat(ca.keystore, ca.trust, []string{
+		"ssl.keystore.type=PEM", "ssl.truststore.type=PEM", "ssl.client.auth=required", "ssl.protocol=TLSv1.2",
+		"ssl.principal.mapping.rules=RULE:^CN=([^,]*),.*$/$1/",
+	})
+	return global, []securityCase{
+		{"global", "SSL", nil, []securityProbe{probe("valid", ca, ca, clientAllowed), probe("other authority", ca, other, clientRejected)}},
+		{"listener trust", "SSL", append(other.trust, "ssl.protocol=TLSv1.3"),
+			[]securityProbe{probe("named", ca, other, clientAllowed), probe("global", ca, ca, clientRejected)}},
+		{"listener key", "SSL", other.keystore,
+			[]securityProbe{probe("named", other, ca, clientAllowed), probe("global", ca, ca, clientRejected)}},
+	}
+}
+
+// uncomparedKeys are the prefixes of security keys that cannot make a listener accept a client that Kafka rejects, by reason.
+var uncomparedKeys = map[string][]string{
+	"outgoing connections only": {
+		"sasl.client.", "sasl.login.", "sasl.mechanism.", "sasl.oauthbearer.assertion.", "sasl.oauthbearer.client.",
+		"sasl.oauthbearer.jwt.retriever.", "sasl.oauthbearer.scope=", "sasl.oauthbearer.token.", "ssl.endpoint.identification.",
+	},
+	"custom classes and Kerberos prevent start-up": {"principal.builder.", "sasl.kerberos.", "ssl.engine.factory."},
+	"a wrong value prevents start-up":              {"ssl.key.password=", "ssl.keystore.password=", "ssl.truststore.password="},
+	"reloading":                                    {"sasl.oauthbearer.jwks.endpoint.re", "ssl.allow."},
+	"selects a Java implementation":                {"ssl.keymanager.", "ssl.provider=", "ssl.secure.random.", "ssl.trustmanager."},
+	"not a Kafka key":                              {"sasl.node."},
+}
+
+// checkAllKeysCompared fails for each security key that is neither among the settings nor in uncomparedKeys.
+func checkAllKeysCompared(t *testing.T, settings []string) {
+	exempt := slices.Concat(slices.Collect(maps.Values(uncomparedKeys))...)
+	for _, def := range config.BrokerDefs() {
+		key := def.Name + "="
+		if config.IsSecurityKey(def.Name) && !slices.ContainsFunc(settings, func(s string) bool { return strings.Contains(s, key) }) &&
+			!slices.ContainsFunc(exempt, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+			t.Errorf("%s is not compared with Kafka", def.Name)
+		}
+	}
+}
+
 func passwordCases() (global []string, cases []securityCase) {
 	const scram = "scram-sha-256.sasl.jaas.config=" + auth.ScramModule + ` required username="hidden" password="pw";`
 	const plain = "plain.sasl.jaas.config=" + auth.PlainModule + ` required username="hidden" password="pw" user_admin="pw";`
@@ -192,9 +266,15 @@ func tokenCases(t *testing.T, p, other *oauthtest.Provider) (global []string, ca
 	}}}
 	for form, prefix := range map[string]string{"listener ": key, "mechanism ": "oauthbearer." + key} {
 		for setting, probes := range map[string][]securityProbe{
-			"expected.audience=x":                  {signed(p, "aud", "x", allowed), signed(p, "sub", "admin", clientRejected)},
-			"expected.issuer=x":                    {signed(p, "iss", "x", allowed), signed(p, "sub", "admin", clientRejected)},
-			"sub.claim.name=user":                  {signed(p, "user", "bob", clientDenied+longSession), signed(p, "sub", "admin", clientRejected)},
+			"expected.audience=x":    {signed(p, "aud", "x", allowed), signed(p, "sub", "admin", clientRejected)},
+			"expected.issuer=x":      {signed(p, "iss", "x", allowed), signed(p, "sub", "admin", clientRejected)},
+			"sub.claim.name=user":    {signed(p, "user", "bob", clientDenied+longSession), signed(p, "sub", "admin", clientRejected)},
+			"scope.claim.name=roles": {signed(p, "scope", []string{"a", "a"}, allowed), signed(p, "roles", []string{"a", "a"}, clientRejected)},
+			"jwt.validator.class=org.apache.kafka.common.security.oauthbearer.BrokerJwtValidator": {
+				signed(p, "sub", "admin", allowed), bearer("unsigned", unsigned, err, clientRejected),
+			},
+			"allow.unverified.audience=true":       {signed(p, "sub", "admin", allowed), signed(p, "aud", "x", clientRejected)},
+			"allow.unverified.issuer=true":         {signed(p, "sub", "admin", allowed), signed(p, "iss", "x", clientRejected)},
 			"clock.skew.seconds=1":                 {signed(p, "sub", "admin", allowed), signed(p, "nbf", early, clientRejected)},
 			"jwks.endpoint.url=" + other.KeysURL(): {signed(other, "sub", "admin", allowed), signed(p, "sub", "admin", clientRejected)},
 		} {
@@ -224,6 +304,13 @@ func TestSecurityKeysInEveryForm(t *testing.T) {
 	}
 	add(passwordCases())
 	add(tokenCases(t, p, other))
+	used := runSecurityCases(t, settings, cases)
+	settings, cases = inlineStoreCases(t, t.TempDir())
+	checkAllKeysCompared(t, append(used, runSecurityCases(t, settings, cases)...))
+}
+
+// runSecurityCases starts a broker with a listener for each case, runs the probes, and returns the broker's settings.
+func runSecurityCases(t *testing.T, settings []string, cases []securityCase) []string {
 	listeners, protocols := fmt.Sprintf("PLAINTEXT://127.0.0.1:%d", harness.FreePort(t)), "PLAINTEXT:PLAINTEXT"
 	var addresses []string
 	for i, c := range cases {
@@ -234,8 +321,11 @@ func TestSecurityKeysInEveryForm(t *testing.T) {
 			settings = append(settings, fmt.Sprintf("listener.name.l%d.%s", i, setting))
 		}
 	}
-	b := harness.Start(t, append(settings, "listeners="+listeners, "listener.security.protocol.map="+protocols, "num.network.threads=1",
-		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin;User:ANONYMOUS")...)
+	settings = append(settings, "listeners="+listeners, "listener.security.protocol.map="+protocols, "num.network.threads=1",
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin;User:ANONYMOUS",
+		"allow.everyone.if.no.acl.found=false")
+	b := harness.Start(t, settings...)
+	defer b.Kill()
 	user := []kadm.UpsertSCRAM{{User: "admin", Mechanism: kadm.ScramSha256, Iterations: 4096, Password: "pw"}}
 	if _, err := harness.Admin(t, b.Address).AlterUserSCRAMs(t.Context(), nil, user); err != nil {
 		t.Fatal(err)
@@ -248,4 +338,5 @@ func TestSecurityKeysInEveryForm(t *testing.T) {
 			}
 		}
 	}
+	return settings
 }
