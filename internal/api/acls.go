@@ -8,7 +8,7 @@ import (
 // Without an authorizer, ACLs can neither be listed nor changed: every response has the error
 // SECURITY_DISABLED. Malformed requests still close the connection.
 
-// aclUnknown is the value of each enumeration that no request may use.
+// aclUnknown is the UNKNOWN value of every ACL enum, which is invalid in requests.
 const aclUnknown = 0
 
 // anyUnknown reports whether one of the enumerated values is UNKNOWN.
@@ -62,11 +62,11 @@ func (a *API) describeAcls(c *Call, req *wire.DescribeAclsRequest) *wire.Describ
 	return resp
 }
 
-// noAuthorizer is the error message for each item of a change of ACLs.
+// noAuthorizer is the error message for each entry of a CreateAcls or DeleteAcls request.
 const noAuthorizer = "No Authorizer is configured."
 
-// aclRefusal returns why ACLs cannot be changed, if they cannot.
-func (a *API) aclRefusal(err error) (wire.ErrorCode, *string) {
+// aclError returns the error code and message for a failed ACL change.
+func (a *API) aclError(err error) (wire.ErrorCode, *string) {
 	if a.Authorizer == nil {
 		message := noAuthorizer
 		return wire.SecurityDisabled, &message
@@ -91,7 +91,7 @@ func (a *API) createAcls(c *Call, req *wire.CreateAclsRequest) *wire.CreateAclsR
 	}
 	resp := &wire.CreateAclsResponse{}
 	resp.SetDefaults()
-	code, message := a.aclRefusal(err)
+	code, message := a.aclError(err)
 	for range req.Creations {
 		resp.Results = append(resp.Results, wire.CreateAclsResponseAclCreationResult{ErrorCode: code, ErrorMessage: message})
 	}
@@ -115,7 +115,7 @@ func (a *API) deleteAcls(c *Call, req *wire.DeleteAclsRequest) *wire.DeleteAclsR
 	}
 	resp := &wire.DeleteAclsResponse{}
 	resp.SetDefaults()
-	code, message := a.aclRefusal(err)
+	code, message := a.aclError(err)
 	for range req.Filters {
 		resp.FilterResults = append(resp.FilterResults, wire.DeleteAclsResponseDeleteAclsFilterResult{ErrorCode: code, ErrorMessage: message})
 	}

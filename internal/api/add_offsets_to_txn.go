@@ -12,7 +12,7 @@ import (
 //	v3  flexible
 //	v4  TRANSACTION_ABORTABLE
 //
-// It adds the partition of __consumer_offsets that keeps the offsets of a group.
+// It adds the partition of __consumer_offsets that stores the group's offsets to the transaction.
 func (a *API) addOffsetsToTxn(c *Call, req *wire.AddOffsetsToTxnRequest) *wire.AddOffsetsToTxnResponse {
 	resp := &wire.AddOffsetsToTxnResponse{}
 	if c.Image.TopicByName(metadata.OffsetsTopic) == nil && a.createCoordinatorTopic(c, metadata.OffsetsTopic) == nil {

@@ -11,10 +11,10 @@ import (
 //
 //	v2  PRODUCER_FENCED
 //	v3  flexible
-//	v4  transactions of many producers, for leaders of partitions (KIP-890)
+//	v4  batched transactions, for requests from partition leaders (KIP-890)
 //	v5  TRANSACTION_ABORTABLE
 //
-// If a partition does not exist none is added, as in Kafka.
+// If any partition does not exist, none is added, as in Kafka.
 func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *wire.AddPartitionsToTxnResponse {
 	if c.Version >= addPartitionsForLeaders {
 		return a.AddPartitionsForLeaders(req)
@@ -33,10 +33,10 @@ func (a *API) addPartitionsToTxn(c *Call, req *wire.AddPartitionsToTxnRequest) *
 	return resp
 }
 
-// addPartitionsForLeaders is the first version with transactions of many producers.
+// addPartitionsForLeaders is the first version that batches transactions and is sent by brokers.
 const addPartitionsForLeaders = 4
 
-// AddPartitionsForLeaders adds or verifies partitions for their leaders.
+// AddPartitionsForLeaders adds or verifies partitions on behalf of their leaders.
 func (a *API) AddPartitionsForLeaders(req *wire.AddPartitionsToTxnRequest) *wire.AddPartitionsToTxnResponse {
 	resp := &wire.AddPartitionsToTxnResponse{
 		ResultsByTransaction: make([]wire.AddPartitionsToTxnResponseAddPartitionsToTxnResult, len(req.Transactions)),

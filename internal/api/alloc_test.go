@@ -48,7 +48,7 @@ func TestProduceAllocatesNothing(t *testing.T) {
 	for _, version := range []int16{3, 8, 9, 13} {
 		for _, acks := range []int16{acksNone, acksOne, acksAll} {
 			req := b.client().encode(produceTo("t", 0, acks, plainBatch(1, 100)), version)
-			b.replay(req, 1000, 100) // fills the pools
+			b.replay(req, 1000, 100) // warm up the pools
 			if got := mallocs(func() { b.replay(req, n, 100) }); got > n/20 {
 				t.Errorf("version %d acks %d: %d allocations for %d requests", version, acks, got, n)
 			}
@@ -71,8 +71,8 @@ func TestFetchAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestDescribingManyTopics: kafka-topics --describe requests the configs and partitions of all
-// topics, of which a cluster may have thousands.
+// TestDescribingManyTopics limits the allocations for kafka-topics --describe, which requests the configs and
+// partitions of possibly thousands of topics.
 func TestDescribingManyTopics(t *testing.T) {
 	b := newDataBroker(t)
 	static, err := config.Load(config.Standalone(), nil)
@@ -95,7 +95,7 @@ func TestDescribingManyTopics(t *testing.T) {
 		partitions.Topics = append(partitions.Topics, wire.DescribeTopicPartitionsRequestTopicRequest{Name: name})
 	}
 	c := &Call{Image: b.now()}
-	const most = 12 // per topic; there were hundreds when the defaults were computed for each
+	const most = 12 // per topic; computing the defaults for each topic would take hundreds
 	got := mallocs(func() {
 		if rows := b.api.describeConfigs(c, configs).Results; len(rows) != n || len(rows[1].Configs) != len(rows[0].Configs) {
 			t.Errorf("%d topics are described", len(rows))

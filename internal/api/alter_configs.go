@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// AlterConfigs (key 33), versions 0–2: replaces every override of a resource.
-// Deprecated by IncrementalAlterConfigs and still used by old clients.
+// AlterConfigs (key 33), versions 0–2: replaces all overrides of a resource. It is superseded by
+// IncrementalAlterConfigs, but still used by old clients.
 func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
 	stores := storeCheck{a: a, c: c}
 	var rejected []wire.AlterConfigsResponseAlterConfigsResourceResponse
@@ -36,7 +36,7 @@ func (a *API) alterConfigs(c *Call, req *wire.AlterConfigsRequest) *wire.AlterCo
 
 func (a *API) alterConfigsAtController(c *Call, req *wire.AlterConfigsRequest) *wire.AlterConfigsResponse {
 	resp := new(wire.AlterConfigsResponse)
-	err := a.askController(c, req, c.Version, resp, func() (err error) {
+	err := a.callController(c, req, c.Version, resp, func() (err error) {
 		resp, err = a.controller(c).AlterConfigs(c.caller(a), req)
 		return err
 	})
@@ -67,7 +67,7 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 		return a.alterWithLoggers(c, req)
 	}
 	stores := storeCheck{a: a, c: c}
-	// The rows keep the order of the request, which alterWithLoggers relies on.
+	// The results keep the order of the request, which alterWithLoggers relies on.
 	valid, rejected := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}, map[int]*string{}
 	for i, r := range req.Resources {
 		changes := map[string]*string{}
@@ -92,16 +92,16 @@ func (a *API) incrementalAlterConfigs(c *Call, req *wire.IncrementalAlterConfigs
 	return resp
 }
 
-// storeCheck validates the stores for one request, and loads them at most once.
+// storeCheck validates key stores and trust stores for one request, loading them at most once.
 type storeCheck struct {
 	a    *API
 	c    *Call
 	done bool
 }
 
-// check returns why a change of a listener's key store or trust store is rejected, or nil. Only the node that
-// reads the files can validate them, so it does that before the controller stores the change. A nil value deletes a key,
-// and replace deletes all others.
+// check returns the reason why a change of a listener's key store or trust store is rejected, or nil. Only the node
+// that reads the files can validate them, so it does so before the controller stores the change. A nil value deletes a
+// key, and replace deletes all others.
 func (s *storeCheck) check(kind int8, name string, changes map[string]*string, replace bool) *string {
 	a, c := s.a, s.c
 	if a.CheckStores == nil || kind != metadata.BrokerResource || name == "" {
@@ -141,7 +141,7 @@ func (s *storeCheck) check(kind int8, name string, changes map[string]*string, r
 
 func (a *API) incrementalAlterAtController(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	resp := new(wire.IncrementalAlterConfigsResponse)
-	err := a.askController(c, req, incrementalAlterConfigsVersion, resp, func() (err error) {
+	err := a.callController(c, req, incrementalAlterConfigsVersion, resp, func() (err error) {
 		resp, err = a.controller(c).IncrementalAlterConfigs(c.caller(a), req)
 		return err
 	})

@@ -7,7 +7,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //	v2: topic ids
 //	v3: members of the in-sync set with their broker epochs (KIP-903)
 //
-// The controller decides (controller/alter_partition.go).
+// The logic is in controller/alter_partition.go.
 func (a *API) alterPartition(c *Call, req *wire.AlterPartitionRequest) *wire.AlterPartitionResponse {
 	resp, err := a.controller(c).AlterPartition(c.caller(a), req)
 	if err != nil {

@@ -6,7 +6,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //
 //	v1: whether the number of replicas may change (KIP-860)
 //
-// The controller decides (controller/reassign_alter.go).
+// The logic is in controller/reassign_alter.go.
 func (a *API) alterPartitionReassignments(c *Call, req *wire.AlterPartitionReassignmentsRequest) *wire.AlterPartitionReassignmentsResponse {
 	resp, err := a.controller(c).AlterPartitionReassignments(c.caller(a), req)
 	if err == nil {

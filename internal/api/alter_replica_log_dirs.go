@@ -10,10 +10,9 @@ import (
 
 // AlterReplicaLogDirs (key 34), versions 1–2.
 //
-// Starts to move replicas of this broker to other data directories (KIP-113); the response
-// does not wait for the end of the moves. A replica that is not on this broker yet is refused
-// with REPLICA_NOT_AVAILABLE and will be created in that directory. If a partition is named
-// more than once, the last mention counts.
+// Starts moving replicas of this broker to other data directories (KIP-113); the response does not wait for the moves
+// to finish. A replica that is not on this broker yet gets REPLICA_NOT_AVAILABLE and will be created in that directory.
+// If a partition is listed more than once, the last entry wins.
 func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest) *wire.AlterReplicaLogDirsResponse {
 	type (
 		topicResult = wire.AlterReplicaLogDirsResponseAlterReplicaLogDirTopicResult
@@ -43,7 +42,7 @@ func (a *API) alterReplicaLogDirs(c *Call, req *wire.AlterReplicaLogDirsRequest)
 	return resp
 }
 
-// moveReplica starts to move a replica and returns the result.
+// moveReplica starts moving a replica and returns the error code.
 func (a *API) moveReplica(c *Call, tp topicPartition, path string) wire.ErrorCode {
 	code := errorCode(a.MoveReplica(tp.topic, tp.partition, path))
 	if code == wire.ReplicaNotAvailable {

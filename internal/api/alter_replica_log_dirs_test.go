@@ -30,7 +30,7 @@ func TestAlterReplicaLogDirs(t *testing.T) {
 		for version := int16(1); version <= 2; version++ {
 			moved = nil
 			var resp wire.AlterReplicaLogDirsResponse
-			c.ask(&wire.AlterReplicaLogDirsRequest{Dirs: []dir{
+			c.roundTrip(&wire.AlterReplicaLogDirsRequest{Dirs: []dir{
 				{Path: "/a", Topics: []topic{{Name: "t", Partitions: []int32{2, 0}}, {Name: "elsewhere", Partitions: []int32{0}}}},
 				{Path: "/failed", Topics: []topic{{Name: "s", Partitions: []int32{1}}}},
 				{Path: "/nowhere", Topics: []topic{{Name: "s", Partitions: []int32{0}}}},
@@ -51,7 +51,7 @@ func TestAlterReplicaLogDirs(t *testing.T) {
 			}
 		}
 		var resp wire.AlterReplicaLogDirsResponse
-		if c.ask(&wire.AlterReplicaLogDirsRequest{}, 2, &resp); len(resp.Results) != 0 {
+		if c.roundTrip(&wire.AlterReplicaLogDirsRequest{}, 2, &resp); len(resp.Results) != 0 {
 			t.Errorf("%+v", resp)
 		}
 	})

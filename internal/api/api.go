@@ -39,10 +39,10 @@ type Options struct {
 	// other error if the outcome is unknown. nil if there are no other nodes.
 	Forward func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error)
 	Groups  *group.Coordinator
-	// GroupProtocols are the protocols that members may speak (group.coordinator.rebalance.protocols).
+	// GroupProtocols are the protocols that are enabled (group.coordinator.rebalance.protocols).
 	GroupProtocols []string
-	// Transactions coordinates transactional ids. Verifier asks their coordinators on behalf of
-	// the partitions that this broker leads.
+	// Transactions coordinates transactional ids. Verifier queries their coordinators on behalf of the partitions that
+	// this broker leads.
 	Transactions *txn.Coordinator
 	Verifier     *txn.Verifier
 	// ShareStates coordinates the state of share partitions.
@@ -54,13 +54,13 @@ type Options struct {
 	// LogDirs returns the data directories of this broker, with the replicas for which wanted
 	// returns true.
 	LogDirs func(wanted func(topic string, partition int32) bool) []LogDir
-	// MoveReplica starts to move a replica of this broker to another data directory. Its errors
-	// are of type wire.ErrorCode; wire.ReplicaNotAvailable for a replica that is not here.
+	// MoveReplica starts moving a replica of this broker to another data directory. Its errors are of type
+	// wire.ErrorCode; it returns wire.ReplicaNotAvailable if the replica is not on this broker.
 	MoveReplica func(topic string, partition int32, dir string) error
-	// ControllerVersions returns the versions of an API that the active controller serves, or
-	// false if they are unknown. nil: those of this node.
+	// ControllerVersions returns the versions of an API that the active controller serves, or false if they are
+	// unknown. If it is nil, this node's versions are used.
 	ControllerVersions func(key int16) (lowest, highest int16, ok bool)
-	// MetadataLog is this node's part in the quorum, nil if it is not a controller.
+	// MetadataLog is this node's quorum replica, or nil if the node is not a controller.
 	MetadataLog *quorum.Quorum
 	// ControllerAddress returns a controller's address, or false if it is unknown.
 	ControllerAddress func(nodeID int32) (string, bool)
@@ -68,22 +68,20 @@ type Options struct {
 	Quorum func() quorum.Status
 	// QuorumMode returns the mode of the quorum as this node knows it; nil means static.
 	QuorumMode func() quorum.Mode
-	// AwaitMetadata waits, for a short time at most, until this broker has applied all committed
-	// metadata. APIs that change the metadata call it before they respond, so that the client can
-	// use the result here at once.
+	// AwaitMetadata waits, with a short timeout, until this broker has applied all committed metadata. APIs that change
+	// the metadata call it before they respond, so that the client can immediately use the result on this broker.
 	AwaitMetadata func()
-	// AwaitOffset does the same for metadata that another node has committed, up to the offset. nil if
+	// AwaitOffset is like AwaitMetadata, but waits for a given offset that another node has committed. It is nil if
 	// there are no other nodes.
 	AwaitOffset func(endOffset int64)
 	// ControllerListeners are the listeners that serve the controller's APIs instead of the
 	// broker's (controller.listener.names).
 	ControllerListeners []string
-	// Authorizer decides, with the ACLs of the metadata, who may do what; nil for a cluster without
-	// one, where everybody may do everything.
+	// Authorizer authorizes requests against the ACLs in the metadata. If it is nil, all requests are allowed.
 	Authorizer *auth.Authorizer
-	// Audit is told of refused operations; nil for Log.
+	// Audit logs authorization decisions. If it is nil, Log is used.
 	Audit *slog.Logger
-	// Events receives refused operations and changes as records with fields; may be nil.
+	// Events receives denials and changes as structured records. It may be nil.
 	Events *slog.Logger
 	// Logins authenticates clients; nil if no listener requires it.
 	Logins *Logins
@@ -91,7 +89,7 @@ type Options struct {
 	CheckStores func(perBroker map[string]string) error
 	// Loggers manages the log levels of this process; may be nil.
 	Loggers Loggers
-	// Metrics of requests; may be nil.
+	// Metrics collects request metrics. It may be nil.
 	Metrics *metrics.Requests
 
 	Log *slog.Logger
@@ -101,8 +99,8 @@ type Options struct {
 type API struct {
 	Options
 	rows       map[int16]*served
-	sorted     []*served // the rows by their keys
-	produceRow *served   // row of Produce, which is needed for each request
+	sorted     []*served // the rows, sorted by API key
+	produceRow *served   // cached for the produce hot path
 	// metadataFetchRow replaces Fetch on controller listeners.
 	metadataFetchRow *served
 	features         []metadata.FeatureSpec
@@ -115,7 +113,7 @@ type API struct {
 	metadataRepeats  metadataRepeats
 	connections      atomic.Uint64 // number of accepted connections
 	log              *slog.Logger
-	// noCoordinators holds the last logged reason why a coordinator's topic cannot be created.
+	// noCoordinators maps a coordinator's topic to the last logged reason why it cannot be created.
 	noCoordinators sync.Map
 }
 
@@ -136,7 +134,7 @@ func New(o Options) *API {
 	}
 	for _, r := range table() {
 		if r.key < 0 || a.rows[r.key] != nil {
-			panic("BUG: an API key is in the table twice")
+			panic("BUG: duplicate API key in the table")
 		}
 		api, _ := wire.LookupAPI(r.key)
 		a.rows[r.key] = &served{row: r, listeners: api.Listeners}

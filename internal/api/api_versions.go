@@ -5,11 +5,10 @@ package api
 //	v1  throttle time
 //	v3  client software name and version, features (KIP-511, KIP-584)
 //	v4  supported features whose lowest level is 0 are listed (KAFKA-17011)
-//	v5  the node the client believes it talks to; REBOOTSTRAP_REQUIRED when it
-//	    is another one (KIP-1242)
+//	v5  the node that the client expects; REBOOTSTRAP_REQUIRED on a mismatch (KIP-1242)
 //
-// The answer always has header version 0. A request in a version that is not
-// served is answered in version 0 with UNSUPPORTED_VERSION and the whole list.
+// The response always has header version 0. A request with an unsupported version gets a version 0 response with
+// UNSUPPORTED_VERSION and all supported versions.
 
 import (
 	"github.com/brolga-io/brolga/internal/metadata"
@@ -17,12 +16,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// produceAdvertisedMin is the lowest advertised Produce version, although versions 0 to 2 are
-// refused: librdkafka chooses its message format by it (KAFKA-18659).
+// produceAdvertisedMin is the lowest advertised Produce version, although versions 0 to 2 are rejected, because
+// librdkafka chooses its message format based on it (KAFKA-18659).
 const produceAdvertisedMin = 0
 
-// apiVersions is not typed because an unsupported version gets a response with an error and
-// all supported versions.
+// apiVersions handles ApiVersions. It does not use typed, because even an unsupported version gets a response.
 func apiVersions(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	var req wire.ApiVersionsRequest
 	req.Decode(r, c.Version)
@@ -69,7 +67,7 @@ func (a *API) fillApiVersions(c *Call, resp *wire.ApiVersionsResponse) {
 	for _, f := range a.features {
 		level := c.Image.Feature(f.Name)
 		if f.Name == metadata.KRaftVersion && a.QuorumMode != nil && a.QuorumMode().Dynamic {
-			level = 1 // it is stored with the voters, not in the metadata
+			level = 1 // kraft.version is stored with the voters, not in the metadata
 		}
 		if level > 0 {
 			resp.FinalizedFeatures = append(resp.FinalizedFeatures, wire.ApiVersionsResponseFinalizedFeatureKey{
@@ -91,11 +89,11 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 			continue
 		}
 		if key == wire.APIKeyConsumerGroupHeartbeat && !consumers {
-			continue // clients conclude from one broker what the next one, their coordinator, can do
+			continue // clients assume that their coordinator supports the same APIs as this broker
 		}
 		v := wire.ApiVersionsResponseApiVersion{ApiKey: key, MinVersion: r.min, MaxVersion: r.max}
 		if r.servedBy != here {
-			// The active controller responds, and may run another release.
+			// The active controller handles this API and may run a different release.
 			v.MaxVersion = max(v.MinVersion, min(v.MaxVersion, a.controllerServes(key, v.MaxVersion)))
 		}
 		if key == wire.APIKeyProduce {
@@ -106,16 +104,16 @@ func (a *API) servedVersions(c *Call) []wire.ApiVersionsResponseApiVersion {
 	return keys
 }
 
-// controllerServes returns the newest version of an API that the active controller serves, or
-// otherwise if the controller is in this process or unknown.
-func (a *API) controllerServes(key, otherwise int16) int16 {
+// controllerServes returns the highest version of an API that the active controller supports, or fallback if the
+// controller is in this process or unknown.
+func (a *API) controllerServes(key, fallback int16) int16 {
 	if a.ControllerVersions == nil || a.Controller.IsActive() {
-		return otherwise
+		return fallback
 	}
 	if _, highest, ok := a.ControllerVersions(key); ok {
 		return highest
 	}
-	return otherwise
+	return fallback
 }
 
 // unsupportedApiVersions responds to an unsupported version, so that the client can choose

@@ -24,7 +24,7 @@ func TestApiVersionsInEveryVersion(t *testing.T) {
 		c := b.client()
 		for version := int16(0); version <= 5; version++ {
 			var resp wire.ApiVersionsResponse
-			c.ask(softwareRequest("test", "1"), version, &resp)
+			c.roundTrip(softwareRequest("test", "1"), version, &resp)
 			if resp.ErrorCode != 0 || len(resp.ApiKeys) != len(brokerRows()) {
 				t.Fatalf("version %d: %v with %d APIs, want %d", version, resp.ErrorCode.Name(), len(resp.ApiKeys), len(brokerRows()))
 			}
@@ -73,7 +73,7 @@ func TestApiVersionsOfAnotherNode(t *testing.T) {
 			req := softwareRequest("test", "1")
 			req.ClusterId, req.NodeId = tc.cluster, tc.node
 			var resp wire.ApiVersionsResponse
-			b.client().ask(req, 5, &resp)
+			b.client().roundTrip(req, 5, &resp)
 			if resp.ErrorCode != tc.want {
 				t.Errorf("%+v: %v", tc, resp.ErrorCode.Name())
 			}
@@ -81,7 +81,7 @@ func TestApiVersionsOfAnotherNode(t *testing.T) {
 	})
 }
 
-// TestTableMatchesTheProtocol: the table only contains APIs and versions that Kafka has.
+// TestTableMatchesTheProtocol verifies that the table contains only APIs and versions that Kafka has.
 func TestTableMatchesTheProtocol(t *testing.T) {
 	last := int16(-1)
 	for _, r := range table() {

@@ -18,10 +18,9 @@ const (
 	maxLoggedName    = 512
 )
 
-// logDecision logs a decision of the authorizer at Kafka's levels: INFO if refused, DEBUG if
-// allowed. Allowed changes are logged at INFO too, because they are rare and people ask later who
-// made them. The listener is where this node got the request: the controllers' own if a broker
-// passed it on.
+// logDecision logs an authorization decision at Kafka's levels: INFO if denied, DEBUG if allowed. Allowed changes are
+// also logged at INFO, because they are rare and needed for auditing. listener is the listener on which this node
+// received the request, which is the controller listener for forwarded requests.
 func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Verdict) {
 	level, word := slog.LevelInfo, "Denied"
 	if v.Allowed {
@@ -55,16 +54,15 @@ func (a *API) logDecision(listener string, key int16, q *auth.Request, v auth.Ve
 			q.Principal, word, q.Operation, host, q.Resource, name, api.Name, rule), slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
-// logLogin logs a successful login at DEBUG, because clients connect often. The audit file has them
-// all.
-func (s *Logins) logLogin(who auth.Principal, from netip.Addr, listener, mechanism string, again bool) {
+// logLogin logs a successful authentication at DEBUG, because clients connect often. The audit file records every one.
+func (s *Logins) logLogin(principal auth.Principal, from netip.Addr, listener, mechanism string, again bool) {
 	log := s.Audit != nil && s.Audit.Enabled(context.Background(), slog.LevelDebug)
 	if !log && s.Events == nil {
 		return
 	}
 	host := hostText(from.Unmap().WithZone(""))
 	fields := []slog.Attr{
-		slog.String("principal", who.String()), slog.String("verdict", "LoggedIn"), slog.String("host", host),
+		slog.String("principal", principal.String()), slog.String("verdict", "LoggedIn"), slog.String("host", host),
 		slog.String("listener", listener), slog.String("mechanism", mechanism),
 	}
 	if s.Events != nil {
@@ -75,19 +73,19 @@ func (s *Logins) logLogin(who auth.Principal, from netip.Addr, listener, mechani
 	}
 	what := "logged in"
 	if again {
-		what += " again" // on its connection (KIP-368)
+		what += " again" // re-authentication (KIP-368)
 	}
 	s.Audit.LogAttrs(context.Background(), slog.LevelDebug,
-		fmt.Sprintf("Principal = %s %s from host = %s on listener = %s with mechanism = %s", who, what, host, listener, mechanism),
+		fmt.Sprintf("Principal = %s %s from host = %s on listener = %s with mechanism = %s", principal, what, host, listener, mechanism),
 		slog.GroupAttrs(logging.AuditKey, fields...))
 }
 
-// changes reports whether an operation is for changing something other than records and offsets.
+// changes reports whether an operation modifies anything other than records and offsets.
 func changes(op auth.Operation) bool {
 	return op == auth.Create || op == auth.Delete || op == auth.Alter || op == auth.AlterConfigs
 }
 
-// ruleText names what a verdict is based on, like Kafka's StandardAuthorizerData.
+// ruleText describes the rule behind a decision, like Kafka's StandardAuthorizerData.
 func ruleText(v auth.Verdict) string {
 	switch {
 	case v.By != nil:

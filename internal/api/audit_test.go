@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestAuditLog: decisions have the words of Kafka's authorizer, and fields for programs. What is
-// allowed is logged at DEBUG, unless it is a change.
+// TestAuditLog verifies that decisions are logged in the format of Kafka's authorizer and with structured fields.
+// Allowed operations are logged at DEBUG, except for changes.
 func TestAuditLog(t *testing.T) {
 	rule := auth.ACL{
 		ResourceType: auth.Topic, PatternType: auth.Prefixed, ResourceName: "ord", Principal: "User:*", Host: "*",
@@ -56,7 +56,7 @@ func TestAuditLog(t *testing.T) {
 			t.Errorf("fields %v", f)
 		}
 		out.Reset()
-		a.Audit = slog.New(slog.NewTextHandler(&out, nil)) // from INFO on
+		a.Audit = slog.New(slog.NewTextHandler(&out, nil)) // level INFO
 		a.logDecision("SASL", wire.APIKeyFetch, &q, c.v)
 		if (out.Len() > 0) != (c.level == "INFO") {
 			t.Errorf("%s is logged at INFO: %s", c.want, out.String())

@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Requests are authorized before their handler runs, with the ACLs of the same image that the
-// handler uses. table.go names the authorization of each API. Topics, groups and so on that the
-// client may not access are removed from the request, so that the handler never sees them.
+// Requests are authorized before their handler runs, with the ACLs of the same image that the handler uses. table.go
+// names the authorization of each API. Resources that the client may not access are removed from the request, so that
+// the handler never sees them.
 
 // authorization checks a request. If the whole request is denied, it returns the response. Otherwise
 // finish, if not nil, adds the denied parts to the handler's response.
@@ -38,7 +38,7 @@ func authorized[Q, R any](check authorization[Q, R], method func(*API, *Call, *Q
 // error code for the whole request.
 func onCluster[Q, R any, PR response[R]](op auth.Operation, method func(*API, *Call, *Q) *R) func(*API, *Call, *Q) *R {
 	if _, ok := reflect.TypeFor[R]().FieldByName("ErrorCode"); !ok {
-		panic("BUG: a response without an error code needs an authorization of its own")
+		panic("BUG: a response without a top-level error code needs its own authorization")
 	}
 	return authorized(func(a *API, c *Call, _ *Q) (*R, func(*R)) {
 		if a.mayCluster(c, op) {
@@ -86,8 +86,8 @@ func (a *API) may(c *Call, op auth.Operation, kind auth.ResourceType, name strin
 	return a.decide(c, op, kind, name, true)
 }
 
-// mayEverywhere is may for a right on the cluster that makes others needless, so that only a yes is
-// logged.
+// mayEverywhere is like may for a cluster permission that makes per-resource checks unnecessary. A denial is not
+// logged, because the caller then checks each resource.
 func (a *API) mayEverywhere(c *Call, op auth.Operation) bool {
 	return a.decide(c, op, auth.Cluster, auth.ClusterName, false)
 }
@@ -119,9 +119,8 @@ func (a *API) authorizedOperations(c *Call, of []uint, kind auth.ResourceType, n
 	return allOperations(slices.DeleteFunc(slices.Clone(of), func(op uint) bool { return !a.isAllowed(c, auth.Operation(op), kind, name) }))
 }
 
-// clusterRights returns the authorized operations on the cluster, or none if the client may not
-// describe it.
-func (a *API) clusterRights(c *Call) int32 {
+// clusterAuthorizedOperations returns the authorized operations on the cluster, or 0 if the client may not describe it.
+func (a *API) clusterAuthorizedOperations(c *Call) int32 {
 	if !a.isAllowed(c, auth.Describe, auth.Cluster, auth.ClusterName) {
 		return 0
 	}
@@ -129,14 +128,14 @@ func (a *API) clusterRights(c *Call) int32 {
 }
 
 // split separates the allowed items from the others.
-func split[T any](items []T, allowed func(*T) bool) (kept, refused []T) {
+func split[T any](items []T, allowed func(*T) bool) (kept, denied []T) {
 	kept = make([]T, 0, len(items)) // not nil, because null means all in some requests
 	for i := range items {
 		if allowed(&items[i]) {
 			kept = append(kept, items[i])
 		} else {
-			refused = append(refused, items[i])
+			denied = append(denied, items[i])
 		}
 	}
-	return kept, refused
+	return kept, denied
 }

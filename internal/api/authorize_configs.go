@@ -26,8 +26,8 @@ func (a *API) mayConfigs(c *Call, op auth.Operation, kind int8, name string) wir
 	return wire.None
 }
 
-// mayNameTopic requires WRITE on the topic that a config sets as a group's dead-letter topic,
-// because the broker writes there in its own name. It returns the error code.
+// mayNameTopic requires WRITE on the topic that a config sets as a group's dead-letter topic, because the broker writes
+// there with its own identity. It returns the error code.
 func (a *API) mayNameTopic(c *Call, kind int8, key string, value *string) wire.ErrorCode {
 	if kind != resourceGroup || key != "errors.deadletterqueue.topic.name" || value == nil {
 		return wire.None
@@ -76,9 +76,8 @@ func authorizeAlterConfigs(a *API, c *Call, req *wire.AlterConfigsRequest) (*wir
 	return nil, func(resp *wire.AlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
 }
 
-// authorizeIncrementalAlterConfigs runs on the broker that received the request, because the broker
-// changes its log levels itself. The active controller authorizes forwarded requests again, like
-// Kafka.
+// authorizeIncrementalAlterConfigs runs on the broker that received the request, because the broker changes its log
+// levels itself. The active controller authorizes forwarded requests again, as Kafka.
 func authorizeIncrementalAlterConfigs(
 	a *API, c *Call, req *wire.IncrementalAlterConfigsRequest,
 ) (*wire.IncrementalAlterConfigsResponse, func(*wire.IncrementalAlterConfigsResponse)) {
@@ -102,19 +101,18 @@ func authorizeIncrementalAlterConfigs(
 	return nil, func(resp *wire.IncrementalAlterConfigsResponse) { resp.Responses = append(resp.Responses, rows...) }
 }
 
-// authorizeDescribeCluster allows all requests to brokers. Requests to controllers require ALTER, like
-// in Kafka.
+// authorizeDescribeCluster allows all requests to brokers. Requests to controllers require ALTER, as in Kafka.
 func authorizeDescribeCluster(
 	a *API, c *Call, req *wire.DescribeClusterRequest,
 ) (*wire.DescribeClusterResponse, func(*wire.DescribeClusterResponse)) {
 	if a.listenerKind(c.Conn.Listener()) == wire.ControllerListener && !a.mayCluster(c, auth.Alter) {
 		resp := &wire.DescribeClusterResponse{}
 		resp.SetDefaults()
-		return refuseCluster(resp, wire.ClusterAuthorizationFailed, wire.ClusterAuthorizationFailed.Error()), nil
+		return rejectCluster(resp, wire.ClusterAuthorizationFailed, wire.ClusterAuthorizationFailed.Error()), nil
 	}
 	return nil, func(resp *wire.DescribeClusterResponse) {
 		if req.IncludeClusterAuthorizedOperations && resp.ErrorCode == wire.None {
-			resp.ClusterAuthorizedOperations = a.clusterRights(c)
+			resp.ClusterAuthorizedOperations = a.clusterAuthorizedOperations(c)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 // onGroup authorizes APIs that require one operation on a single group. The response must have an
 // error code for the whole request.
 func onGroup[Q, R any, PR response[R]](
-	op auth.Operation, group func(*Q) string, refuse func(*R, wire.ErrorCode), method func(*API, *Call, *Q) *R,
+	op auth.Operation, group func(*Q) string, reject func(*R, wire.ErrorCode), method func(*API, *Call, *Q) *R,
 ) func(*API, *Call, *Q) *R {
 	return authorized(func(a *API, c *Call, req *Q) (*R, func(*R)) {
 		if a.may(c, op, auth.Group, group(req)) {
@@ -18,7 +18,7 @@ func onGroup[Q, R any, PR response[R]](
 		}
 		resp := new(R)
 		PR(resp).SetDefaults()
-		refuse(resp, wire.GroupAuthorizationFailed)
+		reject(resp, wire.GroupAuthorizationFailed)
 		return resp, nil
 	}, method)
 }
@@ -29,13 +29,13 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 	if !group {
 		code = wire.GroupAuthorizationFailed
 	}
-	kept, refused := split(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
+	kept, denied := split(req.Topics, func(t *wire.OffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return group && (name == "" || a.mayTopic(c, auth.Read, name))
 	})
 	req.Topics = kept
 	finish := func(resp *wire.OffsetCommitResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.OffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.OffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
@@ -43,7 +43,7 @@ func authorizeOffsetCommit(a *API, c *Call, req *wire.OffsetCommitRequest) (*wir
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
-	if group && (len(kept) > 0 || len(refused) == 0) {
+	if group && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
 	resp := &wire.OffsetCommitResponse{}
@@ -76,9 +76,9 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 		}
 		all := req.Topics == nil
 		return nil, func(resp *wire.OffsetFetchResponse) {
-			kept, refused := split(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
+			kept, denied := split(resp.Topics, func(t *wire.OffsetFetchResponseTopic) bool { return visible(t.Name, wire.UUID{}) })
 			resp.Topics = kept
-			for _, t := range refused {
+			for _, t := range denied {
 				for i := range t.Partitions {
 					metadata := ""
 					t.Partitions[i] = wire.OffsetFetchResponsePartition{
@@ -92,10 +92,10 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 			}
 		}
 	}
-	groups, refusedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
+	groups, deniedGroups := split(req.Groups, func(g *wire.OffsetFetchRequestGroup) bool {
 		return a.may(c, auth.Describe, auth.Group, g.GroupId)
 	})
-	everything := make([]bool, len(groups)) // by place, because a group may be named twice
+	everything := make([]bool, len(groups)) // by index, because a group may be listed twice
 	for i, g := range groups {
 		everything[i] = g.Topics == nil
 	}
@@ -103,9 +103,9 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 	return nil, func(resp *wire.OffsetFetchResponse) {
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
-			kept, refused := split(g.Topics, func(t *wire.OffsetFetchResponseTopics) bool { return visible(t.Name, t.TopicId) })
+			kept, denied := split(g.Topics, func(t *wire.OffsetFetchResponseTopics) bool { return visible(t.Name, t.TopicId) })
 			g.Topics = kept
-			for _, t := range refused {
+			for _, t := range denied {
 				for j := range t.Partitions {
 					metadata := ""
 					t.Partitions[j] = wire.OffsetFetchResponsePartitions{
@@ -118,7 +118,7 @@ func authorizeOffsetFetch(a *API, c *Call, req *wire.OffsetFetchRequest) (*wire.
 				}
 			}
 		}
-		for _, g := range refusedGroups {
+		for _, g := range deniedGroups {
 			resp.Groups = append(resp.Groups, wire.OffsetFetchResponseGroup{
 				GroupId: g.GroupId, ErrorCode: wire.GroupAuthorizationFailed, Topics: []wire.OffsetFetchResponseTopics{},
 			})
@@ -148,10 +148,10 @@ func authorizeFindCoordinator(
 		resp.ErrorCode, resp.ErrorMessage, resp.NodeId, resp.Host, resp.Port = row.ErrorCode, row.ErrorMessage, row.NodeId, row.Host, row.Port
 		return resp, nil
 	}
-	kept, refused := split(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
+	kept, denied := split(req.CoordinatorKeys, func(key *string) bool { return may(*key) })
 	req.CoordinatorKeys = kept
 	return nil, func(resp *wire.FindCoordinatorResponse) {
-		for _, key := range refused {
+		for _, key := range denied {
 			resp.Coordinators = append(resp.Coordinators, noCoordinator(key, code, code.Error()))
 		}
 	}
@@ -160,7 +160,7 @@ func authorizeFindCoordinator(
 func authorizeDescribeGroups(
 	a *API, c *Call, req *wire.DescribeGroupsRequest,
 ) (*wire.DescribeGroupsResponse, func(*wire.DescribeGroupsResponse)) {
-	kept, refused := split(req.Groups, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
+	kept, denied := split(req.Groups, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.Groups = kept
 	return nil, func(resp *wire.DescribeGroupsResponse) {
 		for i := range resp.Groups {
@@ -168,7 +168,7 @@ func authorizeDescribeGroups(
 				g.AuthorizedOperations = a.authorizedOperations(c, groupOperations, auth.Group, g.GroupId)
 			}
 		}
-		for _, id := range refused {
+		for _, id := range denied {
 			row := wire.DescribeGroupsResponseDescribedGroup{}
 			row.SetDefaults()
 			row.GroupId, row.ErrorCode = id, wire.GroupAuthorizationFailed
@@ -189,10 +189,10 @@ func authorizeListGroups(a *API, c *Call, _ *wire.ListGroupsRequest) (*wire.List
 }
 
 func authorizeDeleteGroups(a *API, c *Call, req *wire.DeleteGroupsRequest) (*wire.DeleteGroupsResponse, func(*wire.DeleteGroupsResponse)) {
-	kept, refused := split(req.GroupsNames, func(g *string) bool { return a.may(c, auth.Delete, auth.Group, *g) })
+	kept, denied := split(req.GroupsNames, func(g *string) bool { return a.may(c, auth.Delete, auth.Group, *g) })
 	req.GroupsNames = kept
 	return nil, func(resp *wire.DeleteGroupsResponse) {
-		for _, id := range refused {
+		for _, id := range denied {
 			resp.Results = append(resp.Results, wire.DeleteGroupsResponseDeletableGroupResult{GroupId: id, ErrorCode: wire.GroupAuthorizationFailed})
 		}
 	}
@@ -202,10 +202,10 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 	if !a.may(c, auth.Delete, auth.Group, req.GroupId) {
 		return &wire.OffsetDeleteResponse{ErrorCode: wire.GroupAuthorizationFailed}, nil
 	}
-	kept, refused := split(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.mayTopic(c, auth.Read, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.OffsetDeleteRequestTopic) bool { return a.mayTopic(c, auth.Read, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.OffsetDeleteResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.OffsetDeleteResponseTopic{Name: t.Name}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.OffsetDeleteResponsePartition{
@@ -220,7 +220,7 @@ func authorizeOffsetDelete(a *API, c *Call, req *wire.OffsetDeleteRequest) (*wir
 func authorizeConsumerGroupDescribe(
 	a *API, c *Call, req *wire.ConsumerGroupDescribeRequest,
 ) (*wire.ConsumerGroupDescribeResponse, func(*wire.ConsumerGroupDescribeResponse)) {
-	kept, refused := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
+	kept, denied := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	return nil, func(resp *wire.ConsumerGroupDescribeResponse) {
 		for i := range resp.Groups {
@@ -232,7 +232,7 @@ func authorizeConsumerGroupDescribe(
 				*g = hidden
 			}
 		}
-		for _, id := range refused {
+		for _, id := range denied {
 			row := wire.ConsumerGroupDescribeResponseDescribedGroup{}
 			row.SetDefaults()
 			row.GroupId, row.ErrorCode = id, wire.GroupAuthorizationFailed
@@ -241,8 +241,7 @@ func authorizeConsumerGroupDescribe(
 	}
 }
 
-// seesTopicsOf reports whether the client may describe all topics that members of a group have or
-// are about to get.
+// seesTopicsOf reports whether the client may describe all topics in the current and target assignments of a group.
 func (a *API) seesTopicsOf(c *Call, g *wire.ConsumerGroupDescribeResponseDescribedGroup) bool {
 	hidden := func(t wire.ConsumerGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)

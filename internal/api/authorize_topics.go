@@ -25,16 +25,16 @@ func nameOf(image *metadata.Image, name string, id wire.UUID) string {
 }
 
 func authorizeListOffsets(a *API, c *Call, req *wire.ListOffsetsRequest) (*wire.ListOffsetsResponse, func(*wire.ListOffsetsResponse)) {
-	kept, refused := split(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool { return a.mayTopic(c, auth.Describe, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.ListOffsetsRequestListOffsetsTopic) bool { return a.mayTopic(c, auth.Describe, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.ListOffsetsResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
 			for _, p := range t.Partitions {
-				var answer wire.ListOffsetsResponseListOffsetsPartitionResponse
-				answer.SetDefaults()
-				answer.PartitionIndex, answer.ErrorCode = p.PartitionIndex, wire.TopicAuthorizationFailed
-				row.Partitions = append(row.Partitions, answer)
+				var result wire.ListOffsetsResponseListOffsetsPartitionResponse
+				result.SetDefaults()
+				result.PartitionIndex, result.ErrorCode = p.PartitionIndex, wire.TopicAuthorizationFailed
+				row.Partitions = append(row.Partitions, result)
 			}
 			resp.Topics = append(resp.Topics, row)
 		}
@@ -48,18 +48,18 @@ func authorizeOffsetForLeaderEpoch(
 	if a.isAllowed(c, auth.ClusterAction, auth.Cluster, auth.ClusterName) {
 		return nil, nil
 	}
-	kept, refused := split(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
+	kept, denied := split(req.Topics, func(t *wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic) bool {
 		return a.mayTopic(c, auth.Describe, t.Topic)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.OffsetForLeaderEpochResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
 			for _, p := range t.Partitions {
-				var answer wire.OffsetForLeaderEpochResponseEpochEndOffset
-				answer.SetDefaults()
-				answer.Partition, answer.ErrorCode = p.Partition, wire.TopicAuthorizationFailed
-				row.Partitions = append(row.Partitions, answer)
+				var result wire.OffsetForLeaderEpochResponseEpochEndOffset
+				result.SetDefaults()
+				result.Partition, result.ErrorCode = p.Partition, wire.TopicAuthorizationFailed
+				row.Partitions = append(row.Partitions, result)
 			}
 			resp.Topics = append(resp.Topics, row)
 		}
@@ -70,11 +70,11 @@ func authorizeOffsetForLeaderEpoch(
 // topics named in the request, it returns an error. Topics that would be created require CREATE.
 func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.MetadataResponse, func(*wire.MetadataResponse)) {
 	all := req.Topics == nil || c.Version == 0 && len(req.Topics) == 0
-	type asked = wire.MetadataRequestTopic
-	var refused []asked
+	type requestTopic = wire.MetadataRequestTopic
+	var denied []requestTopic
 	padded := false
 	if !all {
-		kept, no := split(req.Topics, func(t *asked) bool {
+		kept, no := split(req.Topics, func(t *requestTopic) bool {
 			name := ""
 			if t.Name != nil {
 				name = *t.Name
@@ -88,15 +88,15 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 			creates := c.Image.TopicByName(name) == nil && req.AllowAutoTopicCreation && a.Config().Static.Bool("auto.create.topics.enable")
 			return !creates || a.mayEverywhere(c, auth.Create) || a.mayTopic(c, auth.Create, name)
 		})
-		req.Topics, refused = kept, no
+		req.Topics, denied = kept, no
 		if padded = len(kept) == 0 && c.Version == 0; padded { // an empty list would mean all
 			name := ""
-			req.Topics = []asked{{Name: &name}}
+			req.Topics = []requestTopic{{Name: &name}}
 		}
 	}
 	return nil, func(resp *wire.MetadataResponse) {
 		if req.IncludeClusterAuthorizedOperations && c.Version <= 10 {
-			resp.ClusterAuthorizedOperations = a.clusterRights(c)
+			resp.ClusterAuthorizedOperations = a.clusterAuthorizedOperations(c)
 		}
 		if padded {
 			resp.Topics = nil
@@ -111,7 +111,7 @@ func authorizeMetadata(a *API, c *Call, req *wire.MetadataRequest) (*wire.Metada
 				t.TopicAuthorizedOperations = a.authorizedOperations(c, topicOperations, auth.Topic, *t.Name)
 			}
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.MetadataResponseTopic{}
 			row.SetDefaults()
 			row.Name, row.TopicId, row.ErrorCode = t.Name, t.TopicId, wire.TopicAuthorizationFailed
@@ -133,7 +133,7 @@ func authorizeDescribeTopicPartitions(
 			}
 		}
 	}
-	kept, refused := split(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
+	kept, denied := split(req.Topics, func(t *wire.DescribeTopicPartitionsRequestTopicRequest) bool {
 		return all || a.mayTopic(c, auth.Describe, t.Name)
 	})
 	req.Topics = kept
@@ -143,7 +143,7 @@ func authorizeDescribeTopicPartitions(
 				t.TopicAuthorizedOperations = a.authorizedOperations(c, topicOperations, auth.Topic, *t.Name)
 			}
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			resp.Topics = append(resp.Topics, wire.DescribeTopicPartitionsResponseTopic{
 				ErrorCode: wire.TopicAuthorizationFailed, Name: &t.Name, TopicAuthorizedOperations: noOperations,
 				Partitions: []wire.DescribeTopicPartitionsResponsePartition{},
@@ -161,7 +161,7 @@ func authorizeDescribeTopicPartitions(
 
 func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, func(*wire.CreateTopicsResponse)) {
 	everywhere := a.mayEverywhere(c, auth.Create)
-	kept, refused := split(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
+	kept, denied := split(req.Topics, func(t *wire.CreateTopicsRequestCreatableTopic) bool {
 		return everywhere || a.mayTopic(c, auth.Create, t.Name)
 	})
 	req.Topics = kept
@@ -172,7 +172,7 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 				t.TopicConfigErrorCode, t.Configs, t.NumPartitions, t.ReplicationFactor = wire.TopicAuthorizationFailed, nil, -1, -1
 			}
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.CreateTopicsResponseCreatableTopicResult{}
 			row.SetDefaults()
 			message := "Authorization failed."
@@ -183,8 +183,8 @@ func authorizeCreateTopics(a *API, c *Call, req *wire.CreateTopicsRequest) (*wir
 }
 
 func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wire.DeleteTopicsResponse, func(*wire.DeleteTopicsResponse)) {
-	names, refusedNames := split(req.TopicNames, func(name *string) bool { return a.mayTopic(c, auth.Delete, *name) })
-	topics, refused := split(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
+	names, deniedNames := split(req.TopicNames, func(name *string) bool { return a.mayTopic(c, auth.Delete, *name) })
+	topics, denied := split(req.Topics, func(t *wire.DeleteTopicsRequestDeleteTopicState) bool {
 		name := ""
 		if t.Name != nil {
 			name = *t.Name
@@ -201,12 +201,12 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 		return wire.TopicAuthorizationFailed
 	}
 	return nil, func(resp *wire.DeleteTopicsResponse) {
-		for i := range refusedNames {
+		for i := range deniedNames {
 			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
-				Name: &refusedNames[i], ErrorCode: code(&refusedNames[i]),
+				Name: &deniedNames[i], ErrorCode: code(&deniedNames[i]),
 			})
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			resp.Responses = append(resp.Responses, wire.DeleteTopicsResponseDeletableTopicResult{
 				Name: t.Name, TopicId: t.TopicId, ErrorCode: code(t.Name),
 			})
@@ -217,10 +217,10 @@ func authorizeDeleteTopics(a *API, c *Call, req *wire.DeleteTopicsRequest) (*wir
 func authorizeDeleteRecords(
 	a *API, c *Call, req *wire.DeleteRecordsRequest,
 ) (*wire.DeleteRecordsResponse, func(*wire.DeleteRecordsResponse)) {
-	kept, refused := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool { return a.mayTopic(c, auth.Delete, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.DeleteRecordsRequestDeleteRecordsTopic) bool { return a.mayTopic(c, auth.Delete, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.DeleteRecordsResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: t.Name}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.DeleteRecordsResponseDeleteRecordsPartitionResult{
@@ -235,12 +235,12 @@ func authorizeDeleteRecords(
 func authorizeCreatePartitions(
 	a *API, c *Call, req *wire.CreatePartitionsRequest,
 ) (*wire.CreatePartitionsResponse, func(*wire.CreatePartitionsResponse)) {
-	kept, refused := split(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
+	kept, denied := split(req.Topics, func(t *wire.CreatePartitionsRequestCreatePartitionsTopic) bool {
 		return a.mayTopic(c, auth.Alter, t.Name)
 	})
 	req.Topics = kept
 	return nil, func(resp *wire.CreatePartitionsResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			resp.Results = append(resp.Results, wire.CreatePartitionsResponseCreatePartitionsTopicResult{
 				Name: t.Name, ErrorCode: wire.TopicAuthorizationFailed,
 			})
@@ -251,10 +251,10 @@ func authorizeCreatePartitions(
 func authorizeDescribeProducers(
 	a *API, c *Call, req *wire.DescribeProducersRequest,
 ) (*wire.DescribeProducersResponse, func(*wire.DescribeProducersResponse)) {
-	kept, refused := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool { return a.mayTopic(c, auth.Read, t.Name) })
+	kept, denied := split(req.Topics, func(t *wire.DescribeProducersRequestTopicRequest) bool { return a.mayTopic(c, auth.Read, t.Name) })
 	req.Topics = kept
 	return nil, func(resp *wire.DescribeProducersResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.DescribeProducersResponseTopicResponse{Name: t.Name}
 			for _, p := range t.PartitionIndexes {
 				row.Partitions = append(row.Partitions, wire.DescribeProducersResponsePartitionResponse{

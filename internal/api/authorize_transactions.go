@@ -107,13 +107,13 @@ func authorizeTxnOffsetCommit(
 	if code == wire.None {
 		code = wire.TopicAuthorizationFailed
 	}
-	kept, refused := split(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
+	kept, denied := split(req.Topics, func(t *wire.TxnOffsetCommitRequestTopic) bool {
 		name := nameOf(c.Image, t.Name, t.TopicId)
 		return whole == wire.None && (name == "" || a.mayTopic(c, auth.Read, name))
 	})
 	req.Topics = kept
 	finish := func(resp *wire.TxnOffsetCommitResponse) {
-		for _, t := range refused {
+		for _, t := range denied {
 			row := wire.TxnOffsetCommitResponseTopic{Name: t.Name, TopicId: t.TopicId}
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.TxnOffsetCommitResponsePartition{PartitionIndex: p.PartitionIndex, ErrorCode: code})
@@ -121,7 +121,7 @@ func authorizeTxnOffsetCommit(
 			resp.Topics = append(resp.Topics, row)
 		}
 	}
-	if whole == wire.None && (len(kept) > 0 || len(refused) == 0) {
+	if whole == wire.None && (len(kept) > 0 || len(denied) == 0) {
 		return nil, finish
 	}
 	resp := &wire.TxnOffsetCommitResponse{}
@@ -132,7 +132,7 @@ func authorizeTxnOffsetCommit(
 func authorizeDescribeTransactions(
 	a *API, c *Call, req *wire.DescribeTransactionsRequest,
 ) (*wire.DescribeTransactionsResponse, func(*wire.DescribeTransactionsResponse)) {
-	kept, refused := split(req.TransactionalIds, func(id *string) bool { return a.mayTransaction(c, auth.Describe, *id) })
+	kept, denied := split(req.TransactionalIds, func(id *string) bool { return a.mayTransaction(c, auth.Describe, *id) })
 	req.TransactionalIds = kept
 	return nil, func(resp *wire.DescribeTransactionsResponse) {
 		for i := range resp.TransactionStates {
@@ -141,7 +141,7 @@ func authorizeDescribeTransactions(
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.Topic)
 			})
 		}
-		for _, id := range refused {
+		for _, id := range denied {
 			resp.TransactionStates = append(resp.TransactionStates, wire.DescribeTransactionsResponseTransactionState{
 				TransactionalId: id, ErrorCode: wire.TransactionalIdAuthorizationFailed,
 			})

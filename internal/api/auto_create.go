@@ -5,13 +5,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// autoCreate creates the missing topics of a Metadata request with a single decision. The
-// response has the new topics, or the reason why one could not be created.
+// autoCreate creates the missing topics of a Metadata request in a single controller operation. The response has the
+// new topics, or the reason why one could not be created.
 //
-// Kafka first returns UNKNOWN_TOPIC_OR_PARTITION and creates the topic some 50 ms later, and
-// some clients depend on that pause. With a shorter one, a group of kafka-go that got
-// "unknown" and then finds the topic never reads it, and kafka-go's writer fails. Returning
-// the new topic at once avoids that.
+// Kafka first returns UNKNOWN_TOPIC_OR_PARTITION and creates the topic some 50 ms later, and some clients depend on
+// that pause. With a shorter pause, a kafka-go consumer group that first gets this error and then finds the topic never
+// reads it, and kafka-go's writer fails. Returning the new topic immediately avoids that.
 func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.MetadataResponseTopic, missing []int) {
 	create := a.autoRequest()
 	for _, i := range missing {
@@ -19,15 +18,15 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 	}
 	resp, err := a.createNeeded(c, create)
 	if err != nil {
-		return // the client retries, and then so do we
+		return // the client's retry triggers another attempt
 	}
-	refused := make(map[string]wire.ErrorCode)
+	rejected := make(map[string]wire.ErrorCode)
 	for i := range resp.Topics {
 		switch code := resp.Topics[i].ErrorCode; code {
 		case wire.InvalidReplicationFactor, wire.InvalidTopicException:
-			a.log.Info("A topic that a client asked for was not created", "topic", resp.Topics[i].Name, "client", c.ClientID(),
-				"err", refusalText(code, resp.Topics[i].ErrorMessage))
-			refused[resp.Topics[i].Name] = code
+			a.log.Info("Failed to auto-create topic", "topic", resp.Topics[i].Name, "client", c.ClientID(),
+				"err", errorText(code, resp.Topics[i].ErrorMessage))
+			rejected[resp.Topics[i].Name] = code
 		}
 	}
 	c.Image = a.Image()
@@ -35,7 +34,7 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 		name := *rows[i].Name
 		if t := c.Image.TopicByName(name); t != nil {
 			rows[i] = a.metadataTopic(c, t, req)
-		} else if code, ok := refused[name]; ok {
+		} else if code, ok := rejected[name]; ok {
 			rows[i].ErrorCode = code
 		}
 	}
@@ -44,12 +43,12 @@ func (a *API) autoCreate(c *Call, req *wire.MetadataRequest, rows []wire.Metadat
 // createTopicsVersion is the version for the broker's own requests.
 const createTopicsVersion = 7
 
-// createNeeded asks the active controller to create topics that this broker needs.
+// createNeeded sends a CreateTopics request to the active controller on this broker's own behalf.
 func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest) (*wire.CreateTopicsResponse, error) {
 	resp := new(wire.CreateTopicsResponse)
-	c.ownName = a.Authorizer != nil // its client need not have the right to create such a topic
-	defer func() { c.ownName = false }()
-	err := a.askController(c, req, createTopicsVersion, resp, func() (err error) {
+	c.asBroker = a.Authorizer != nil // the client may lack permission to create the topic
+	defer func() { c.asBroker = false }()
+	err := a.callController(c, req, createTopicsVersion, resp, func() (err error) {
 		resp, err = a.Controller.CreateTopics(c.caller(a), req)
 		return err
 	})
@@ -60,7 +59,7 @@ func (a *API) createNeeded(c *Call, req *wire.CreateTopicsRequest) (*wire.Create
 	return resp, nil
 }
 
-// autoRequest returns an empty request for topics that the broker needs.
+// autoRequest returns an empty CreateTopics request for automatic topic creation.
 func (a *API) autoRequest() *wire.CreateTopicsRequest {
 	req := &wire.CreateTopicsRequest{}
 	req.SetDefaults()

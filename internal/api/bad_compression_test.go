@@ -12,9 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 46 and 47 of the list of bad inputs: compressed data. Decoders are pooled, and those
-// for zstd have channels, which must not be created in a synctest bubble. So these tests do
-// not use one.
+// This file tests invalid compressed data (see test/lint/testdata/bad-input.md). The tests do not use synctest, because
+// pooled zstd decoders have channels, which must not be created in a bubble.
 
 // compressed returns a batch with one value that is compressed with the codec.
 func compressed(codec batch.Codec, value []byte) []byte {
@@ -52,15 +51,15 @@ func cpuTime(t *testing.T) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// TestProduceRejectsDecompressionBombs: batches of at most a few hundred KiB that decompress to more than any batch
-// may contain. The topic is compacted, so that the broker has to look inside.
+// TestProduceRejectsDecompressionBombs sends batches of at most a few hundred KiB that decompress beyond the batch size
+// limit. The topic is compacted, so that the broker must decompress them.
 func TestProduceRejectsDecompressionBombs(t *testing.T) {
 	needsFullSpeed(t)
 	bombs := map[string][]byte{
 		"snappy that claims 2 GB": withStream(batch.Snappy, []byte{0xff, 0xff, 0xff, 0xff, 0x07, 0, 0}),
 	}
 	for name, codec := range everyCodec {
-		if codec != batch.Snappy { // its ratio is 20 at best
+		if codec != batch.Snappy { // snappy's compression ratio is at most about 20
 			bombs[name] = compressed(codec, make([]byte, 70<<20))
 		}
 	}
@@ -76,7 +75,7 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 			begin := cpuTime(t)
 			c.write(request)
 			var resp wire.ProduceResponse
-			c.answer(&resp, 0, version)
+			c.readResponse(&resp, 0, version)
 			cpu := cpuTime(t) - begin
 			runtime.ReadMemStats(&after)
 			got := resp.Responses[0].PartitionResponses[0].ErrorCode
@@ -86,7 +85,7 @@ func TestProduceRejectsDecompressionBombs(t *testing.T) {
 			if n := after.TotalAlloc - before.TotalAlloc; n > 16<<20 {
 				t.Errorf("%s bomb, version %d: %d MiB were allocated", name, version, n>>20)
 			}
-			if cpu > 2*time.Second { // 64 MiB take a tenth of that
+			if cpu > 2*time.Second { // decompressing 64 MiB takes a tenth of this
 				t.Errorf("%s bomb, version %d: %v of the processor", name, version, cpu)
 			}
 		}
@@ -115,7 +114,7 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 	}
 	frame := compressed(batch.LZ4, plain)[batch.HeaderSize:]
 	badChecksum := bytes.Clone(frame)
-	badChecksum[6] ^= 0x55 // of the frame's descriptor
+	badChecksum[6] ^= 0x55 // the frame descriptor's checksum
 	streams = append(streams,
 		stream{"lz4 wrong checksum", batch.LZ4, withStream(batch.LZ4, badChecksum)},
 		stream{"xerial header cut", batch.Snappy, withStream(batch.Snappy, []byte("\x82SNAPPY\x00\x00\x00"))},
@@ -153,8 +152,8 @@ func TestProduceRejectsCorruptCompressedStreams(t *testing.T) {
 	}
 }
 
-// TestMaxDecompressedMessageBytes: the limit applies to each record of a compressed batch.
-// Without a limit, the broker does not look inside.
+// TestMaxDecompressedMessageBytes verifies that the limit applies to each record of a compressed batch, and that the
+// broker does not decompress batches without a limit.
 func TestMaxDecompressedMessageBytes(t *testing.T) {
 	needsFullSpeed(t)
 	b := newDataBroker(t)

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Malformed headers and bodies (test/lint/testdata/bad-input.md). After each one, the next valid request on a new
-// connection must work.
+// This file tests malformed headers and bodies (see test/lint/testdata/bad-input.md). After each one, a valid request
+// on a new connection must succeed.
 
 // rawFrame joins the parts and puts their length in front.
 func rawFrame(parts ...[]byte) []byte {
@@ -38,7 +38,7 @@ var (
 	noClientNoTags = []byte{0xff, 0xff, 0}
 )
 
-// mustWork checks that requests on a new connection are answered.
+// mustWork checks that requests on a new connection succeed.
 func (b *dataBroker) mustWork(what string) {
 	b.t.Helper()
 	c := b.client()
@@ -50,7 +50,7 @@ func (b *dataBroker) mustWork(what string) {
 	}
 }
 
-// closes sends frames, each of which must end its connection without a response.
+// closes sends frames, each of which must cause its connection to be closed without a response.
 func closes(t *testing.T, frames map[string][]byte) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestUnsupportedAPIVersionIsRejected(t *testing.T) {
 		for _, version := range []int16{-1, 6, 99, 32767} {
 			c.write(rawFrame(rawHeader(wire.APIKeyApiVersions, version, noClientNoTags...)))
 			var resp wire.ApiVersionsResponse
-			if id := c.answer(&resp, wire.APIKeyApiVersions, 0); id != 99 {
+			if id := c.readResponse(&resp, wire.APIKeyApiVersions, 0); id != 99 {
 				t.Errorf("version %d: correlation id %d", version, id)
 			}
 			if resp.ErrorCode != wire.UnsupportedVersion || len(resp.ApiKeys) != len(brokerRows()) {
@@ -122,7 +122,7 @@ func TestAPIOfAnotherListenerClosesConnection(t *testing.T) {
 			c.mustBeClosed()
 		}
 		var resp wire.ApiVersionsResponse
-		b.client().ask(softwareRequest("a", "1"), 4, &resp)
+		b.client().roundTrip(softwareRequest("a", "1"), 4, &resp)
 		if len(resp.ApiKeys) == 0 {
 			t.Fatal("got no APIs, want those of a controller")
 		}
@@ -205,14 +205,14 @@ func TestUnusualClientIDsAreServed(t *testing.T) {
 			h := wire.RequestHeader{APIKey: 18, APIVersion: 3, CorrelationID: -5, ClientID: &id}
 			c.write(rawFrame(softwareRequest("a", "1").Append(h.Append(nil), 3)))
 			var resp wire.ApiVersionsResponse
-			// Row 33: any correlation id is returned unchanged.
-			if got := c.answer(&resp, 18, 3); got != -5 || resp.ErrorCode != 0 {
+			// Any correlation ID is returned unchanged.
+			if got := c.readResponse(&resp, 18, 3); got != -5 || resp.ErrorCode != 0 {
 				t.Errorf("client id %.20q: correlation id %d, %v", id, got, resp.ErrorCode.Name())
 			}
 			h = wire.RequestHeader{APIKey: 0, APIVersion: 9, CorrelationID: -6, ClientID: &id}
 			c.write(rawFrame(produceTo("t", 0, 1, records("x")).Append(h.Append(nil), 9)))
 			var produced wire.ProduceResponse
-			if got := c.answer(&produced, 0, 9); got != -6 {
+			if got := c.readResponse(&produced, 0, 9); got != -6 {
 				t.Errorf("client id %.20q: produce answered %d", id, got)
 			}
 		}
@@ -227,7 +227,7 @@ func TestBytesAfterRequestBodyAreIgnored(t *testing.T) {
 		for _, req := range []wire.Request{softwareRequest("a", "1"), fetchFrom("t", 0, 0), produceTo("t", 0, 1, records("x"))} {
 			c.write(rawFrame(c.encode(req, 4)[4:], []byte("more than there should be")))
 			var resp wire.Message = wire.NewResponse(req.APIKey())
-			c.answer(resp, req.APIKey(), 4)
+			c.readResponse(resp, req.APIKey(), 4)
 		}
 	})
 }
@@ -245,7 +245,7 @@ func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 				req.TopicData = append(req.TopicData, one)
 			}
 			var resp wire.ProduceResponse
-			c.ask(req, version, &resp)
+			c.roundTrip(req, version, &resp)
 			if len(resp.Responses) != 10_001 {
 				t.Errorf("version %d: %d topics answered", version, len(resp.Responses))
 			}
@@ -253,7 +253,7 @@ func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 			for i := range int32(100_000) {
 				many.TopicData[0].PartitionData = append(many.TopicData[0].PartitionData, wire.ProduceRequestPartitionProduceData{Index: i})
 			}
-			c.ask(many, version, &resp)
+			c.roundTrip(many, version, &resp)
 			if n := len(resp.Responses[0].PartitionResponses); n != 100_001 {
 				t.Errorf("version %d: %d partitions answered", version, n)
 			}
@@ -262,8 +262,8 @@ func TestRequestsWithManyPartitionsAreServed(t *testing.T) {
 	})
 }
 
-// TestFetchAndListOffsetsServeManyPartitions: the same topic ten thousand times, and a
-// hundred thousand partitions. All are answered within the limit.
+// TestFetchAndListOffsetsServeManyPartitions requests the same topic 10,000 times, and 100,000 partitions. Both must be
+// served within the limit.
 func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 	needsFullSpeed(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -281,7 +281,7 @@ func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 			}
 			for _, req := range []*wire.FetchRequest{many, wide} {
 				var resp wire.FetchResponse
-				b.client().ask(req, version, &resp)
+				b.client().roundTrip(req, version, &resp)
 				if resp.ErrorCode != wire.None || len(resp.Responses) == 0 {
 					t.Errorf("Fetch %d: %v with %d topics", version, resp.ErrorCode.Name(), len(resp.Responses))
 				}
@@ -302,7 +302,7 @@ func TestFetchAndListOffsetsServeManyPartitions(t *testing.T) {
 			}
 			req.Topics = append(req.Topics, topic)
 			var resp wire.ListOffsetsResponse
-			b.client().ask(req, version, &resp)
+			b.client().roundTrip(req, version, &resp)
 			if len(resp.Topics) != 10_001 || len(resp.Topics[10_000].Partitions) != 100_000 {
 				t.Errorf("ListOffsets %d: %d topics", version, len(resp.Topics))
 			}
@@ -331,7 +331,7 @@ func TestInvalidClientSoftwareNameIsRejected(t *testing.T) {
 			} {
 				for _, req := range []*wire.ApiVersionsRequest{softwareRequest(name, "1.0"), softwareRequest("name", name)} {
 					var resp wire.ApiVersionsResponse
-					c.ask(req, version, &resp)
+					c.roundTrip(req, version, &resp)
 					if resp.ErrorCode != want || (want == 0) != (len(resp.ApiKeys) > 0) {
 						t.Errorf("version %d, software %q %q: %v with %d APIs",
 							version, req.ClientSoftwareName, req.ClientSoftwareVersion, resp.ErrorCode.Name(), len(resp.ApiKeys))
@@ -342,8 +342,8 @@ func TestInvalidClientSoftwareNameIsRejected(t *testing.T) {
 	})
 }
 
-// needsFullSpeed skips a test about large input in go test -short: the race detector takes
-// minutes for it, and what could race is in other tests too.
+// needsFullSpeed skips a large-input test in -short mode. It takes minutes under the race detector, and other tests
+// cover the same concurrency.
 func needsFullSpeed(t *testing.T) {
 	t.Helper()
 	if testing.Short() {

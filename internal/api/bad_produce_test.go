@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Section C3 of the list of bad inputs: produce requests and record batches.
+// This file tests invalid Produce requests and record batches (see test/lint/testdata/bad-input.md).
 
 // tampered modifies a valid batch and corrects its CRC.
 func tampered(change func(b []byte)) []byte {
@@ -39,7 +39,7 @@ func withRecord(body ...byte) []byte {
 func be32(b []byte, at int, v int32) { binary.BigEndian.PutUint32(b[at:], uint32(v)) }
 func be16(b []byte, at int, v int16) { binary.BigEndian.PutUint16(b[at:], uint16(v)) }
 
-// badBatches are rows 36 to 44 and 50: batches that are rejected as a whole.
+// badBatches returns batches that must be rejected as a whole.
 func badBatches() []struct {
 	row  string
 	recs []byte
@@ -240,7 +240,7 @@ func TestProduceRejectsDuplicatePartition(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 40)
 		for version := int16(3); version <= 13; version++ {
-			for _, others := range []int{0, 38} { // compared pairwise, and by a map
+			for _, others := range []int{0, 38} { // covers both pairwise and map-based duplicate detection
 				req := produceTo("t", 0, 1, records("first"))
 				for i := range others {
 					req.TopicData[0].PartitionData = append(req.TopicData[0].PartitionData,
@@ -254,7 +254,7 @@ func TestProduceRejectsDuplicatePartition(t *testing.T) {
 				for what, r := range map[string]*wire.ProduceRequest{"topic twice": &sameTopic, "partition twice": inPlace} {
 					end := b.partition("t", 0).HighWatermark()
 					var resp wire.ProduceResponse
-					b.client().ask(r, version, &resp)
+					b.client().roundTrip(r, version, &resp)
 					var codes []wire.ErrorCode
 					for _, tr := range resp.Responses {
 						for _, p := range tr.PartitionResponses {
@@ -288,14 +288,14 @@ func TestProduceRejectsInternalTopics(t *testing.T) {
 			for _, topic := range []string{"__consumer_offsets", "__transaction_state", "__cluster_metadata"} {
 				want := wire.InvalidTopicException
 				if version >= 13 && topic != "__consumer_offsets" {
-					want = wire.UnknownTopicId // ids of topics that are not there say nothing
+					want = wire.UnknownTopicId // the topic does not exist, so its ID is unknown
 				}
 				c := b.client()
 				admin := "__admin_client"
 				h := wire.RequestHeader{APIKey: 0, APIVersion: version, CorrelationID: 1, ClientID: &admin}
 				c.write(rawFrame(produceTo(topic, 0, 1, records("x")).Append(h.Append(nil), version)))
 				var resp wire.ProduceResponse
-				c.answer(&resp, 0, version)
+				c.readResponse(&resp, 0, version)
 				if got := resp.Responses[0].PartitionResponses[0].ErrorCode; got != want {
 					t.Errorf("version %d, %s: %v, want %v", version, topic, got.Name(), want.Name())
 				}

@@ -10,10 +10,10 @@ import (
 // BrokerHeartbeat (key 63), versions 0–2 (KIP-631).
 //
 //	v1: directories that went offline (KIP-858)
-//	v2: directories that take no new replicas (KIP-1066)
+//	v2: directories that are cordoned (KIP-1066)
 //
-// The controller decides (controller/brokers_heartbeat.go). If the connection with a process's
-// last heartbeat breaks, it is notified.
+// The logic is in controller/brokers_heartbeat.go. The controller is notified if the connection that carried a broker's
+// last heartbeat breaks.
 func (a *API) brokerHeartbeat(c *Call, req *wire.BrokerHeartbeatRequest) *wire.BrokerHeartbeatResponse {
 	resp, err := a.controller(c).BrokerHeartbeat(c.caller(a), req)
 	if err != nil {
@@ -28,7 +28,7 @@ func (a *API) brokerHeartbeat(c *Call, req *wire.BrokerHeartbeatRequest) *wire.B
 	return resp
 }
 
-// process is a broker process.
+// process identifies one incarnation of a broker.
 type process struct {
 	broker int32
 	epoch  int64
@@ -42,7 +42,7 @@ type heartbeatConns struct {
 
 // note records the connection of a heartbeat.
 func (h *heartbeatConns) note(conn *server.Conn, p process) {
-	state(conn).heart = &p
+	state(conn).heartbeatSource = &p
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.conns == nil {
@@ -51,9 +51,9 @@ func (h *heartbeatConns) note(conn *server.Conn, p process) {
 	h.conns[p.broker] = conn
 }
 
-// lost returns the process whose last heartbeat came on the closed connection.
+// lost returns the broker process whose last heartbeat arrived on the closed connection.
 func (h *heartbeatConns) lost(conn *server.Conn) (process, bool) {
-	p := state(conn).heart
+	p := state(conn).heartbeatSource
 	if p == nil {
 		return process{}, false
 	}

@@ -9,7 +9,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //	v3: previous broker epoch (KIP-966)
 //	v4: a feature's lowest level may be 0 (KIP-584)
 //
-// The controller decides (controller/brokers_register.go).
+// The logic is in controller/brokers_register.go.
 func (a *API) brokerRegistration(c *Call, req *wire.BrokerRegistrationRequest) *wire.BrokerRegistrationResponse {
 	resp, err := a.controller(c).BrokerRegistration(c.caller(a), req)
 	if err != nil {

@@ -10,12 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A request of a few bytes per array element is decoded into structs and gets a row in the response for each. So the number
-// of elements in a request is limited, and large requests reserve what they may expand to before they are decoded. Small
-// requests never wait.
+// An array element of a few bytes is decoded into a struct and gets its own row in the response, so a request can
+// expand greatly. The number of elements in a request is therefore limited, and large requests reserve memory for their
+// worst case before they are decoded. Small requests never wait.
 const (
-	// maxElements limits the elements of all arrays in a client's request together. Requests between nodes, and Metadata,
-	// have Kafka's limit for one array.
+	// maxElements limits the total number of array elements in a client's request. Inter-node requests and Metadata use
+	// Kafka's limit for a single array instead.
 	maxElements = 250_000
 	// maxDescribedConfigs is the limit for DescribeConfigs, in which each element expands to all keys of its resource.
 	maxDescribedConfigs = 20_000
@@ -62,10 +62,11 @@ func (a *API) decode(c *Call, r *wire.Reader, req wire.Request) error {
 		req.Decode(r, c.Version)
 		return r.Err()
 	}
-	// The members of a group wait for each other, and the coordinator rejects their oversized metadata, which is not copied.
+	// Group members wait for each other, so they must not hold a reservation. Their metadata is not copied, and the
+	// coordinator rejects it if it is too large.
 	member := c.Header.APIKey == wire.APIKeyJoinGroup || c.Header.APIKey == wire.APIKeySyncGroup
 	if size > maxDecodedBytes && !member {
-		return fmt.Errorf("a request of %d bytes; the limit for API key %d is %d", size, c.Header.APIKey, maxDecodedBytes)
+		return fmt.Errorf("request of %d bytes exceeds the limit for API key %d (%d bytes)", size, c.Header.APIKey, maxDecodedBytes)
 	}
 	cost := func(elements int) int64 {
 		return min(int64(elements)*elementCost*int64(max(1, maxElements/limit))+int64(size)*byteCost, clientBudget)
@@ -96,7 +97,7 @@ func (c *Call) budgetOwner() budgetOwner {
 	return owner
 }
 
-// limitWait returns how long a fetch may wait for records, so that it does not keep other large requests out for long.
+// limitWait returns how long a fetch may wait for records, so that it does not block other large requests for long.
 func (c *Call) limitWait(waitMs int32) int32 {
 	if c.reserved.bytes > largeReservation {
 		return min(waitMs, largeFetchWaitMs)
@@ -104,7 +105,7 @@ func (c *Call) limitWait(waitMs int32) int32 {
 	return waitMs
 }
 
-// namedPartitions are the partitions that a request has named so far.
+// namedPartitions is the set of partitions seen so far in a request.
 type namedPartitions map[namedPartition]bool
 
 type namedPartition struct {
@@ -113,7 +114,7 @@ type namedPartition struct {
 	number       int32
 }
 
-// first returns those partitions of a topic that the request names for the first time.
+// first removes the partitions of a topic that were seen before, and returns the rest.
 func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32 {
 	return slices.DeleteFunc(numbers, func(number int32) bool {
 		topic.number = number
@@ -123,8 +124,8 @@ func (seen namedPartitions) first(topic namedPartition, numbers []int32) []int32
 	})
 }
 
-// dropRepeatedPartitions is dropRepeats for the requests in which each partition, or each group without a list of topics,
-// gets a description of any size.
+// dropRepeatedPartitions is like dropRepeats, for requests in which each partition, or each group without a topic list,
+// gets a description of unbounded size.
 func dropRepeatedPartitions(req wire.Request) {
 	seen := namedPartitions{}
 	switch req := req.(type) {
@@ -148,11 +149,11 @@ func dropRepeatedPartitions(req wire.Request) {
 	}
 }
 
-// maxRepeats is the length up to which the arrays of a request are left as they are.
+// maxRepeats is the array length up to which duplicates are not removed.
 const maxRepeats = 8
 
-// dropRepeats removes equal elements from the long arrays of a read-only request. Otherwise a request could name a large
-// group or topic many times and get a description for each.
+// dropRepeats removes duplicate elements from the long arrays of a read-only request. Otherwise a request could name a
+// large group or topic many times and get a description for each.
 func dropRepeats(v reflect.Value) {
 	for i := range v.NumField() {
 		list := v.Field(i)
@@ -164,7 +165,7 @@ func dropRepeats(v reflect.Value) {
 		for j := range list.Len() {
 			h.Reset()
 			hashValue(&h, list.Index(j))
-			if _, ok := seen[h.Sum64()]; !ok { // the seed is random, so nobody can provoke a collision
+			if _, ok := seen[h.Sum64()]; !ok { // the seed is random, so a client cannot force a collision
 				seen[h.Sum64()] = struct{}{}
 				list.Index(kept).Set(list.Index(j))
 				kept++
@@ -200,7 +201,7 @@ func hashValue(h *maphash.Hash, v reflect.Value) {
 	}
 }
 
-// describes reports whether an API returns a description of any size for each element of its request.
+// describes reports whether an API returns a description of unbounded size for each element of its request.
 func describes(apiKey int16) bool {
 	switch apiKey {
 	case wire.APIKeyMetadata, wire.APIKeyOffsetFetch, wire.APIKeyDescribeGroups, wire.APIKeyDescribeConfigs, wire.APIKeyDescribeLogDirs,

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Call is a request in progress. It is reused: a handler must not keep it.
+// Call is a request in progress. Calls are pooled, so a handler must not retain one.
 type Call struct {
 	Conn    *server.Conn
 	Header  wire.RequestHeader
@@ -20,16 +20,15 @@ type Call struct {
 
 	// forwarded is set if a broker forwarded the request.
 	forwarded *forwarded
-	// ownName says that the broker asks the controller for itself, not for its client.
-	ownName bool
-	// unreachable, if not nil, is why the active controller was not asked.
+	// asBroker is true while the broker sends a request to the controller on its own behalf instead of the client's.
+	asBroker bool
+	// unreachable, if not nil, is the reason why the request cannot be passed to the active controller.
 	unreachable error
 
-	// row serves the request. waited is how long a handler has waited for something other than its
-	// own work.
+	// row is the API being served. waited is the time that the handler spent waiting instead of processing.
 	row    *served
 	waited time.Duration
-	// errors are those of the response.
+	// errors counts the error codes in the response.
 	errors errorTally
 
 	reader wire.Reader
@@ -37,12 +36,12 @@ type Call struct {
 	reserved reservation
 	logged   int
 
-	// rows are kept for the next Metadata response: every client asks for its topics again and
-	// again, and a partition takes more memory here than in the response.
+	// rows is a buffer reused across Metadata responses. Clients refresh their metadata constantly, and a partition
+	// takes more memory here than in the encoded response.
 	rows []wire.MetadataResponsePartition
 }
 
-// maxKeptRows is how many rows a call keeps.
+// maxKeptRows is the maximum capacity of Call.rows that is retained for reuse.
 const maxKeptRows = 4096
 
 // partitionRows returns n rows for the response. Their content is undefined.
@@ -56,8 +55,8 @@ func (c *Call) partitionRows(n int) []wire.MetadataResponsePartition {
 	return c.rows[from : from+n : from+n]
 }
 
-// forgetRows makes room for the next response.
-func (c *Call) forgetRows() {
+// resetRows resets the buffer for the next response.
+func (c *Call) resetRows() {
 	if c.rows = c.rows[:0]; cap(c.rows) > maxKeptRows {
 		c.rows = nil
 	}
@@ -71,7 +70,7 @@ func (c *Call) ClientID() string {
 	return *c.Header.ClientID
 }
 
-// waits adds the time since begin to the time spent waiting for others.
+// waits adds the time since begin to the request's remote time.
 func (c *Call) waits(begin time.Time) { c.waited += time.Since(begin) }
 
 // Host returns the client's address as Kafka's tools print it and its coordinators store it:
@@ -87,13 +86,13 @@ func (c *Call) Host() string {
 	return "/" + ip.String()
 }
 
-// connState is what is known about a connection's client.
+// connState holds per-connection information about the client.
 type connState struct {
-	clientID        *string // of the last request, shared between requests
+	clientID        *string // from the last request; shared between requests
 	softwareName    string  // from ApiVersions 3 and later
 	softwareVersion string
-	heart           *process // the broker process whose heartbeats it carried, or nil
-	number          uint64   // grows with each new connection
+	heartbeatSource *process // the broker process whose heartbeats use this connection, or nil
+	number          uint64   // increases with each new connection
 	prepared        preparedProduce
 }
 

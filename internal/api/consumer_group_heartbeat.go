@@ -13,9 +13,9 @@ import (
 //
 //	v1: regular expressions, and the client chooses its member id (KIP-1082)
 //
-// It is refused with UNSUPPORTED_VERSION while the feature group.version is 0, or if
-// group.coordinator.rebalance.protocols lacks the protocol. Nobody joins either while a broker of a release
-// that does not know such groups is registered: as their coordinator it would find neither members nor offsets.
+// It fails with UNSUPPORTED_VERSION while the feature group.version is 0, or if group.coordinator.rebalance.protocols
+// lacks the protocol. Joining also fails while any registered broker runs a release without consumer groups, because
+// that broker could become the coordinator and would not load their members or offsets.
 func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRequest) *wire.ConsumerGroupHeartbeatResponse {
 	if c.Image.Feature(metadata.GroupVersion) < 1 || !slices.Contains(a.GroupProtocols, "consumer") ||
 		req.MemberEpoch == 0 && !allServe(c.Image, metadata.ConsumerGroupsServed) {
@@ -27,7 +27,7 @@ func (a *API) consumerGroupHeartbeat(c *Call, req *wire.ConsumerGroupHeartbeatRe
 	})
 }
 
-// authorizeConsumerGroupHeartbeat refuses a member that subscribes to a topic which it may not see.
+// authorizeConsumerGroupHeartbeat requires READ on the group and DESCRIBE on all subscribed topics.
 func authorizeConsumerGroupHeartbeat(
 	a *API, c *Call, req *wire.ConsumerGroupHeartbeatRequest,
 ) (*wire.ConsumerGroupHeartbeatResponse, func(*wire.ConsumerGroupHeartbeatResponse)) {

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// While a cluster is being upgraded, a broker of an earlier release may come to coordinate any group. It
-// would not find the offsets of a group of KIP-848, so nobody joins one yet.
+// TestConsumerGroupsWaitForAllBrokers verifies that KIP-848 groups cannot be joined during an upgrade. A broker of an
+// earlier release could become the coordinator and would not load their offsets.
 func TestConsumerGroupsWaitForAllBrokers(t *testing.T) {
 	b := newDataBroker(t)
 	b.api.GroupProtocols = []string{"classic", "consumer"}
@@ -26,14 +26,14 @@ func TestConsumerGroupsWaitForAllBrokers(t *testing.T) {
 	c := b.client()
 	heartbeat := func(epoch int32) wire.ErrorCode {
 		var resp wire.ConsumerGroupHeartbeatResponse
-		c.ask(&wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, RebalanceTimeoutMs: 1000,
+		c.roundTrip(&wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, RebalanceTimeoutMs: 1000,
 			SubscribedTopicNames: []string{},
 			TopicPartitions:      []wire.ConsumerGroupHeartbeatRequestTopicPartitions{}}, 1, &resp)
 		return resp.ErrorCode
 	}
 	listed := func() bool {
 		var resp wire.ApiVersionsResponse
-		c.ask(&wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}, 3, &resp)
+		c.roundTrip(&wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}, 3, &resp)
 		return slices.ContainsFunc(resp.ApiKeys, func(v wire.ApiVersionsResponseApiVersion) bool {
 			return v.ApiKey == wire.APIKeyConsumerGroupHeartbeat
 		})

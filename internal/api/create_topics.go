@@ -8,7 +8,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //	v5: the response has partitions, replication factor and configs (KIP-525)
 //	v7: the response has the topic id
 //
-// The controller decides (controller/topics_create.go).
+// The logic is in controller/topics_create.go.
 func (a *API) createTopics(c *Call, req *wire.CreateTopicsRequest) *wire.CreateTopicsResponse {
 	resp, err := a.controller(c).CreateTopics(c.caller(a), req)
 	if err == nil {

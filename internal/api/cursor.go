@@ -125,7 +125,7 @@ func (c *cursor) array(minBytes int) int {
 	return n
 }
 
-// tags skips the tagged fields of a struct. Their tags must ascend.
+// tags skips the tagged fields of a struct. Their tags must be in ascending order.
 func (c *cursor) tags() {
 	if !c.flexible {
 		return

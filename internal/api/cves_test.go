@@ -10,15 +10,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFetchSnapshotOfNothing: a FetchSnapshot without topics, or without partitions of its topic,
-// has an empty response (CVE-2026-83525).
-func TestFetchSnapshotOfNothing(t *testing.T) {
+// TestEmptyFetchSnapshotRequest verifies that a FetchSnapshot without topics or partitions gets an empty response
+// (CVE-2026-83525).
+func TestEmptyFetchSnapshotRequest(t *testing.T) {
 	n := newControllerNode(t)
 	c := n.client()
 	for _, topics := range [][]wire.FetchSnapshotRequestTopicSnapshot{{}, {{Name: metadata.ClusterMetadataTopic}}} {
 		for version := int16(0); version <= 1; version++ {
 			var resp wire.FetchSnapshotResponse
-			if c.ask(&wire.FetchSnapshotRequest{ReplicaId: -1, MaxBytes: 1000, Topics: topics}, version, &resp); resp.ErrorCode != wire.None ||
+			if c.roundTrip(&wire.FetchSnapshotRequest{ReplicaId: -1, MaxBytes: 1000, Topics: topics}, version, &resp); resp.ErrorCode != wire.None ||
 				len(resp.Topics) != len(topics) {
 				t.Errorf("version %d, %+v: %+v", version, topics, resp)
 			}
@@ -26,9 +26,8 @@ func TestFetchSnapshotOfNothing(t *testing.T) {
 	}
 }
 
-// TestRecordsStayInTheirTopic: buffers are used again and again, also those of clients that went away
-// in the middle of a request. No record gets into the topic of somebody else (CVE-2026-35554 in
-// Kafka's producer).
+// TestRecordsStayInTheirTopic verifies that buffer reuse, including after clients disconnect in the middle of a
+// request, never leaks a record into another topic (CVE-2026-35554 in Kafka's producer).
 func TestRecordsStayInTheirTopic(t *testing.T) {
 	b := newDataBroker(t)
 	const topics, rounds = 8, 50
@@ -39,7 +38,7 @@ func TestRecordsStayInTheirTopic(t *testing.T) {
 		all.Go(func() {
 			c := b.client()
 			for n := range rounds {
-				// Sizes differ, so that old content would show behind the new.
+				// Vary the sizes, so that stale buffer content would be visible.
 				value := strings.Repeat(name+";", 1+(n*37+i*11)%900)
 				if got := c.produce(9, produceTo(name, 0, 1, records(value))).ErrorCode; got != wire.None {
 					t.Errorf("%s: %s", name, got.Name())

@@ -29,8 +29,8 @@ type memLogs struct {
 	mu    sync.Mutex
 	fails []error
 
-	saves   []int // how many logs' start offsets were saved together
-	unsaved error // why they are not
+	saves   []int // number of logs in each SaveStarts call
+	unsaved error // error that SaveStarts returns
 }
 
 func newMemLogs(fs vfs.FS, now func() int64) *memLogs {
@@ -253,8 +253,8 @@ func (c *client) write(b []byte) {
 	}()
 }
 
-// answer reads a response into resp and returns its correlation id.
-func (c *client) answer(resp wire.Message, key, version int16) int32 {
+// readResponse reads a response into resp and returns its correlation id.
+func (c *client) readResponse(resp wire.Message, key, version int16) int32 {
 	c.t.Helper()
 	var size [4]byte
 	if _, err := io.ReadFull(c.c, size[:]); err != nil {
@@ -276,17 +276,17 @@ func (c *client) answer(resp wire.Message, key, version int16) int32 {
 	return id
 }
 
-// ask sends a request and reads its response.
-func (c *client) ask(req wire.Request, version int16, resp wire.Message) {
+// roundTrip sends a request and reads its response.
+func (c *client) roundTrip(req wire.Request, version int16, resp wire.Message) {
 	c.t.Helper()
 	c.write(c.encode(req, version))
-	if id := c.answer(resp, req.APIKey(), version); id != c.id {
+	if id := c.readResponse(resp, req.APIKey(), version); id != c.id {
 		c.t.Fatalf("answer to request %d, want %d", id, c.id)
 	}
 }
 
-// mustBeClosed checks that the server closes the connection without sending anything else, and
-// sooner than the server's timeouts, which close every connection in the end.
+// mustBeClosed checks that the server closes the connection without sending anything else, and before the server's
+// timeouts would close it anyway.
 func (c *client) mustBeClosed() {
 	c.t.Helper()
 	begin := time.Now()
@@ -326,7 +326,7 @@ func produceTo(topic string, partition int32, acks int16, recs []byte) *wire.Pro
 func (c *client) produce(version int16, req *wire.ProduceRequest) wire.ProduceResponsePartitionProduceResponse {
 	c.t.Helper()
 	var resp wire.ProduceResponse
-	c.ask(req, version, &resp)
+	c.roundTrip(req, version, &resp)
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
 		c.t.Fatalf("answer %+v, want one partition", resp)
 	}
@@ -349,7 +349,7 @@ func fetchFrom(topic string, partition int32, offset int64) *wire.FetchRequest {
 func (c *client) fetchOne(version int16, req *wire.FetchRequest) wire.FetchResponsePartitionData {
 	c.t.Helper()
 	var resp wire.FetchResponse
-	c.ask(req, version, &resp)
+	c.roundTrip(req, version, &resp)
 	if len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 1 {
 		c.t.Fatalf("answer %+v, want one partition", resp)
 	}

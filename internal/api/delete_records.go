@@ -10,10 +10,10 @@ import (
 
 // DeleteRecords (key 21), versions 0–2.
 //
-// Moves the log start of partitions; -1 stands for the high watermark. The new start offsets
-// are on disk before the response. The response waits until every live replica has deleted the
-// records, or until the client's time-out. Topics of coordinators and topics that are only
-// compacted are refused. If a partition is named more than once, the last mention counts.
+// Moves the log start offset of partitions; -1 stands for the high watermark. The new start offsets are on disk before
+// the response. The response waits until every live replica has deleted the records, or until the client's timeout
+// expires. Internal topics and compact-only topics are rejected. If a partition is listed more than once, the last
+// entry wins.
 func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.DeleteRecordsResponse {
 	resp := &wire.DeleteRecordsResponse{}
 	resp.SetDefaults()
@@ -27,7 +27,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 			topics[t.Name] = at
 			resp.Topics = append(resp.Topics, wire.DeleteRecordsResponseDeleteRecordsTopicResult{Name: t.Name})
 		}
-		for _, p := range lastMentions(t.Partitions) {
+		for _, p := range lastEntries(t.Partitions) {
 			part, start, err := a.deleteRecordsBefore(c, t.Name, p.PartitionIndex, p.Offset)
 			if err == nil {
 				moved = append(moved, part)
@@ -38,7 +38,7 @@ func (a *API) deleteRecords(c *Call, req *wire.DeleteRecordsRequest) *wire.Delet
 		}
 	}
 	if err := a.Replicas.SaveStarts(moved); err != nil {
-		refuseDeleted(resp, err)
+		failDeletions(resp, err)
 	}
 	until := time.Now().Add(time.Duration(req.TimeoutMs) * time.Millisecond)
 	for i := range resp.Topics {
@@ -65,9 +65,9 @@ func (a *API) deleteRecordsBefore(c *Call, topic string, number int32, before in
 	return p, start, err
 }
 
-// refuseDeleted marks the deletion of all partitions as uncertain; the client may retry those
-// in directories that still work.
-func refuseDeleted(resp *wire.DeleteRecordsResponse, err error) {
+// failDeletions sets an error on every successful partition, because its deletion may not be durable. The client can
+// retry those in directories that are still online.
+func failDeletions(resp *wire.DeleteRecordsResponse, err error) {
 	for i := range resp.Topics {
 		for j := range resp.Topics[i].Partitions {
 			if d := &resp.Topics[i].Partitions[j]; d.ErrorCode == wire.None {
@@ -77,8 +77,7 @@ func refuseDeleted(resp *wire.DeleteRecordsResponse, err error) {
 	}
 }
 
-// awaitDeleted waits until every live replica has deleted the records, or until the client's
-// time-out.
+// awaitDeleted waits until every live replica has deleted the records, or until the client's timeout expires.
 func (a *API) awaitDeleted(c *Call, topic string, d *wire.DeleteRecordsResponseDeleteRecordsPartitionResult, until time.Time) {
 	if d.ErrorCode != wire.None {
 		return
@@ -90,8 +89,8 @@ func (a *API) awaitDeleted(c *Call, topic string, d *wire.DeleteRecordsResponseD
 	d.ErrorCode = errorCode(err)
 }
 
-// lastMentions removes all but the last mention of each partition.
-func lastMentions(parts []wire.DeleteRecordsRequestDeleteRecordsPartition) []wire.DeleteRecordsRequestDeleteRecordsPartition {
+// lastEntries keeps only the last entry for each partition.
+func lastEntries(parts []wire.DeleteRecordsRequestDeleteRecordsPartition) []wire.DeleteRecordsRequestDeleteRecordsPartition {
 	at := make(map[int32]int, len(parts))
 	kept := parts[:0]
 	for _, p := range parts {

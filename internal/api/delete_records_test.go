@@ -19,7 +19,7 @@ func (c *client) deleteRecords(
 	req := &wire.DeleteRecordsRequest{TimeoutMs: 1000}
 	req.Topics = []wire.DeleteRecordsRequestDeleteRecordsTopic{{Name: topic, Partitions: parts}}
 	var resp wire.DeleteRecordsResponse
-	c.ask(req, version, &resp)
+	c.roundTrip(req, version, &resp)
 	if len(resp.Topics) != 1 || resp.Topics[0].Name != topic {
 		c.t.Fatalf("answer %+v", resp)
 	}
@@ -82,7 +82,7 @@ func TestDeleteRecordsToTheEnd(t *testing.T) {
 		b.topic("t", 1)
 		c := b.client()
 		c.produce(9, produceTo("t", 0, 1, records("a", "b", "c")))
-		// If a partition occurs twice, the last one counts.
+		// If a partition occurs twice, the last entry wins.
 		got := c.deleteRecords(2, "t", deletion{PartitionIndex: 0, Offset: 99}, deletion{PartitionIndex: 0, Offset: -1})
 		if len(got) != 1 || got[0].LowWatermark != 3 || got[0].ErrorCode != wire.None {
 			t.Fatalf("%+v", got)
@@ -96,9 +96,9 @@ func TestDeleteRecordsToTheEnd(t *testing.T) {
 	})
 }
 
-// TestDeletedRecordsAreSavedFirst: the response is sent after the new start offsets are on
-// disk, which takes one write for all partitions of a request. If the disk fails, it does not
-// report the records as deleted.
+// TestDeletedRecordsAreSavedFirst verifies that the response is sent after the new start offsets are on disk, which
+// takes one write for all partitions of a request. If the disk fails, the response does not report the records as
+// deleted.
 func TestDeletedRecordsAreSavedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)

@@ -9,18 +9,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// broker describes this broker's configuration or, for an empty name, the dynamic defaults of
-// all brokers. Only a broker itself knows its configuration.
+// broker describes this broker's configuration or, for an empty name, the dynamic defaults of all brokers. A broker can
+// describe only its own configuration.
 func (d configDescription) broker(name string) ([]configRow, error) {
 	if name == "" {
 		return d.brokerDefaults(), nil
 	}
 	id, err := strconv.ParseInt(name, 10, 32)
 	if err != nil {
-		return nil, refuse(wire.InvalidRequest, fmt.Sprintf("Broker id must be an integer, but it is: %s", name))
+		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Broker id must be an integer, but it is: %s", name))
 	}
 	if int32(id) != d.a.BrokerID {
-		return nil, refuse(wire.InvalidRequest,
+		return nil, reject(wire.InvalidRequest,
 			fmt.Sprintf("Unexpected broker id, expected %d or empty string, but received %s", d.a.BrokerID, name))
 	}
 	broker, stored := d.a.Config(), d.c.Image.Config(resourceBroker, name)
@@ -31,7 +31,7 @@ func (d configDescription) broker(name string) ([]configRow, error) {
 		}
 		value, source, set := broker.Get(def.Name)
 		if v, ok := stored[def.Name]; ok && source != config.SourceDynamicBroker {
-			// The key has no effect, but tools can only delete what they are shown.
+			// The key has no effect, but it is listed so that tools can delete it.
 			value, source, set = v, config.SourceDynamicBroker, true
 		}
 		if def.DynamicOnly && source == config.SourceDefault {
@@ -73,7 +73,7 @@ func (d configDescription) unknown(names []string) []configRow {
 	return rows
 }
 
-// brokerDefaults returns the dynamic configs of all brokers.
+// brokerDefaults returns the cluster-wide dynamic configs.
 func (d configDescription) brokerDefaults() []configRow {
 	configs := d.c.Image.Config(resourceBroker, "")
 	rows := []configRow{}
@@ -93,9 +93,8 @@ func (d configDescription) brokerDefaults() []configRow {
 	return append(rows, d.custom(only, configs)...)
 }
 
-// custom lists the keys without a definition: those of a single listener, and unknown stored
-// ones. As in Kafka, the values of unknown keys are hidden, because they may be secrets of a
-// plug-in. A chain begins with the value in force.
+// custom lists the keys without a definition: listener-specific keys and unknown stored keys. As in Kafka, the values
+// of unknown keys are hidden, because they may be secrets of a plugin. A chain begins with the effective value.
 func (d configDescription) custom(chainOf func(string) []config.Synonym, stored ...map[string]string) []configRow {
 	var names []string
 	for _, configs := range stored {

@@ -37,31 +37,31 @@ const (
 	matchSpecified = 2
 )
 
-// checkQuotaFilter refuses invalid filters.
+// checkQuotaFilter rejects invalid filters.
 func checkQuotaFilter(components []wire.DescribeClientQuotasRequestComponentData) error {
 	seen := make(map[string]bool, len(components))
 	for i := range components {
 		f := &components[i]
 		switch {
 		case f.EntityType == "":
-			return refuse(wire.InvalidRequest, "Invalid empty entity type.")
+			return reject(wire.InvalidRequest, "Invalid empty entity type.")
 		case seen[f.EntityType]:
-			return refuse(wire.InvalidRequest, fmt.Sprintf("Entity type %s cannot appear more than once in the filter.", f.EntityType))
+			return reject(wire.InvalidRequest, fmt.Sprintf("Entity type %s cannot appear more than once in the filter.", f.EntityType))
 		case f.EntityType != "user" && f.EntityType != "client-id" && f.EntityType != "ip":
-			return refuse(wire.UnsupportedVersion, "Unsupported entity type "+f.EntityType)
+			return reject(wire.UnsupportedVersion, "Unsupported entity type "+f.EntityType)
 		case f.MatchType < matchExact || f.MatchType > matchSpecified:
-			return refuse(wire.InvalidRequest, fmt.Sprintf("Unknown match type %d", f.MatchType))
+			return reject(wire.InvalidRequest, fmt.Sprintf("Unknown match type %d", f.MatchType))
 		case f.MatchType == matchExact && f.Match == nil:
-			return refuse(wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null.")
+			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_EXACT, but set match string to null.")
 		case f.MatchType == matchDefault && f.Match != nil:
-			return refuse(wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string.")
+			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_DEFAULT, but also specified a match string.")
 		case f.MatchType == matchSpecified && f.Match != nil:
-			return refuse(wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.")
+			return reject(wire.InvalidRequest, "Request specified MATCH_TYPE_SPECIFIED, but also specified a match string.")
 		}
 		seen[f.EntityType] = true
 	}
 	if seen["ip"] && len(seen) > 1 {
-		return refuse(wire.InvalidRequest,
+		return reject(wire.InvalidRequest,
 			"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component.")
 	}
 	return nil

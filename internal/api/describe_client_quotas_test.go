@@ -32,7 +32,7 @@ func TestDescribeClientQuotas(t *testing.T) {
 		c := b.client()
 		for _, tc := range []struct {
 			filter       []quotaFilter
-			open, strict int // entities found
+			open, strict int // number of matching entities
 		}{
 			{nil, 4, 0},
 			{[]quotaFilter{filterOf("user", matchExact, ptr("a"))}, 2, 1},
@@ -44,7 +44,7 @@ func TestDescribeClientQuotas(t *testing.T) {
 			for version := int16(0); version <= 1; version++ {
 				for _, strict := range []bool{false, true} {
 					var resp wire.DescribeClientQuotasResponse
-					c.ask(&wire.DescribeClientQuotasRequest{Components: tc.filter, Strict: strict}, version, &resp)
+					c.roundTrip(&wire.DescribeClientQuotasRequest{Components: tc.filter, Strict: strict}, version, &resp)
 					want := map[bool]int{false: tc.open, true: tc.strict}[strict]
 					if resp.ErrorCode != wire.None || resp.Entries == nil || len(resp.Entries) != want {
 						t.Errorf("version %d, %+v strict %v: %+v, want %d entities", version, tc.filter, strict, resp, want)
@@ -55,7 +55,7 @@ func TestDescribeClientQuotas(t *testing.T) {
 	})
 }
 
-// TestBadQuotaFilters: the same errors as in Kafka 4.4.
+// TestBadQuotaFilters verifies that invalid filters get the same errors as in Kafka 4.4.
 func TestBadQuotaFilters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -80,7 +80,7 @@ func TestBadQuotaFilters(t *testing.T) {
 				"Invalid entity filter component combination. IP filter component should not be used with user or clientId filter component."},
 		} {
 			var resp wire.DescribeClientQuotasResponse
-			c.ask(&wire.DescribeClientQuotasRequest{Components: tc.filter}, 1, &resp)
+			c.roundTrip(&wire.DescribeClientQuotasRequest{Components: tc.filter}, 1, &resp)
 			if resp.ErrorCode != tc.code || *resp.ErrorMessage != tc.text || resp.Entries != nil {
 				t.Errorf("%+v: %s %q", tc.filter, resp.ErrorCode.Name(), *resp.ErrorMessage)
 			}

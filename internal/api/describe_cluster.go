@@ -27,10 +27,10 @@ func (a *API) describeCluster(c *Call, req *wire.DescribeClusterRequest) *wire.D
 	switch req.EndpointType {
 	case endpointBrokers:
 	case endpointControllers:
-		return refuseCluster(resp, wire.MismatchedEndpointType,
+		return rejectCluster(resp, wire.MismatchedEndpointType,
 			"The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER")
 	default:
-		return refuseCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
+		return rejectCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}
 	resp.ClusterId = a.ClusterID
 	resp.ControllerId = a.anyAliveBroker(c.Image)
@@ -58,10 +58,10 @@ func (a *API) describeControllers(
 	switch req.EndpointType {
 	case endpointControllers:
 	case endpointBrokers:
-		return refuseCluster(resp, wire.MismatchedEndpointType,
+		return rejectCluster(resp, wire.MismatchedEndpointType,
 			"The request was sent to an endpoint of type CONTROLLER, but we wanted an endpoint of type BROKER")
 	default:
-		return refuseCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
+		return rejectCluster(resp, wire.UnsupportedEndpointType, "Unsupported endpoint type "+strconv.Itoa(int(req.EndpointType)))
 	}
 	resp.ClusterId = a.ClusterID
 	quorum := a.Quorum()
@@ -90,7 +90,7 @@ func (a *API) describeControllers(
 	return resp
 }
 
-func refuseCluster(resp *wire.DescribeClusterResponse, code wire.ErrorCode, message string) *wire.DescribeClusterResponse {
+func rejectCluster(resp *wire.DescribeClusterResponse, code wire.ErrorCode, message string) *wire.DescribeClusterResponse {
 	resp.ErrorCode, resp.ErrorMessage = code, &message
 	return resp
 }

@@ -23,8 +23,8 @@ const (
 //	v1: source and synonyms of each value
 //	v3: type and documentation
 //
-// Values of PASSWORD keys are never returned. The empty broker name stands for the defaults of
-// all brokers and has dynamic values only. Log levels are those of this process (loggers.go).
+// Values of PASSWORD keys are never returned. The empty broker name stands for the defaults of all brokers and returns
+// only dynamic values. Log levels are those of this process (loggers.go).
 func (a *API) describeConfigs(c *Call, req *wire.DescribeConfigsRequest) *wire.DescribeConfigsResponse {
 	resp := &wire.DescribeConfigsResponse{}
 	resp.SetDefaults()
@@ -52,9 +52,8 @@ type configDescription struct {
 	a    *API
 	c    *Call
 	req  *wire.DescribeConfigsRequest
-	keys []string // none: all
-	// plain caches the rows of a topic without configs of its own, because one request may
-	// describe thousands of topics.
+	keys []string // empty for all keys
+	// plain caches the rows of a topic without overrides, because one request may describe thousands of topics.
 	plain *[]configRow
 }
 
@@ -73,12 +72,12 @@ func (d configDescription) describe(q *wire.DescribeConfigsRequestDescribeConfig
 	case resourceBrokerLogger:
 		return d.loggers(q.ResourceName)
 	}
-	return nil, refuse(wire.InvalidRequest, "Unsupported resource type: "+strconv.Itoa(int(q.ResourceType)))
+	return nil, reject(wire.InvalidRequest, "Unsupported resource type: "+strconv.Itoa(int(q.ResourceType)))
 }
 
 func (d configDescription) topic(name string) ([]configRow, error) {
 	if fault := metadata.TopicNameFault(name); fault != "" {
-		return nil, refuse(wire.InvalidTopicException, fault)
+		return nil, reject(wire.InvalidTopicException, fault)
 	}
 	if d.c.Image.TopicByName(name) == nil {
 		return nil, wire.UnknownTopicOrPartition
@@ -125,7 +124,7 @@ func (d configDescription) topicRow(def config.Def, overrides map[string]string)
 
 func (d configDescription) group(name string) ([]configRow, error) {
 	if name == "" {
-		return nil, refuse(wire.InvalidRequest, "Group name must not be empty")
+		return nil, reject(wire.InvalidRequest, "Group name must not be empty")
 	}
 	configs := d.c.Image.Config(resourceGroup, name)
 	broker := d.a.Config()
@@ -145,7 +144,7 @@ func (d configDescription) group(name string) ([]configRow, error) {
 
 func (d configDescription) clientMetrics(name string) ([]configRow, error) {
 	if name == "" {
-		return nil, refuse(wire.InvalidRequest, "Client metrics subscription name must not be empty")
+		return nil, reject(wire.InvalidRequest, "Client metrics subscription name must not be empty")
 	}
 	configs := d.c.Image.Config(resourceClientMetrics, name)
 	rows := []configRow{}
@@ -168,7 +167,7 @@ func (d configDescription) clientMetrics(name string) ([]configRow, error) {
 	return rows, nil
 }
 
-// row fills in what all types of resources have in common.
+// row builds the fields that all resource types have in common.
 func (d configDescription) row(def config.Def, value string, set bool) configRow {
 	row := configRow{Name: def.Name, IsSensitive: def.Sensitive(), ConfigType: int8(def.Type)}
 	if set && !def.Sensitive() {
@@ -203,7 +202,7 @@ func (d configDescription) wanted(def config.Def) bool {
 	return !def.Internal
 }
 
-// chainSource returns the source of the value in force, which is the head of its chain.
+// chainSource returns the source of the effective value, which is the head of its chain.
 func chainSource(chain []config.Synonym) int8 {
 	if len(chain) == 0 {
 		return int8(config.SourceDefault)

@@ -12,7 +12,7 @@ type LogDir struct {
 	Path string
 	// Offline directories have failed and list no replicas.
 	Offline bool
-	// TotalBytes and UsableBytes are those of the directory's volume, -1 if unknown.
+	// TotalBytes and UsableBytes describe the directory's volume, -1 if unknown.
 	TotalBytes, UsableBytes int64
 	Cordoned                bool
 	Replicas                []LogDirReplica

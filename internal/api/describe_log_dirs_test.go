@@ -25,7 +25,7 @@ func TestDescribeLogDirs(t *testing.T) {
 		c := b.client()
 		for version := int16(1); version <= 5; version++ {
 			var resp wire.DescribeLogDirsResponse
-			c.ask(&wire.DescribeLogDirsRequest{}, version, &resp)
+			c.roundTrip(&wire.DescribeLogDirsRequest{}, version, &resp)
 			if resp.ErrorCode != wire.None || len(resp.Results) != 2 {
 				t.Fatalf("version %d: %+v", version, resp)
 			}
@@ -53,7 +53,7 @@ func TestDescribeLogDirsOfSomePartitions(t *testing.T) {
 		type topic = wire.DescribeLogDirsRequestDescribableLogDirTopic
 		for _, tc := range []struct {
 			topics []topic
-			want   int // partitions
+			want   int // number of partitions
 		}{
 			{[]topic{}, 0},
 			{[]topic{{Topic: "nope", Partitions: []int32{0}}}, 0},
@@ -61,7 +61,7 @@ func TestDescribeLogDirsOfSomePartitions(t *testing.T) {
 			{[]topic{{Topic: "b", Partitions: []int32{1}}, {Topic: "b", Partitions: []int32{0}}, {Topic: "a"}}, 2},
 		} {
 			var resp wire.DescribeLogDirsResponse
-			c.ask(&wire.DescribeLogDirsRequest{Topics: tc.topics}, 5, &resp)
+			c.roundTrip(&wire.DescribeLogDirsRequest{Topics: tc.topics}, 5, &resp)
 			got := 0
 			for _, topic := range resp.Results[0].Topics {
 				got += len(topic.Partitions)

@@ -22,12 +22,12 @@ func (a *API) describeProducers(c *Call, req *wire.DescribeProducersRequest) *wi
 	return resp
 }
 
-// maxQuotedName is more than the length of any valid topic name.
+// maxQuotedName exceeds the length of any valid topic name.
 const maxQuotedName = 256
 
 func (a *API) producersOf(c *Call, topic string, number int32) wire.DescribeProducersResponsePartitionResponse {
 	row := wire.DescribeProducersResponsePartitionResponse{PartitionIndex: number}
-	// The message quotes the name, once for each partition.
+	// Truncate the name, because the error message repeats it for each partition.
 	if fault := metadata.TopicNameFault(topic[:min(len(topic), maxQuotedName)]); fault != "" {
 		row.ErrorCode, row.ErrorMessage = wire.InvalidTopicException, &fault
 		return row

@@ -28,7 +28,7 @@ func TestDescribeProducers(t *testing.T) {
 			{Name: "followed", PartitionIndexes: []int32{0}},
 		}}
 		var resp wire.DescribeProducersResponse
-		c.ask(req, 0, &resp)
+		c.roundTrip(req, 0, &resp)
 		want := wire.DescribeProducersResponseProducerState{
 			ProducerId: 4000, ProducerEpoch: 2, LastSequence: 1, LastTimestamp: recordMs + 5, CoordinatorEpoch: -1, CurrentTxnStartOffset: -1,
 		}

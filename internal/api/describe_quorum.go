@@ -8,16 +8,16 @@ import (
 
 // DescribeQuorum (key 55), versions 0–2 (KIP-595, KIP-836).
 //
-//	v1: when each voter last fetched and last was caught up
+//	v1: last fetch and last caught-up timestamps
 //	v2: directory ids, endpoints of the nodes, error messages
 //
-// The only partition is __cluster_metadata-0. Every other request gets
-// UNKNOWN_TOPIC_OR_PARTITION for each of its partitions.
+// The only partition is __cluster_metadata-0. Every other request gets UNKNOWN_TOPIC_OR_PARTITION for each of its
+// partitions.
 func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.DescribeQuorumResponse {
 	resp := &wire.DescribeQuorumResponse{}
 	resp.SetDefaults()
 	resp.ErrorMessage = noMessage()
-	if !asksForMetadataLog(req) {
+	if !requestsMetadataLog(req) {
 		for i := range req.Topics {
 			resp.Topics = append(resp.Topics, unknownQuorums(&req.Topics[i]))
 		}
@@ -40,10 +40,10 @@ func (a *API) describeQuorum(c *Call, req *wire.DescribeQuorumRequest) *wire.Des
 	return resp
 }
 
-// noMessage is the message of a success in responses where Kafka sends "" and not null.
+// noMessage returns the empty error message for responses in which Kafka sends "" instead of null on success.
 func noMessage() *string { return new(string) }
 
-func asksForMetadataLog(req *wire.DescribeQuorumRequest) bool {
+func requestsMetadataLog(req *wire.DescribeQuorumRequest) bool {
 	return len(req.Topics) == 1 && req.Topics[0].TopicName == metadata.ClusterMetadataTopic &&
 		len(req.Topics[0].Partitions) == 1 && req.Topics[0].Partitions[0].PartitionIndex == 0
 }

@@ -36,7 +36,7 @@ func TestDescribeQuorum(t *testing.T) {
 		c := b.client()
 		for version := int16(0); version <= 2; version++ {
 			var resp wire.DescribeQuorumResponse
-			c.ask(quorumRequest("__cluster_metadata", 0), version, &resp)
+			c.roundTrip(quorumRequest("__cluster_metadata", 0), version, &resp)
 			p := resp.Topics[0].Partitions[0]
 			if p.ErrorCode != wire.None || p.LeaderId != 1 || p.LeaderEpoch != 3 || p.HighWatermark != 10 ||
 				len(p.CurrentVoters) != 1 || p.CurrentVoters[0].LogEndOffset != 12 || len(p.Observers) != 1 || p.Observers[0].ReplicaId != 4 {
@@ -52,14 +52,14 @@ func TestDescribeQuorum(t *testing.T) {
 		}
 		leader = 2
 		var resp wire.DescribeQuorumResponse
-		c.ask(quorumRequest("__cluster_metadata", 0), 2, &resp)
+		c.roundTrip(quorumRequest("__cluster_metadata", 0), 2, &resp)
 		if code := resp.Topics[0].Partitions[0].ErrorCode; code != wire.NotLeaderOrFollower {
 			t.Errorf("of another leader's quorum: %s", code.Name())
 		}
 	})
 }
 
-func TestDescribeQuorumOfSomethingElse(t *testing.T) {
+func TestDescribeQuorumOfUnknownPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Quorum = func() quorum.Status { return quorumOf(1) }
@@ -69,7 +69,7 @@ func TestDescribeQuorumOfSomethingElse(t *testing.T) {
 				quorumRequest("t", 0), quorumRequest("__cluster_metadata", 1), quorumRequest("__cluster_metadata", 0, 1), {},
 			} {
 				var resp wire.DescribeQuorumResponse
-				c.ask(req, version, &resp)
+				c.roundTrip(req, version, &resp)
 				if len(resp.Topics) != len(req.Topics) {
 					t.Fatalf("version %d: %+v", version, resp)
 				}

@@ -7,13 +7,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// DescribeTopicPartitions (key 75), version 0: topics by name, in pages (KIP-966). A response
-// has at most max.request.partition.size.limit partitions, whatever the client asks for.
+// DescribeTopicPartitions (key 75), version 0: describes topics with pagination (KIP-966). A response has at most
+// max.request.partition.size.limit partitions, regardless of the requested limit.
 func (a *API) describeTopicPartitions(c *Call, req *wire.DescribeTopicPartitionsRequest) *wire.DescribeTopicPartitionsResponse {
 	resp := &wire.DescribeTopicPartitionsResponse{}
 	resp.SetDefaults()
 	resp.Topics = []wire.DescribeTopicPartitionsResponseTopic{}
-	page := &topicPage{c: c, view: brokerView{call: c}, resp: resp, room: a.partitionLimit(req)}
+	page := &topicPage{c: c, view: brokerView{call: c}, resp: resp, remaining: a.partitionLimit(req)}
 	if req.Cursor != nil {
 		page.from, page.fromPartition = req.Cursor.TopicName, req.Cursor.PartitionIndex
 	}
@@ -38,7 +38,7 @@ type topicPage struct {
 	c             *Call
 	view          brokerView
 	resp          *wire.DescribeTopicPartitionsResponse
-	room          int
+	remaining     int
 	from          string // first topic of this page
 	fromPartition int32  // first partition of that topic
 }
@@ -63,9 +63,9 @@ func (p *topicPage) names(req *wire.DescribeTopicPartitionsRequest) []string {
 	return slices.Compact(names)
 }
 
-// add describes a topic and reports whether there is room for another one.
+// add describes a topic and reports whether another one fits in the page.
 func (p *topicPage) add(name string) bool {
-	if p.room == 0 {
+	if p.remaining == 0 {
 		p.resp.NextCursor = &wire.DescribeTopicPartitionsResponseCursor{TopicName: name}
 		return false
 	}
@@ -87,10 +87,10 @@ func (p *topicPage) add(name string) bool {
 	if name == p.from {
 		first = max(p.fromPartition, 0)
 	}
-	last := min(int(first)+p.room, t.PartitionCount())
+	last := min(int(first)+p.remaining, t.PartitionCount())
 	for i := int(first); i < last; i++ {
 		row.Partitions = append(row.Partitions, p.partition(int32(i), t.Partition(int32(i))))
-		p.room--
+		p.remaining--
 	}
 	p.resp.Topics = append(p.resp.Topics, row)
 	if last < t.PartitionCount() {

@@ -33,8 +33,8 @@ func (a *API) describeTransactions(_ *Call, req *wire.DescribeTransactionsReques
 
 // ListTransactions (key 66), versions 0–2.
 //
-//	v1  by how long they have been open (KIP-994)
-//	v2  by a pattern of the transactional id (KIP-1152)
+//	v1  filter by duration (KIP-994)
+//	v2  filter by transactional ID pattern (KIP-1152)
 func (a *API) listTransactions(_ *Call, req *wire.ListTransactionsRequest) *wire.ListTransactionsResponse {
 	resp := &wire.ListTransactionsResponse{}
 	f := txn.Filter{States: req.StateFilters, ProducerIDs: req.ProducerIdFilters, MinDurationMs: req.DurationFilter}

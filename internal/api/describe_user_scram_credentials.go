@@ -12,24 +12,24 @@ func (a *API) describeUserScramCredentials(
 	resp := &wire.DescribeUserScramCredentialsResponse{}
 	resp.SetDefaults()
 	resp.ErrorMessage = noMessage()
-	everybody, credentials := scramCredentials(c)
-	asked := everybody
+	allUsers, credentials := scramCredentials(c)
+	requested := allUsers
 	count := make(map[string]int, len(req.Users))
 	if len(req.Users) > 0 {
-		asked = nil
+		requested = nil
 		for _, u := range req.Users {
 			if count[u.Name]++; count[u.Name] == 1 {
-				asked = append(asked, u.Name)
+				requested = append(requested, u.Name)
 			}
 		}
 	}
-	for _, user := range asked {
+	for _, user := range requested {
 		row := scramRow{User: user, CredentialInfos: credentials[user]}
 		switch {
 		case count[user] > 1:
-			row = refuseScram(user, wire.DuplicateResource, "Cannot describe SCRAM credentials for the same user twice in a single request: ")
+			row = rejectScram(user, wire.DuplicateResource, "Cannot describe SCRAM credentials for the same user twice in a single request: ")
 		case len(row.CredentialInfos) == 0:
-			row = refuseScram(user, wire.ResourceNotFound, "Attempt to describe a user credential that does not exist: ")
+			row = rejectScram(user, wire.ResourceNotFound, "Attempt to describe a user credential that does not exist: ")
 		}
 		resp.Results = append(resp.Results, row)
 	}
@@ -38,7 +38,7 @@ func (a *API) describeUserScramCredentials(
 
 type scramRow = wire.DescribeUserScramCredentialsResponseDescribeUserScramCredentialsResult
 
-func refuseScram(user string, code wire.ErrorCode, message string) scramRow {
+func rejectScram(user string, code wire.ErrorCode, message string) scramRow {
 	message += user
 	return scramRow{User: user, ErrorCode: code, ErrorMessage: &message}
 }

@@ -1,18 +1,20 @@
-// Package api answers the requests of clients. Each API, or family of small ones, has a file
-// whose handlers authorise, validate, call one room and build the response. table.go lists
-// what is served; errors.go is the only place where another room's error becomes an error
-// code.
+// Package api implements the Kafka APIs. Each API, or family of small APIs, has a file whose handlers authorize and
+// validate the request, call one component and build the response. table.go lists the supported APIs, and errors.go is
+// the only place where a component's error is mapped to an error code.
 //
-// Invariants. What is not in the table is neither served nor advertised. A body that cannot be
-// decoded, an unknown API and an unsupported version close the connection, except for
-// ApiVersions, whose response lists what is supported. A request uses a single metadata image,
-// taken when its processing starts.
+// The package does not access sockets or files and makes no decisions about the cluster. Its state is limited to
+// per-connection client information, caches and request budgets.
 //
-// Concurrency. Handlers run on the goroutine of their connection and may block; the server
-// never runs two of them for one connection at the same time. Produce is different: all
-// requests of one read are staged one after the other and committed together (produce.go).
-// Everything in an API value is safe for concurrent use.
+// # Invariants
 //
-// It deliberately touches no sockets and no files, keeps no state except what connections said
-// about themselves, and decides nothing about the cluster.
+// An API that is not in the table is neither served nor advertised. A malformed body, an unknown API or an unsupported
+// version closes the connection, except for ApiVersions, whose response lists the supported versions. A request uses
+// the metadata image that was current when its processing started, unless it creates a topic or waits for newer
+// metadata.
+//
+// # Concurrency
+//
+// Handlers run on the goroutine of their connection and may block; the server never runs two handlers for one
+// connection at the same time. Produce is different: all requests from one read are staged in order and committed
+// together (see produce.go). An API is safe for concurrent use.
 package api

@@ -7,7 +7,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //	v0: preferred leaders (KIP-183)
 //	v1: election type, including unclean; top-level error (KIP-460)
 //
-// The controller decides (controller/elect_leaders.go).
+// The logic is in controller/elect_leaders.go.
 func (a *API) electLeaders(c *Call, req *wire.ElectLeadersRequest) *wire.ElectLeadersResponse {
 	resp, err := a.controller(c).ElectLeaders(c.caller(a), req)
 	if err == nil {

@@ -5,8 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// endTxnBumps is the first version of EndTxn that returns the producer for the next
-// transaction.
+// endTxnBumps is the first version of EndTxn that returns the producer ID and epoch for the next transaction.
 const endTxnBumps = 5
 
 // EndTxn (key 26), versions 0–5.
@@ -14,7 +13,7 @@ const endTxnBumps = 5
 //	v2  PRODUCER_FENCED
 //	v3  flexible
 //	v4  TRANSACTION_ABORTABLE
-//	v5  every transaction has an epoch of its own (KIP-890)
+//	v5  the epoch is bumped after every transaction (KIP-890)
 func (a *API) endTxn(c *Call, req *wire.EndTxnRequest) *wire.EndTxnResponse {
 	resp := &wire.EndTxnResponse{}
 	resp.SetDefaults()

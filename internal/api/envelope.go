@@ -10,13 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Envelope (key 58), version 0 (KIP-590): a client's request that a broker forwards to the
-// active controller, with the principal and the address of the client. The inner request is
-// served by the same table. The sender needs the operation CLUSTER_ACTION, which is checked
-// where principals are known.
+// Envelope (key 58), version 0 (KIP-590): a client's request that a broker forwards to the active controller, with the
+// principal and the address of the client. The inner request is served by the same table. The sender needs
+// CLUSTER_ACTION on the cluster.
 func (a *API) envelope(c *Call, req *wire.EnvelopeRequest) *wire.EnvelopeResponse {
-	answer, code := a.openEnvelope(c, req)
-	return &wire.EnvelopeResponse{ErrorCode: code, ResponseData: answer}
+	respData, code := a.openEnvelope(c, req)
+	return &wire.EnvelopeResponse{ErrorCode: code, ResponseData: respData}
 }
 
 // openEnvelope serves the inner request and returns its response with the header.

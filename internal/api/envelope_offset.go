@@ -6,17 +6,17 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A response to one of our brokers ends with the offset of the metadata that it is based on.
-// The broker waits until it has applied the metadata up to there, so that the client can use
-// the result on it at once (docs/decisions/0001).
+// offsetBytes is the size of the metadata offset that follows a response to a brolga broker. The broker waits until it
+// has applied the metadata up to that offset, so that the client can immediately use the result (docs/decisions/0001).
 
 const offsetBytes = 8
 
-func appendOffset(answer []byte, endOffset int64) []byte { return wire.AppendInt64(answer, endOffset) }
+func appendOffset(respData []byte, endOffset int64) []byte {
+	return wire.AppendInt64(respData, endOffset)
+}
 
-// awaitAnswerOffset waits for the metadata offset at the end of the data, and returns the response
-// before it.
-func (a *API) awaitAnswerOffset(data []byte) []byte {
+// awaitResponseOffset waits for the metadata offset at the end of data, and returns data without it.
+func (a *API) awaitResponseOffset(data []byte) []byte {
 	if len(data) < offsetBytes {
 		return data
 	}

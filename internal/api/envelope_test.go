@@ -79,16 +79,16 @@ func registrationOf(id int32) *wire.BrokerRegistrationRequest {
 func (n *controllerNode) join(c *client, id int32) (epoch int64) {
 	n.t.Helper()
 	var registered wire.BrokerRegistrationResponse
-	c.ask(registrationOf(id), 4, &registered)
+	c.roundTrip(registrationOf(id), 4, &registered)
 	var beat wire.BrokerHeartbeatResponse
-	c.ask(&wire.BrokerHeartbeatRequest{BrokerId: id, BrokerEpoch: registered.BrokerEpoch, CurrentMetadataOffset: 1 << 30}, 2, &beat)
+	c.roundTrip(&wire.BrokerHeartbeatRequest{BrokerId: id, BrokerEpoch: registered.BrokerEpoch, CurrentMetadataOffset: 1 << 30}, 2, &beat)
 	if registered.ErrorCode != wire.None || beat.ErrorCode != wire.None || beat.IsFenced {
 		n.t.Fatalf("%+v, %+v", registered, beat)
 	}
 	return registered.BrokerEpoch
 }
 
-// TestEnvelope: a request in an envelope gets the same response as a direct one.
+// TestEnvelope verifies that a request in an envelope gets the same response as a direct one.
 func TestEnvelope(t *testing.T) {
 	n := newControllerNode(t)
 	c := n.client()
@@ -99,7 +99,7 @@ func TestEnvelope(t *testing.T) {
 	}
 	open := func(request, principal, host []byte) wire.EnvelopeResponse {
 		var resp wire.EnvelopeResponse
-		c.ask(&wire.EnvelopeRequest{RequestData: request, RequestPrincipal: principal, ClientHostAddress: host}, 0, &resp)
+		c.roundTrip(&wire.EnvelopeRequest{RequestData: request, RequestPrincipal: principal, ClientHostAddress: host}, 0, &resp)
 		return resp
 	}
 	alice, host := appendPrincipal(nil, auth.User("alice"), 1), []byte{10, 0, 0, 1}
@@ -140,8 +140,8 @@ func TestEnvelope(t *testing.T) {
 	}
 }
 
-// TestHeartbeatConnectionBreaks: the controller is told that a broker's process may be dead,
-// unless another connection has carried a later heartbeat of it.
+// TestHeartbeatConnectionBreaks verifies that the controller is notified when a broker's heartbeat connection breaks,
+// unless a later heartbeat arrived on another connection.
 func TestHeartbeatConnectionBreaks(t *testing.T) {
 	n := newControllerNode(t)
 	n.lead()
@@ -149,7 +149,7 @@ func TestHeartbeatConnectionBreaks(t *testing.T) {
 	epoch := n.join(old, 1)
 	n.join(n.client(), 2)
 	var beat wire.BrokerHeartbeatResponse
-	later.ask(&wire.BrokerHeartbeatRequest{BrokerId: 1, BrokerEpoch: epoch, CurrentMetadataOffset: 1 << 30}, 2, &beat)
+	later.roundTrip(&wire.BrokerHeartbeatRequest{BrokerId: 1, BrokerEpoch: epoch, CurrentMetadataOffset: 1 << 30}, 2, &beat)
 	_ = old.c.Close() // only carried an earlier heartbeat
 	other := n.client()
 	n.join(other, 3)
@@ -163,26 +163,26 @@ func TestHeartbeatConnectionBreaks(t *testing.T) {
 	}
 }
 
-// TestControllerAPIsElsewhere: requests for the active controller are rejected by any other.
-func TestControllerAPIsElsewhere(t *testing.T) {
+// TestStandbyControllerRejectsRequests verifies that a standby controller rejects requests for the active controller.
+func TestStandbyControllerRejectsRequests(t *testing.T) {
 	n := newControllerNode(t)
 	c := n.client()
 	var registered wire.BrokerRegistrationResponse
-	c.ask(registrationOf(1), 4, &registered)
+	c.roundTrip(registrationOf(1), 4, &registered)
 	var beat wire.BrokerHeartbeatResponse
-	c.ask(&wire.BrokerHeartbeatRequest{BrokerId: 1}, 2, &beat)
+	c.roundTrip(&wire.BrokerHeartbeatRequest{BrokerId: 1}, 2, &beat)
 	var altered wire.AlterPartitionResponse
-	c.ask(&wire.AlterPartitionRequest{BrokerId: 1}, 3, &altered)
+	c.roundTrip(&wire.AlterPartitionRequest{BrokerId: 1}, 3, &altered)
 	var ids wire.AllocateProducerIdsResponse
-	c.ask(&wire.AllocateProducerIdsRequest{BrokerId: 1}, 0, &ids)
+	c.roundTrip(&wire.AllocateProducerIdsRequest{BrokerId: 1}, 0, &ids)
 	var second wire.ControllerRegistrationResponse
-	c.ask(&wire.ControllerRegistrationRequest{ControllerId: 3001}, 0, &second)
+	c.roundTrip(&wire.ControllerRegistrationRequest{ControllerId: 3001}, 0, &second)
 	var moved wire.AlterPartitionReassignmentsResponse
-	c.ask(&wire.AlterPartitionReassignmentsRequest{}, 1, &moved)
+	c.roundTrip(&wire.AlterPartitionReassignmentsRequest{}, 1, &moved)
 	var assigned wire.AssignReplicasToDirsResponse
-	c.ask(&wire.AssignReplicasToDirsRequest{BrokerId: 1}, 0, &assigned)
+	c.roundTrip(&wire.AssignReplicasToDirsRequest{BrokerId: 1}, 0, &assigned)
 	var gone wire.UnregisterBrokerResponse
-	c.ask(&wire.UnregisterBrokerRequest{BrokerId: 1}, 0, &gone)
+	c.roundTrip(&wire.UnregisterBrokerRequest{BrokerId: 1}, 0, &gone)
 	for name, code := range map[string]wire.ErrorCode{
 		"AlterPartitionReassignments": moved.ErrorCode, "AssignReplicasToDirs": assigned.ErrorCode, "UnregisterBroker": gone.ErrorCode,
 		"BrokerRegistration": registered.ErrorCode, "BrokerHeartbeat": beat.ErrorCode, "AlterPartition": altered.ErrorCode,

@@ -9,7 +9,7 @@ import (
 // errorFields are the fields of a response type, including nested ones, that hold error codes.
 // They are determined once per type.
 type errorFields struct {
-	codes  []int // fields of type error code
+	codes  []int // indexes of the error code fields
 	nested []nestedErrors
 }
 
@@ -43,8 +43,8 @@ func (e *errorFields) nest(field int, slice bool, t reflect.Type) {
 	}
 }
 
-// errorTally counts the error codes of a response like Kafka's RequestMetrics: a response
-// about several things counts once for each.
+// errorTally counts the error codes of a response like Kafka's RequestMetrics, which counts every error code in a
+// response separately.
 type errorTally struct {
 	none   int64
 	others map[wire.ErrorCode]int64 // nil while there are no errors

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestErrorsOfAnAnswerAreCounted(t *testing.T) {
+func TestResponseErrorsAreCounted(t *testing.T) {
 	listed := &wire.ListOffsetsResponse{Topics: []wire.ListOffsetsResponseListOffsetsTopicResponse{
 		{Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{{}, {ErrorCode: wire.OffsetOutOfRange}}},
 		{Partitions: []wire.ListOffsetsResponseListOffsetsPartitionResponse{
@@ -27,8 +27,8 @@ func TestErrorsOfAnAnswerAreCounted(t *testing.T) {
 	}
 }
 
-// TestRequestTimesAreSplit: the times for processing, waiting and sending add up to a
-// request's total time.
+// TestRequestTimesAreSplit verifies that the times for processing, waiting and sending add up to a request's total
+// time.
 func TestRequestTimesAreSplit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)

@@ -6,11 +6,11 @@ import "github.com/brolga-io/brolga/internal/wire"
 // a code that they do not expect as fatal.
 type errorDowngrade struct {
 	code     wire.ErrorCode
-	since    int16 // the first version that knows code
+	since    int16 // the first version that defines code
 	fallback wire.ErrorCode
 }
 
-// noVersion is the since of a code that no version of an API knows.
+// noVersion is the value of since for a code that no version of the API defines.
 const noVersion = 1<<15 - 1
 
 // errorDowngrades are the downgrades of one API. Handlers return the code of the newest version,
@@ -30,11 +30,11 @@ func (d errorDowngrades) forVersion(version int16, code wire.ErrorCode) wire.Err
 	return code
 }
 
-// downgradesOf returns the downgrades of an API. The versions are those of Kafka's message
-// definitions, and the fallbacks those of KafkaApis, ReplicaManager and OffsetMetadataManager.
+// downgradesOf returns the downgrades of an API. The versions are those of Kafka's message definitions, and the
+// fallbacks those of KafkaApis, ReplicaManager and OffsetMetadataManager.
 //
-// As in Kafka, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE and GROUP_MAX_SIZE_REACHED go to all
-// versions: they are final, and so is an unknown code.
+// As in Kafka, INVALID_RECORD, UNSUPPORTED_COMPRESSION_TYPE and GROUP_MAX_SIZE_REACHED are sent to all versions: they
+// are non-retriable, which is also how clients treat an unknown code.
 func downgradesOf(key int16) errorDowngrades {
 	switch key {
 	case wire.APIKeyProduce:
@@ -84,7 +84,7 @@ func downgradesOf(key int16) errorDowngrades {
 	case wire.APIKeyHeartbeat, wire.APIKeyLeaveGroup, wire.APIKeySyncGroup:
 		return errorDowngrades{{wire.FencedInstanceId, 3, wire.UnknownMemberId}}
 	case wire.APIKeyDescribeGroups:
-		return errorDowngrades{{wire.GroupIdNotFound, 6, wire.None}} // the state "Dead" says it
+		return errorDowngrades{{wire.GroupIdNotFound, 6, wire.None}} // older versions report the state "Dead" instead
 	case wire.APIKeyDeleteGroups:
 		return errorDowngrades{{wire.GroupDeletionFailed, 3, wire.UnknownServerError}}
 	case wire.APIKeyConsumerGroupHeartbeat:

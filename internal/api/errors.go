@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// errorCode turns an error of another room into the error code for clients. Rooms return a
-// wire.ErrorCode or one of their sentinel errors. Any other error is a failure of a disk or a
-// peer, which the room has logged or will see again; the client is told to retry elsewhere.
+// errorCode maps a component's error to the error code for clients. Components return a wire.ErrorCode or one of their
+// sentinel errors. Any other error is a disk or peer failure, which the component has logged or will encounter again;
+// it maps to the retriable KAFKA_STORAGE_ERROR.
 func errorCode(err error) wire.ErrorCode {
 	if err == nil {
 		return wire.None
@@ -19,9 +19,9 @@ func errorCode(err error) wire.ErrorCode {
 	if errors.As(err, &code) {
 		return code
 	}
-	var refused *batch.Error
-	if errors.As(err, &refused) {
-		return batchErrorCode(refused.Kind)
+	var rejected *batch.Error
+	if errors.As(err, &rejected) {
+		return batchErrorCode(rejected.Kind)
 	}
 	for _, e := range logErrors {
 		if errors.Is(err, e.err) {
@@ -31,7 +31,7 @@ func errorCode(err error) wire.ErrorCode {
 	return wire.KafkaStorageError
 }
 
-// logErrors are the errors of a partition's log.
+// logErrors maps the errors of a partition's log to error codes.
 var logErrors = []struct {
 	err  error
 	code wire.ErrorCode
@@ -44,11 +44,11 @@ var logErrors = []struct {
 	{replica.ErrOutOfOrderSequence, wire.OutOfOrderSequenceNumber},
 	{replica.ErrInvalidTxnState, wire.InvalidTxnState},
 	{replica.ErrCoordinatorFenced, wire.TransactionCoordinatorFenced},
-	{replica.ErrUnguarded, wire.NotEnoughReplicas},           // the transaction has ended in the meantime, or the leader changed
-	{replica.ErrTooManyTransactions, wire.NotEnoughReplicas}, // until some have ended
+	{replica.ErrUnguarded, wire.NotEnoughReplicas},           // the transaction ended or the leader changed in the meantime
+	{replica.ErrTooManyTransactions, wire.NotEnoughReplicas}, // retriable once other transactions end
 	{replica.ErrStorage, wire.KafkaStorageError},
 	{replica.ErrLogCorrupt, wire.CorruptMessage},
-	{replica.ErrClosed, wire.NotLeaderOrFollower}, // it is being deleted, or the broker stops
+	{replica.ErrClosed, wire.NotLeaderOrFollower}, // the log is being deleted, or the broker is shutting down
 }
 
 func batchErrorCode(kind batch.ErrorKind) wire.ErrorCode {
@@ -67,8 +67,8 @@ func batchErrorCode(kind batch.ErrorKind) wire.ErrorCode {
 	return wire.InvalidRecord
 }
 
-// refusalText formats another node's error for the log.
-func refusalText(code wire.ErrorCode, message *string) string {
+// errorText formats another node's error for the log.
+func errorText(code wire.ErrorCode, message *string) string {
 	if message != nil {
 		return *message
 	}

@@ -14,9 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestKAFKA14034NoUnknownServerError: after UNKNOWN_SERVER_ERROR for an idempotent batch, the
-// Java client retries it with a new sequence number, so that it may be stored twice. No error
-// of a Produce request leads to that code.
+// TestKAFKA14034NoUnknownServerError verifies that Produce never returns UNKNOWN_SERVER_ERROR. After that error the
+// Java client retries an idempotent batch with a new sequence number, which may store it twice.
 func TestKAFKA14034NoUnknownServerError(t *testing.T) {
 	errs := []error{io.ErrUnexpectedEOF, syscall.EIO, syscall.ENOSPC, os.ErrClosed, errors.New("anything")}
 	for _, e := range logErrors {

@@ -9,7 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFakeSaltSecretIsIndependentOfPasswords: it depends on a directory id only, so it also survives a restart.
+// TestFakeSaltSecretIsIndependentOfPasswords verifies that the secret depends only on a directory ID, so that it also
+// survives a restart.
 func TestFakeSaltSecretIsIndependentOfPasswords(t *testing.T) {
 	secret := func(directory, incarnation, key byte) []byte {
 		image, _, err := metadata.Empty().Apply([]wire.Record{
@@ -20,7 +21,7 @@ func TestFakeSaltSecretIsIndependentOfPasswords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return (&Logins{Image: func() *metadata.Image { return image }}).strangers(auth.ScramSHA256).Secret
+		return (&Logins{Image: func() *metadata.Image { return image }}).unknownUsers(auth.ScramSHA256).Secret
 	}
 	if !bytes.Equal(secret(1, 1, 1), secret(1, 2, 2)) {
 		t.Error("the secret depends on a password or on the process")

@@ -4,7 +4,7 @@ package api
 //
 //	v5   log start offset
 //	v7   fetch sessions (KIP-227)
-//	v9   the leader epoch the client knows (KIP-320)
+//	v9   the client's current leader epoch (KIP-320)
 //	v11  rack, preferred read replica (KIP-392)
 //	v12  flexible, diverging epoch (KIP-595)
 //	v13  topic ids instead of names (KIP-516)
@@ -12,10 +12,10 @@ package api
 //	v16  leader hints (KIP-951)
 //	v18  high watermark of the fetching replica (KIP-1166)
 //
-// Differences: an out-of-range answer to a follower says where the leader's log
-// starts, so that it need not ask. Followers use version 15 or later. Batches are never cut in the middle. An isolation level that does
-// not exist is INVALID_REQUEST. The wait a client asks for is capped. Between brokers, ReplicaDirectoryId and
-// SnapshotId report corruption and purges (replica/DESIGN.md).
+// Differences from Kafka: an out-of-range response to a follower includes the leader's log start offset, which saves a
+// request. Followers must use version 15 or later. Batches are never truncated. An unknown isolation level is
+// INVALID_REQUEST. The maximum wait time is capped. Between brokers, ReplicaDirectoryId and SnapshotId report
+// corruption and purges (replica/DESIGN.md).
 
 import (
 	"slices"
@@ -27,8 +27,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// fetchCall is a Fetch in progress. It is pooled with everything it needs, and lives until the
-// response has been sent, because until then the records stay in their files.
+// fetchCall is a Fetch in progress. It is pooled together with its buffers. It lives until the response has been sent,
+// because the records are sent directly from the log files.
 type fetchCall struct {
 	api   *API
 	image *metadata.Image
@@ -41,12 +41,12 @@ type fetchCall struct {
 	hints  []int32
 	// reserved is the request's share of API.budget, which lasts until the response has been sent.
 	reserved reservation
-	// follower: a broker asks, not a client
+	// follower is true if the request comes from a broker.
 	follower bool
 }
 
-// fetch is not typed because it reuses request and response, and responds with slices of
-// files.
+// fetch handles Fetch. It does not use typed, because it reuses the request and response and sends records directly
+// from files.
 func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	f, _ := a.fetches.Get().(*fetchCall)
 	if f == nil {
@@ -67,14 +67,14 @@ func fetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		f.fetch, err = a.Replicas.BeginFetch(c.Image, c.Version, &f.req, c.NowMs)
 	}
 	if err != nil {
-		f.refuse(c.Version, fetchErrorCode(c.Version, err))
+		f.reject(c.Version, fetchErrorCode(c.Version, err))
 		out.B = f.resp.Append(out.B, c.Version)
 		f.countErrors(c)
 		return nil
 	}
 	if a.Authorizer != nil && !f.follower {
 		// Denied partitions stay in the fetch session and are authorized again for each request.
-		last, allowed := "", false // partitions of a topic follow each other
+		last, allowed := "", false // partitions of a topic are adjacent
 		f.fetch.Restrict(func(topic string) bool {
 			if topic != last {
 				last, allowed = topic, a.mayTopic(c, auth.Read, topic)
@@ -117,7 +117,7 @@ const (
 	readCommitted   = 1
 )
 
-// check refuses requests that are invalid as a whole.
+// check rejects requests that are invalid as a whole.
 func (f *fetchCall) check(c *Call) error {
 	replicaID := f.req.ReplicaId
 	if c.Version >= 15 {
@@ -150,9 +150,8 @@ func (f *fetchCall) isBroker(id int32) bool {
 	return b != nil && id != f.api.BrokerID && epoch == b.Epoch
 }
 
-// refuse responds to the whole request with an error: at the top level or, before version 7,
-// for every partition.
-func (f *fetchCall) refuse(version int16, code wire.ErrorCode) {
+// reject fails the whole request, with a top-level error or, before version 7, an error for every partition.
+func (f *fetchCall) reject(version int16, code wire.ErrorCode) {
 	f.resp.ErrorCode = code
 	if version >= 7 {
 		return
@@ -201,12 +200,12 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 	}
 	p.RecordsSize = int32(r.Bytes)
 	if r.Bytes > 0 {
-		p.Records = nil // they are in the file
+		p.Records = nil // the records are sent from the file
 	}
 	if r.Err != nil {
 		p.ErrorCode = fetchErrorCode(c.Version, r.Err)
 		if p.ErrorCode == wire.NotLeaderOrFollower || p.ErrorCode == wire.FencedLeaderEpoch {
-			f.nameLeader(c, p, r)
+			f.addLeaderHint(c, p, r)
 		}
 		return
 	}
@@ -219,11 +218,11 @@ func (f *fetchCall) fillPartition(c *Call, p *wire.FetchResponsePartitionData, r
 	}
 }
 
-// nameLeader tells the client which broker leads the partition (KIP-951).
-func (f *fetchCall) nameLeader(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
+// addLeaderHint adds the partition's current leader to the response (KIP-951).
+func (f *fetchCall) addLeaderHint(c *Call, p *wire.FetchResponsePartitionData, r *replica.FetchResult) {
 	leader := f.fetch.Leader(r.Part)
 	if c.Version < 16 || leader == nil || leader.Leader == f.api.BrokerID {
-		return // this broker was named before, and refuses
+		return // a hint that points back to this broker would not help
 	}
 	p.CurrentLeader.LeaderId, p.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
 	if !slices.Contains(f.hints, leader.Leader) {
@@ -262,7 +261,7 @@ func nextPartition(t *wire.FetchResponseFetchableTopicResponse) *wire.FetchRespo
 	return p
 }
 
-// Empty, not null, values for partitions.
+// Empty, non-null values for partitions.
 var (
 	noRecords   = []byte{}
 	noneAborted = []wire.FetchResponseAbortedTransaction{}

@@ -19,8 +19,8 @@ func followerFetch(session, epoch int32, topic string, offset int64, leaderEpoch
 	return req
 }
 
-// TestFetchOfAFollower: records above the high watermark, a session, the position that
-// advances the high watermark, and the point where logs diverge.
+// TestFetchOfAFollower covers reading above the high watermark, fetch sessions, advancing the high watermark, and log
+// divergence.
 func TestFetchOfAFollower(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -30,14 +30,14 @@ func TestFetchOfAFollower(t *testing.T) {
 		c := b.client()
 		c.produce(9, produceTo("t", 0, 1, records("a", "b")))
 		var resp wire.FetchResponse
-		c.ask(followerFetch(0, 0, "t", 0, 3, -1), 18, &resp)
+		c.roundTrip(followerFetch(0, 0, "t", 0, 3, -1), 18, &resp)
 		got := &resp.Responses[0].Partitions[0]
 		if resp.ErrorCode != 0 || resp.SessionId == 0 || got.ErrorCode != 0 || len(got.Records) == 0 || got.HighWatermark != 0 {
 			t.Fatalf("%+v", resp)
 		}
 		session := resp.SessionId
 		begin := time.Now()
-		c.ask(followerFetch(session, 1, "t", 2, 3, 3), 18, &resp)
+		c.roundTrip(followerFetch(session, 1, "t", 2, 3, 3), 18, &resp)
 		if len(resp.Responses) != 1 || resp.Responses[0].Partitions[0].HighWatermark != 2 {
 			t.Errorf("after it has them: %+v", resp)
 		}
@@ -47,25 +47,25 @@ func TestFetchOfAFollower(t *testing.T) {
 		if hw := b.partition("t", 0).HighWatermark(); hw != 2 {
 			t.Errorf("watermark %d", hw)
 		}
-		c.ask(followerFetch(session, 2, "t", 9, 3, 3), 18, &resp)
+		c.roundTrip(followerFetch(session, 2, "t", 9, 3, 3), 18, &resp)
 		got = &resp.Responses[0].Partitions[0]
 		if got.DivergingEpoch.Epoch != 3 || got.DivergingEpoch.EndOffset != 2 || got.ErrorCode != 0 {
 			t.Errorf("a longer log: %+v", got)
 		}
-		c.ask(followerFetch(session, 3, "t", 2, 2, 3), 18, &resp)
+		c.roundTrip(followerFetch(session, 3, "t", 2, 2, 3), 18, &resp)
 		if got := resp.Responses[0].Partitions[0].ErrorCode; got != wire.FencedLeaderEpoch {
 			t.Errorf("in an old epoch: %v", got.Name())
 		}
-		c.ask(followerFetch(session, 9, "t", 2, 3, 3), 18, &resp)
+		c.roundTrip(followerFetch(session, 9, "t", 2, 3, 3), 18, &resp)
 		if resp.ErrorCode != wire.InvalidFetchSessionEpoch {
 			t.Errorf("out of turn: %v", resp.ErrorCode.Name())
 		}
 	})
 }
 
-// TestFetchOfAnOldProcess: after a broker has registered again, only fetches with its new
-// broker epoch count (KIP-903).
-func TestFetchOfAnOldProcess(t *testing.T) {
+// TestFetchWithStaleBrokerEpoch verifies that after a broker re-registers, only fetches with its new broker epoch are
+// accepted (KIP-903).
+func TestFetchWithStaleBrokerEpoch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topicOf("t", partitionRecord("t", 0, 1, 1, 2))
@@ -74,7 +74,7 @@ func TestFetchOfAnOldProcess(t *testing.T) {
 			req := followerFetch(0, 0, "t", 0, 0, -1)
 			req.ReplicaState.ReplicaEpoch = epoch
 			var resp wire.FetchResponse
-			c.ask(req, 17, &resp)
+			c.roundTrip(req, 17, &resp)
 			if resp.ErrorCode != want {
 				t.Errorf("epoch %d: %v", epoch, resp.ErrorCode.Name())
 			}
@@ -82,8 +82,8 @@ func TestFetchOfAnOldProcess(t *testing.T) {
 	})
 }
 
-// TestFetchAheadOfTheMetadata: a follower that has just registered may know its epoch before
-// the leader's metadata contains it. Its first fetch is not rejected.
+// TestFetchAheadOfTheMetadata verifies that the first fetch of a newly registered follower is accepted, even if the
+// leader's metadata does not contain its epoch yet.
 func TestFetchAheadOfTheMetadata(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -100,7 +100,7 @@ func TestFetchAheadOfTheMetadata(t *testing.T) {
 		req := followerFetch(0, 0, "t", 0, 0, -1)
 		req.ReplicaState.ReplicaEpoch = epoch
 		var resp wire.FetchResponse
-		b.client().ask(req, 17, &resp)
+		b.client().roundTrip(req, 17, &resp)
 		if resp.ErrorCode != wire.None || awaited != epoch+1 {
 			t.Errorf("%v, after waiting for %d, not %d", resp.ErrorCode.Name(), awaited, epoch+1)
 		}

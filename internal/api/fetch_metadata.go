@@ -13,11 +13,11 @@ import (
 // metadataTopicID is the topic id of __cluster_metadata.
 var metadataTopicID = wire.UUID{15: 1}
 
-// maxMetadataFetch limits the size of a response, whatever is requested.
+// maxMetadataFetch limits the size of a response, regardless of the requested size.
 const maxMetadataFetch = 8 << 20
 
-// maxMetadataWait limits how long a fetch without news is held: with a longer wait, an
-// observer would notice too late that the controller is dead.
+// maxMetadataWait limits how long a fetch waits for new records. With a longer wait, an observer would be slow to
+// detect a dead controller.
 const maxMetadataWait = 500 * time.Millisecond
 
 // fetchMetadata is Fetch (key 1) on a controller listener: observers of the quorum fetch the
@@ -47,7 +47,7 @@ func (a *API) fetchMetadata(c *Call, req *wire.FetchRequest) *wire.FetchResponse
 	}
 	part := metadataPart(&log)
 	if err != nil {
-		a.log.Error("The metadata log cannot be read for an observer", "err", err)
+		a.log.Error("Failed to read the metadata log for an observer", "err", err)
 		part = metadataPart(&quorum.Committed{})
 		part.ErrorCode = wire.KafkaStorageError
 	}

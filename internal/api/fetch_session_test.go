@@ -22,11 +22,11 @@ func (c *client) session(version int16, partitions ...int32) wire.FetchResponse 
 		req.Topics[0].Partitions = append(req.Topics[0].Partitions, template)
 	}
 	var resp wire.FetchResponse
-	c.ask(req, version, &resp)
+	c.roundTrip(req, version, &resp)
 	return resp
 }
 
-// next returns an incremental fetch without changes.
+// nextFetch returns an incremental fetch without changes.
 func nextFetch(id, epoch int32) *wire.FetchRequest {
 	req := &wire.FetchRequest{}
 	req.SetDefaults()
@@ -34,8 +34,8 @@ func nextFetch(id, epoch int32) *wire.FetchRequest {
 	return req
 }
 
-// answered lists the partitions of a response with the number of bytes for each.
-func answered(resp *wire.FetchResponse) []string {
+// partitionsIn lists the partitions of a response with the number of bytes for each.
+func partitionsIn(resp *wire.FetchResponse) []string {
 	var out []string
 	for _, t := range resp.Responses {
 		for _, p := range t.Partitions {
@@ -52,15 +52,15 @@ func answered(resp *wire.FetchResponse) []string {
 	return out
 }
 
-func TestSessionAnswersOnlyWhatChanged(t *testing.T) {
+func TestSessionReturnsOnlyChangedPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for version := int16(7); version <= 18; version++ {
 			b := newDataBroker(t)
 			b.topic("t", 3)
 			c := b.client()
 			full := c.session(version, 0, 1, 2)
-			if full.SessionId == 0 || !slices.Equal(answered(&full), []string{"0", "1", "2"}) {
-				t.Fatalf("version %d: session %d, answered %v", version, full.SessionId, answered(&full))
+			if full.SessionId == 0 || !slices.Equal(partitionsIn(&full), []string{"0", "1", "2"}) {
+				t.Fatalf("version %d: session %d, answered %v", version, full.SessionId, partitionsIn(&full))
 			}
 			steps := []struct {
 				produce int32 // partition, -1 for none
@@ -75,16 +75,16 @@ func TestSessionAnswersOnlyWhatChanged(t *testing.T) {
 					c.produce(9, produceTo("t", s.produce, 1, records("x")))
 				}
 				var resp wire.FetchResponse
-				c.ask(nextFetch(full.SessionId, int32(i+1)), version, &resp)
-				if resp.SessionId != full.SessionId || !slices.Equal(answered(&resp), s.want) {
-					t.Errorf("version %d step %d: session %d answered %v, want %v", version, i, resp.SessionId, answered(&resp), s.want)
+				c.roundTrip(nextFetch(full.SessionId, int32(i+1)), version, &resp)
+				if resp.SessionId != full.SessionId || !slices.Equal(partitionsIn(&resp), s.want) {
+					t.Errorf("version %d step %d: session %d answered %v, want %v", version, i, resp.SessionId, partitionsIn(&resp), s.want)
 				}
 			}
 		}
 	})
 }
 
-func TestSessionChangesAndForgets(t *testing.T) {
+func TestSessionAddsAndRemovesPartitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for version := int16(7); version <= 18; version++ {
 			b := newDataBroker(t)
@@ -102,8 +102,8 @@ func TestSessionChangesAndForgets(t *testing.T) {
 			req.Topics = moved.Topics
 			req.ForgottenTopicsData = []wire.FetchRequestForgottenTopic{{Topic: "t", TopicId: topicID("t"), Partitions: []int32{1, 77}}}
 			var resp wire.FetchResponse
-			c.ask(req, version, &resp)
-			if got := answered(&resp); !slices.Equal(got, []string{"2 data"}) {
+			c.roundTrip(req, version, &resp)
+			if got := partitionsIn(&resp); !slices.Equal(got, []string{"2 data"}) {
 				t.Errorf("version %d: answered %v, want 2 with data", version, got)
 			}
 			if values(t, resp.Responses[0].Partitions[0].Records, 0)[0] != "x" {
@@ -123,7 +123,7 @@ func TestFetchSessionsAreValidatedAndBounded(t *testing.T) {
 			expect := func(what string, req *wire.FetchRequest, version int16, want wire.ErrorCode) {
 				t.Helper()
 				var resp wire.FetchResponse
-				c.ask(req, version, &resp)
+				c.roundTrip(req, version, &resp)
 				if resp.ErrorCode != want || want != 0 && (resp.SessionId != 0 || len(resp.Responses) > 0) {
 					t.Errorf("version %d, %s: %v, session %d, %d topics; want %v",
 						version, what, resp.ErrorCode.Name(), resp.SessionId, len(resp.Responses), want.Name())
@@ -158,14 +158,14 @@ func TestSessionWhileItsFetchWaits(t *testing.T) {
 		synctest.Wait()
 		// The client has reconnected while its old request is still waiting.
 		var resp wire.FetchResponse
-		again.ask(nextFetch(id, 2), 12, &resp)
+		again.roundTrip(nextFetch(id, 2), 12, &resp)
 		if resp.ErrorCode != wire.InvalidFetchSessionEpoch {
 			t.Errorf("second fetch of a busy session: %v", resp.ErrorCode.Name())
 		}
-		again.ask(nextFetch(id, -1), 12, &resp)
+		again.roundTrip(nextFetch(id, -1), 12, &resp)
 		b.client().produce(9, produceTo("t", 0, 1, records("x")))
-		c.answer(&resp, 1, 12)
-		if got := answered(&resp); !slices.Equal(got, []string{"0 data"}) {
+		c.readResponse(&resp, 1, 12)
+		if got := partitionsIn(&resp); !slices.Equal(got, []string{"0 data"}) {
 			t.Errorf("the waiting fetch answered %v", got)
 		}
 		if n := b.set.Sessions().Len(); n != 0 {
@@ -176,7 +176,7 @@ func TestSessionWhileItsFetchWaits(t *testing.T) {
 
 func TestSessionCacheIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		b := newDataBroker(t) // ten slots
+		b := newDataBroker(t) // the session cache has ten slots
 		b.topic("t", 3)
 		c := b.client()
 		var ids []int32
@@ -190,7 +190,7 @@ func TestSessionCacheIsBounded(t *testing.T) {
 		// All except the first have been used recently.
 		for _, id := range ids[1:] {
 			var resp wire.FetchResponse
-			c.ask(nextFetch(id, 1), 12, &resp)
+			c.roundTrip(nextFetch(id, 1), 12, &resp)
 		}
 		if c.session(12, 0).SessionId == 0 {
 			t.Error("the session that was unused for longest kept its place")
@@ -218,7 +218,7 @@ func TestEmptySessionEnds(t *testing.T) {
 		req.ForgottenTopicsData = []wire.FetchRequestForgottenTopic{{Topic: "t", Partitions: []int32{0}}}
 		begin := time.Now()
 		var resp wire.FetchResponse
-		c.ask(req, 12, &resp)
+		c.roundTrip(req, 12, &resp)
 		synctest.Wait()
 		if resp.SessionId != 0 || time.Since(begin) != 0 || b.set.Sessions().Len() != 0 {
 			t.Errorf("session %d after %v, %d sessions left", resp.SessionId, time.Since(begin), b.set.Sessions().Len())
@@ -240,7 +240,7 @@ func TestSmallLimitReachesAllPartitionsOfASession(t *testing.T) {
 			req := nextFetch(full.SessionId, i+1)
 			req.MaxBytes = 10
 			var resp wire.FetchResponse
-			c.ask(req, 12, &resp)
+			c.roundTrip(req, 12, &resp)
 			for _, p := range resp.Responses[0].Partitions {
 				if len(p.Records) > 0 {
 					seen[p.PartitionIndex] = true

@@ -34,7 +34,7 @@ func (a *API) fetchSnapshot(_ *Call, req *wire.FetchSnapshotRequest) *wire.Fetch
 	return resp
 }
 
-// maxSnapshotPart limits the size of a response, whatever is requested.
+// maxSnapshotPart limits the size of a response, regardless of the requested size.
 const maxSnapshotPart = 8 << 20
 
 func (a *API) snapshotPart(
@@ -55,7 +55,7 @@ func (a *API) snapshotPart(
 	case errors.Is(err, quorum.ErrSnapshotNotFound):
 		p.ErrorCode = wire.SnapshotNotFound
 	case err != nil:
-		a.log.Error("A metadata snapshot cannot be read", "snapshot", id.String(), "err", err)
+		a.log.Error("Failed to read a metadata snapshot", "snapshot", id.String(), "err", err)
 		p.ErrorCode = wire.UnknownServerError
 	case req.Position < 0 || req.Position >= size:
 		p.ErrorCode = wire.PositionOutOfRange

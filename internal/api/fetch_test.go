@@ -72,7 +72,7 @@ func TestClientCannotFetchAsReplica(t *testing.T) {
 			req := fetchFrom("t", 0, 1)
 			req.ReplicaId, req.ReplicaState.ReplicaId = 2, 2
 			var resp wire.FetchResponse
-			c.ask(req, version, &resp)
+			c.roundTrip(req, version, &resp)
 			code := resp.ErrorCode
 			if version < 7 {
 				code = resp.Responses[0].Partitions[0].ErrorCode
@@ -142,7 +142,7 @@ func TestInvalidIsolationLevelIsRejected(t *testing.T) {
 			req := fetchFrom("t", 0, 0)
 			req.IsolationLevel = 7
 			var resp wire.FetchResponse
-			c.ask(req, version, &resp)
+			c.roundTrip(req, version, &resp)
 			if version < 7 && resp.Responses[0].Partitions[0].ErrorCode != wire.InvalidRequest ||
 				version >= 7 && resp.ErrorCode != wire.InvalidRequest {
 				t.Errorf("version %d: %+v, want INVALID_REQUEST", version, resp)
@@ -177,7 +177,7 @@ func TestFetchErrorsPerPartition(t *testing.T) {
 				{fetchFrom("other", 0, 0), wire.NotLeaderOrFollower},
 			} {
 				var resp wire.FetchResponse
-				b.client().ask(tc.req, version, &resp)
+				b.client().roundTrip(tc.req, version, &resp)
 				got := resp.Responses[0].Partitions[0]
 				if got.ErrorCode != tc.want || got.HighWatermark != -1 {
 					t.Errorf("version %d: %+v, want %v", version, got, tc.want.Name())
@@ -207,7 +207,7 @@ func TestFetchReturnsTheFirstBatchWhateverItsSize(t *testing.T) {
 		second.Partition = 1
 		req.Topics[0].Partitions = append(req.Topics[0].Partitions, second)
 		var resp wire.FetchResponse
-		c.ask(req, 12, &resp)
+		c.roundTrip(req, 12, &resp)
 		parts := resp.Responses[0].Partitions
 		if n := len(values(t, parts[0].Records, 0)); n != 1 {
 			t.Errorf("%d records of partition 0, want the big one", n)
@@ -215,10 +215,10 @@ func TestFetchReturnsTheFirstBatchWhateverItsSize(t *testing.T) {
 		if len(parts[1].Records) != 0 {
 			t.Errorf("%d bytes of partition 1 above the limit", len(parts[1].Records))
 		}
-		// The second partition gets the room that the first one leaves.
+		// The second partition gets the bytes that the first one does not use.
 		req.Topics[0].Partitions[0].FetchOffset = 1
 		req.Topics[0].Partitions[1].FetchOffset = 1
-		c.ask(req, 12, &resp)
+		c.roundTrip(req, 12, &resp)
 		if n := len(values(t, resp.Responses[0].Partitions[1].Records, 1)); n != 1 {
 			t.Errorf("%d records of partition 1, want 1", n)
 		}
@@ -243,7 +243,7 @@ func TestFetchWaitsForAProduce(t *testing.T) {
 			time.Sleep(3 * time.Second)
 			producer.produce(9, produceTo("t", 1, 1, records("woken")))
 			var resp wire.FetchResponse
-			consumer.answer(&resp, 1, version)
+			consumer.readResponse(&resp, 1, version)
 			if waited := time.Since(begin); waited != 3*time.Second {
 				t.Errorf("version %d: answered after %v, want 3s", version, waited)
 			}
@@ -270,7 +270,7 @@ func TestFetchWaitsForMinBytes(t *testing.T) {
 		}
 		begin := time.Now()
 		var resp wire.FetchResponse
-		consumer.answer(&resp, 1, 12)
+		consumer.readResponse(&resp, 1, 12)
 		if waited := time.Since(begin); waited != 0 {
 			t.Errorf("answered %v after the third batch", waited)
 		}
@@ -328,7 +328,7 @@ func TestDeletedTopicEndsAWaitingFetch(t *testing.T) {
 			begin := time.Now()
 			b.apply(&wire.RemoveTopicRecord{TopicId: topicID("t")})
 			var resp wire.FetchResponse
-			c.answer(&resp, 1, version)
+			c.readResponse(&resp, 1, version)
 			// A fetch uses the metadata image from its start, so it still knows the topic.
 			if got := resp.Responses[0].Partitions[0].ErrorCode; got != wire.NotLeaderOrFollower && got != wire.UnknownTopicOrPartition &&
 				got != wire.UnknownTopicId {
@@ -349,7 +349,7 @@ func TestDeletedTopicEndsAWaitingFetch(t *testing.T) {
 	})
 }
 
-func TestRecreatedTopicIsAnotherTopic(t *testing.T) {
+func TestFetchDistinguishesRecreatedTopic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -384,8 +384,8 @@ func TestFetchesAndProducesInterleave(t *testing.T) {
 		c := b.client()
 		waiting := fetchFrom("t", 0, 0)
 		waiting.MaxWaitMs = 2_000
-		// A slow produce with acks=all, a waiting fetch, and another produce. As in row 8 of the
-		// bad inputs, responses are sent in the order of the requests.
+		// Send a slow produce with acks=all, a waiting fetch, and another produce. The responses must keep the order of
+		// the requests.
 		in := c.encode(produceTo("slow", 0, acksAll, records("a")), 9)
 		in = append(in, c.encode(waiting, 12)...)
 		in = append(in, c.encode(produceTo("t", 0, acksOne, records("b")), 9)...)
@@ -393,13 +393,13 @@ func TestFetchesAndProducesInterleave(t *testing.T) {
 		begin := time.Now()
 		var p wire.ProduceResponse
 		var f wire.FetchResponse
-		if id := c.answer(&p, 0, 9); id != 1 {
+		if id := c.readResponse(&p, 0, 9); id != 1 {
 			t.Fatalf("answer to request %d, want 1", id)
 		}
-		if id := c.answer(&f, 1, 12); id != 2 {
+		if id := c.readResponse(&f, 1, 12); id != 2 {
 			t.Fatalf("answer to request %d, want 2", id)
 		}
-		if id := c.answer(&p, 0, 9); id != 3 {
+		if id := c.readResponse(&p, 0, 9); id != 3 {
 			t.Fatalf("answer to request %d, want 3", id)
 		}
 		if waited := time.Since(begin); waited != 7*time.Second {

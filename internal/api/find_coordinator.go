@@ -19,13 +19,12 @@ const (
 // FindCoordinator (key 10), versions 0–6.
 //
 //	v1: types other than groups
-//	v4: many keys at once, errors per key (KIP-699)
+//	v4: batched keys, errors per key (KIP-699)
 //	v6: share groups (KIP-932)
 //
-// The coordinator of a group is the leader of its partition of __consumer_offsets, that of a
-// transactional id the leader of its partition of __transaction_state, that of a share partition
-// (group:topicId:partition, for brokers only) the leader of its partition of __share_group_state. The
-// first request creates the topic.
+// The coordinator of a group is the leader of its partition of __consumer_offsets. Transactional IDs use
+// __transaction_state in the same way, and share partitions (group:topicId:partition, for brokers only) use
+// __share_group_state. The first request creates the topic.
 func (a *API) findCoordinator(c *Call, req *wire.FindCoordinatorRequest) *wire.FindCoordinatorResponse {
 	resp := &wire.FindCoordinatorResponse{}
 	resp.SetDefaults()
@@ -48,7 +47,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	case coordinatorGroup:
 	case coordinatorTransaction:
 		if !allServe(c.Image, metadata.TransactionsServed) {
-			return noCoordinator(key, wire.InvalidRequest, "Transactions are not served while the cluster has brokers of an earlier release.")
+			return noCoordinator(key, wire.InvalidRequest, "Transactions are not supported until all brokers have been upgraded.")
 		}
 		name, partitionFor, coordinates = metadata.TransactionTopic, a.Transactions.PartitionFor, a.Transactions.Leads
 	case coordinatorShare:
@@ -84,8 +83,7 @@ func (a *API) coordinatorOf(c *Call, keyType int8, key string) wire.FindCoordina
 	return wire.FindCoordinatorResponseCoordinator{Key: key, NodeId: b.ID, Host: ep.Host, Port: int32(ep.Port)}
 }
 
-// allServe reports whether every broker has a feature that coordinators need, so that whoever comes to
-// lead the partition can go on.
+// allServe reports whether every broker supports a feature, so that any of them can become the coordinator.
 func allServe(image *metadata.Image, feature string) bool {
 	for b := range image.Brokers() {
 		if !b.Supports(feature) {
@@ -109,32 +107,32 @@ func (a *API) createCoordinatorTopic(c *Call, name string) *metadata.Topic {
 	return c.Image.TopicByName(name)
 }
 
-// logNoCoordinators logs why a coordinator's topic cannot be created and what to do about it,
-// because clients are only told to retry, for ever. Each reason is logged once.
+// logNoCoordinators logs why a coordinator's topic cannot be created and what to do about it, because clients only see
+// a retriable error and retry forever. Each reason is logged once.
 func (a *API) logNoCoordinators(resp *wire.CreateTopicsResponse) {
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		why := ""
 		if t.ErrorCode != wire.None && t.ErrorCode != wire.TopicAlreadyExists {
-			why = refusalText(t.ErrorCode, t.ErrorMessage)
+			why = errorText(t.ErrorCode, t.ErrorMessage)
 		}
 		if last, _ := a.noCoordinators.Swap(t.Name, why); why == "" || last == why {
 			continue
 		}
-		users, factor := "no consumer group works", "offsets.topic.replication.factor"
+		users, factor := "consumer groups", "offsets.topic.replication.factor"
 		switch t.Name {
 		case metadata.TransactionTopic:
-			users, factor = "no transaction begins", "transaction.state.log.replication.factor"
+			users, factor = "transactions", "transaction.state.log.replication.factor"
 		case metadata.ShareStateTopic:
-			users, factor = "no share group gets records", "share.coordinator.state.topic.replication.factor"
+			users, factor = "share groups", "share.coordinator.state.topic.replication.factor"
 		}
 		remedy := ""
 		if t.ErrorCode == wire.InvalidReplicationFactor {
-			remedy = fmt.Sprintf(" Start as many brokers as %s says, which is %d, or set it lower on every broker and restart them; "+
-				"1 is enough to try things out.",
+			remedy = fmt.Sprintf(" Start enough brokers for %s=%d, or lower it on every broker and restart them; 1 is sufficient for "+
+				"development.",
 				factor, a.Config().Static.Int(factor))
 		}
-		a.log.Warn(fmt.Sprintf("%s cannot be created, and %s without it: %s%s", t.Name, users, why, remedy))
+		a.log.Warn(fmt.Sprintf("Failed to create %s, which %s require: %s%s", t.Name, users, why, remedy))
 	}
 }
 

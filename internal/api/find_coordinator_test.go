@@ -11,10 +11,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFindCoordinatorThatIsBeingMade: while __consumer_offsets is being created for one
-// client, another one is not sent to a coordinator that does not know its partitions yet.
-// librdkafka passes the resulting NOT_COORDINATOR error of OffsetFetch to the application.
-func TestFindCoordinatorThatIsBeingMade(t *testing.T) {
+// TestFindCoordinatorDuringTopicCreation verifies that while __consumer_offsets is being created for one client, another
+// one is not sent to a coordinator that has not loaded its partitions yet. librdkafka passes the resulting
+// NOT_COORDINATOR error of OffsetFetch to the application.
+func TestFindCoordinatorDuringTopicCreation(t *testing.T) {
 	b := newDataBroker(t)
 	b.api.Groups = group.New(group.Options{
 		Runtime: shard.NewRuntime(nil), Partitions: func() int32 { return 1 }, MaxMessageBytes: func() int { return 1 << 20 },
@@ -39,7 +39,7 @@ func TestFindCoordinatorThatIsBeingMade(t *testing.T) {
 	c := b.client()
 	for range 2 {
 		var resp wire.FindCoordinatorResponse
-		c.ask(&wire.FindCoordinatorRequest{Key: "g"}, 3, &resp)
+		c.roundTrip(&wire.FindCoordinatorRequest{Key: "g"}, 3, &resp)
 		if resp.ErrorCode != wire.None || resp.NodeId != 1 || !b.api.Groups.Leads(0) {
 			t.Errorf("got %v and node %d, coordinating: %v", resp.ErrorCode.Name(), resp.NodeId, b.api.Groups.Leads(0))
 		}

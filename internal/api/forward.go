@@ -10,27 +10,27 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Pauses between attempts to reach an active controller.
+// Initial and maximum backoff between attempts to reach the active controller.
 const (
-	firstForwardPause = 10 * time.Millisecond
-	lastForwardPause  = 100 * time.Millisecond
+	minForwardBackoff = 10 * time.Millisecond
+	maxForwardBackoff = 100 * time.Millisecond
 )
 
-// forwardRequest forwards the request to the active controller and returns the response byte by byte
-// (KIP-590). begin is the start of the response header in out. While there is no active
-// controller, the request waits for one, up to request.timeout.ms.
+// forwardRequest forwards the request to the active controller and relays its response unchanged (KIP-590). begin is
+// the start of the response header in out. While there is no active controller, the request waits for one, up to
+// request.timeout.ms.
 func (a *API) forwardRequest(r *served, c *Call, frame []byte, begin int, out *server.Response) error {
-	answer, err := a.sendEnvelope(c, frame)
+	reply, err := a.sendEnvelope(c, frame)
 	switch {
 	case err == nil:
-		out.B = append(out.B[:begin], answer...)
+		out.B = append(out.B[:begin], reply...)
 		return nil
 	case errors.Is(err, errBecameActive):
 		return r.serve(a, c, &c.reader, out)
 	case errors.Is(err, wire.UnsupportedVersion):
-		// The active controller has changed to one of an earlier release. As with Kafka, the
-		// client reconnects and asks for the supported versions again.
-		return fmt.Errorf("the active controller does not serve version %d of API key %d: %w", c.Version, r.key, err)
+		// The active controller now runs an earlier release. As with Kafka, the client reconnects and renegotiates
+		// versions.
+		return fmt.Errorf("the active controller does not support version %d of API key %d: %w", c.Version, r.key, err)
 	}
 	// Only the handler knows the structure of an error response.
 	c.unreachable = err
@@ -44,8 +44,8 @@ var errBecameActive = errors.New("the active controller is in this process")
 // returns the response, header and body.
 func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 	principal := c.principal()
-	if c.ownName {
-		principal = auth.Principal{} // whoever sends the envelope
+	if c.asBroker {
+		principal = auth.Principal{} // an empty principal stands for the sender of the envelope
 	}
 	envelope := &wire.EnvelopeRequest{
 		RequestData:       request,
@@ -53,21 +53,21 @@ func (a *API) sendEnvelope(c *Call, request []byte) ([]byte, error) {
 		ClientHostAddress: c.Conn.RemoteAddr().Addr().Unmap().AsSlice(),
 	}
 	deadline := time.Now().Add(a.forwardTimeout())
-	for pause := firstForwardPause; ; pause = min(2*pause, lastForwardPause) {
+	for pause := minForwardBackoff; ; pause = min(2*pause, maxForwardBackoff) {
 		if a.Controller.IsActive() {
 			return nil, errBecameActive
 		}
-		answer, err := a.Forward(envelope)
+		reply, err := a.Forward(envelope)
 		switch {
-		case err == nil && answer.ErrorCode == wire.None:
-			return a.awaitAnswerOffset(answer.ResponseData), nil
+		case err == nil && reply.ErrorCode == wire.None:
+			return a.awaitResponseOffset(reply.ResponseData), nil
 		case err == nil:
-			err = answer.ErrorCode
+			err = reply.ErrorCode
 		}
 		switch {
 		case errors.Is(err, wire.NotController):
 		case !isCode(err):
-			return nil, fmt.Errorf("%w: %w", wire.RequestTimedOut, err) // it may have been done
+			return nil, fmt.Errorf("%w: %w", wire.RequestTimedOut, err) // the request may have been applied
 		default:
 			return nil, err
 		}
@@ -91,16 +91,15 @@ func (a *API) forwardTimeout() time.Duration {
 	return time.Duration(a.Config().Static.Int("request.timeout.ms")) * time.Millisecond
 }
 
-// askController sends the broker's own request to the active controller, on behalf of the client c. If
-// the controller is in this process, here is called; otherwise the response is decoded into
-// resp.
-func (a *API) askController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
+// callController sends a request that this broker built for the call c to the active controller. If the controller is in
+// this process, it calls here instead; otherwise it decodes the response into resp.
+func (a *API) callController(c *Call, req wire.Request, version int16, resp wire.Message, here func() error) error {
 	if !a.controllerElsewhere(c) {
 		return here()
 	}
 	version = min(version, a.controllerServes(req.APIKey(), version))
 	h := wire.RequestHeader{APIKey: req.APIKey(), APIVersion: version, ClientID: c.Header.ClientID}
-	answer, err := a.sendEnvelope(c, req.Append(h.Append(nil), version))
+	reply, err := a.sendEnvelope(c, req.Append(h.Append(nil), version))
 	switch {
 	case errors.Is(err, errBecameActive):
 		return here()
@@ -108,7 +107,7 @@ func (a *API) askController(c *Call, req wire.Request, version int16, resp wire.
 		return err
 	}
 	var r wire.Reader
-	r.Reset(answer)
+	r.Reset(reply)
 	if _, err := wire.DecodeResponseHeader(&r, req.APIKey(), version); err != nil {
 		return err
 	}

@@ -16,19 +16,19 @@ func newForwardingPair(t *testing.T) (*controllerNode, *dataBroker) {
 	channel := n.client()
 	b.forwarding(func(e *wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
 		resp := new(wire.EnvelopeResponse)
-		channel.ask(e, 0, resp)
+		channel.roundTrip(e, 0, resp)
 		return resp, nil
 	})
 	return n, b
 }
 
-// TestForwardedRequests: the controller executes what clients request from any broker.
+// TestForwardedRequests verifies that the controller executes requests that clients send to any broker.
 func TestForwardedRequests(t *testing.T) {
 	n, b := newForwardingPair(t)
 	n.join(n.client(), 2)
 	c := b.client()
 	var created wire.CreateTopicsResponse
-	c.ask(createRequest(), 7, &created)
+	c.roundTrip(createRequest(), 7, &created)
 	if len(created.Topics) != 1 || created.Topics[0].ErrorCode != wire.None {
 		t.Fatalf("%+v", created)
 	}
@@ -38,28 +38,28 @@ func TestForwardedRequests(t *testing.T) {
 		Partitions: []wire.AlterPartitionReassignmentsRequestReassignablePartition{
 			{Replicas: []int32{1, 2}}, {PartitionIndex: 1, Replicas: []int32{1}},
 		}}}
-	c.ask(move, 1, &moved)
+	c.roundTrip(move, 1, &moved)
 	if got := moved.Responses[0].Partitions; got[0].ErrorCode != wire.None || got[1].ErrorCode != wire.UnknownTopicOrPartition {
 		t.Fatalf("%+v", moved)
 	}
 	var list wire.ListPartitionReassignmentsResponse
-	c.ask(&wire.ListPartitionReassignmentsRequest{}, 0, &list)
+	c.roundTrip(&wire.ListPartitionReassignmentsRequest{}, 0, &list)
 	if len(list.Topics) != 1 || len(list.Topics[0].Partitions) != 1 || len(list.Topics[0].Partitions[0].AddingReplicas) != 1 {
 		t.Fatalf("%+v", list)
 	}
 	var gone wire.UnregisterBrokerResponse
-	c.ask(&wire.UnregisterBrokerRequest{BrokerId: 2}, 0, &gone)
+	c.roundTrip(&wire.UnregisterBrokerRequest{BrokerId: 2}, 0, &gone)
 	if gone.ErrorCode != wire.None {
 		t.Fatalf("%+v", gone)
 	}
-	c.ask(&wire.UnregisterBrokerRequest{BrokerId: 2}, 0, &gone)
+	c.roundTrip(&wire.UnregisterBrokerRequest{BrokerId: 2}, 0, &gone)
 	if gone.ErrorCode != wire.BrokerIdNotRegistered || gone.ErrorMessage == nil {
 		t.Fatalf("%+v", gone)
 	}
 }
 
-// TestForwardedByBroker: the controller knows which broker has forwarded a request, because a
-// broker's configs must be changed through that broker.
+// TestForwardedByBroker verifies that the controller learns which broker forwarded a request, because a broker's
+// configs must be changed through that broker.
 func TestForwardedByBroker(t *testing.T) {
 	n, b := newForwardingPair(t)
 	n.join(n.client(), 2)
@@ -70,7 +70,7 @@ func TestForwardedByBroker(t *testing.T) {
 			Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: "log.cleaner.threads", Value: &value}},
 		}}}
 		var resp wire.IncrementalAlterConfigsResponse
-		b.client().ask(req, 1, &resp)
+		b.client().roundTrip(req, 1, &resp)
 		if len(resp.Responses) != 1 || resp.Responses[0].ErrorCode != want {
 			t.Errorf("broker %q: %+v", id, resp)
 		}
@@ -84,9 +84,9 @@ func (f fakeLoggers) Levels() map[string]string { return f }
 func (f fakeLoggers) Set(logger, level string)  { f[logger] = level }
 func (f fakeLoggers) Unset(logger string)       { delete(f, logger) }
 
-// TestLoggersStayHere: a request may contain logger levels, which the receiving broker
-// changes, and other configs, which the controller changes.
-func TestLoggersStayHere(t *testing.T) {
+// TestLoggerChangesAreNotForwarded verifies that the receiving broker applies the logger levels in a request and forwards the other
+// configs to the controller.
+func TestLoggerChangesAreNotForwarded(t *testing.T) {
 	_, b := newForwardingPair(t)
 	loggers := fakeLoggers{"root": "INFO"}
 	b.api.Loggers = loggers
@@ -94,7 +94,7 @@ func TestLoggersStayHere(t *testing.T) {
 	type resource = wire.IncrementalAlterConfigsRequestAlterConfigsResource
 	type config = wire.IncrementalAlterConfigsRequestAlterableConfig
 	var resp wire.IncrementalAlterConfigsResponse
-	b.client().ask(&wire.IncrementalAlterConfigsRequest{Resources: []resource{
+	b.client().roundTrip(&wire.IncrementalAlterConfigsRequest{Resources: []resource{
 		{ResourceType: metadata.BrokerLoggerResource, ResourceName: "1", Configs: []config{{Name: "root", Value: &level}}},
 		{ResourceType: metadata.BrokerResource, ResourceName: "1", Configs: []config{{Name: "log.cleaner.threads", Value: &threads}}},
 	}}, 1, &resp)
@@ -106,20 +106,20 @@ func TestLoggersStayHere(t *testing.T) {
 	}
 }
 
-// TestBrokerCreatesItsOwnTopics: when a client requests the metadata of a topic that does not
-// exist, the broker asks the controller to create it.
+// TestBrokerCreatesItsOwnTopics verifies that a Metadata request for a missing topic makes the broker send CreateTopics
+// to the controller.
 func TestBrokerCreatesItsOwnTopics(t *testing.T) {
 	n, b := newForwardingPair(t)
 	var resp wire.MetadataResponse
 	name := "wanted"
-	b.client().ask(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 12, &resp)
+	b.client().roundTrip(&wire.MetadataRequest{AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 12, &resp)
 	if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != wire.UnknownTopicOrPartition &&
 		resp.Topics[0].ErrorCode != wire.LeaderNotAvailable {
 		t.Fatalf("%+v", resp)
 	}
 	again := &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{Name: name, NumPartitions: 1, ReplicationFactor: 1}}}
 	var created wire.CreateTopicsResponse
-	n.client().ask(again, 7, &created)
+	n.client().roundTrip(again, 7, &created)
 	if code := created.Topics[0].ErrorCode; code != wire.TopicAlreadyExists {
 		t.Fatalf("creating it: %s", code.Name())
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-func TestPrincipalsTravel(t *testing.T) {
+func TestPrincipalRoundTrip(t *testing.T) {
 	for _, principal := range []auth.Principal{
 		auth.User("alice"), auth.User("CN=a:b,OU=c"), auth.User(""), {Type: "Group", Name: "é", Token: true},
 	} {
@@ -78,9 +78,9 @@ func createRequest() *wire.CreateTopicsRequest {
 	return &wire.CreateTopicsRequest{Topics: []wire.CreateTopicsRequestCreatableTopic{{Name: "new", NumPartitions: 1, ReplicationFactor: 1}}}
 }
 
-// TestRequestsArePassedOn: the envelope contains the client's request, and the client gets the
-// response in it.
-func TestRequestsArePassedOn(t *testing.T) {
+// TestRequestsAreForwarded verifies that the envelope contains the client's request and that the client receives the
+// enclosed response.
+func TestRequestsAreForwarded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		tries, awaited := 0, int64(0)
@@ -108,14 +108,14 @@ func TestRequestsArePassedOn(t *testing.T) {
 			return &wire.EnvelopeResponse{ResponseData: appendOffset(resp.Append(answer, h.APIVersion), 4711)}, nil
 		})
 		var resp wire.CreateTopicsResponse
-		b.client().ask(createRequest(), 7, &resp)
+		b.client().roundTrip(createRequest(), 7, &resp)
 		if len(resp.Topics) != 1 || resp.Topics[0].Name != "made there" || resp.Topics[0].NumPartitions != 4 || tries != 4 || awaited != 4711 {
 			t.Fatalf("%+v after %d tries, awaited %d", resp, tries, awaited)
 		}
 	})
 }
 
-func TestPassingOnFails(t *testing.T) {
+func TestForwardingErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		answer *wire.EnvelopeResponse
 		err    error
@@ -133,7 +133,7 @@ func TestPassingOnFails(t *testing.T) {
 				b.forwarding(func(*wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) { return c.answer, c.err })
 				begin := time.Now()
 				var resp wire.CreateTopicsResponse
-				b.client().ask(createRequest(), 7, &resp)
+				b.client().roundTrip(createRequest(), 7, &resp)
 				took := time.Since(begin)
 				if len(resp.Topics) != 1 || resp.Topics[0].ErrorCode != c.want || took < c.after || took > c.after+time.Second {
 					t.Fatalf("%+v after %v, want %s after %v", resp, took, c.want.Name(), c.after)

@@ -7,15 +7,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The classic group protocol. Each handler hands the request to the
-// coordinator of the group, which answers when it is decided and committed; the
-// connection waits meanwhile, as it does in Kafka.
+// The classic group protocol. Each handler passes the request to the group's coordinator, which responds once the
+// outcome is committed. As in Kafka, the connection is blocked in the meantime.
 
 // JoinGroup (key 11), versions 0–9.
 //
 //	v1: rebalance timeout; v4: MEMBER_ID_REQUIRED first (KIP-394)
-//	v5: static members (KIP-345); v7: protocol type in the answer (KIP-559)
-//	v8: reason (KIP-800); v9: the leader may be told to skip the assignment (KIP-814)
+//	v5: static members (KIP-345); v7: protocol type in the response (KIP-559)
+//	v8: reason (KIP-800); v9: the leader may skip the assignment (KIP-814)
 func (a *API) joinGroup(c *Call, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	client := group.Client{ID: c.ClientID(), Host: c.Conn.RemoteAddr().Addr().Unmap().String()}
 	defer c.waits(time.Now())
@@ -59,7 +58,7 @@ func (a *API) offsetFetch(c *Call, req *wire.OffsetFetchRequest) *wire.OffsetFet
 
 // DescribeGroups (key 15), versions 0–6.
 //
-//	v3: authorised operations; v4: instance ids
+//	v3: authorized operations; v4: instance ids
 //	v6: GROUP_ID_NOT_FOUND with a message instead of a dead group
 func (a *API) describeGroups(c *Call, req *wire.DescribeGroupsRequest) *wire.DescribeGroupsResponse {
 	resp := a.Groups.DescribeGroups(c.Version, req)

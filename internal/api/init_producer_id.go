@@ -7,9 +7,8 @@ package api
 //	v4  PRODUCER_FENCED
 //	v5  TRANSACTION_ABORTABLE (KIP-890)
 //
-// Version 6 (two-phase commit, KIP-939) is unstable in Kafka and not served. A producer
-// without a transactional id always gets a new producer id with epoch 0, whatever it had
-// before.
+// Version 6 (two-phase commit, KIP-939) is unstable in Kafka and not supported. A producer without a transactional id
+// always gets a new producer id with epoch 0, regardless of its previous ID.
 
 import (
 	"github.com/brolga-io/brolga/internal/txn"
@@ -39,7 +38,7 @@ func (a *API) initProducerID(c *Call, req *wire.InitProducerIdRequest) *wire.Ini
 	default:
 		id, err := a.ProducerIDs.Next()
 		if err != nil {
-			a.log.Warn("No producer ids", "err", err)
+			a.log.Warn("Failed to allocate a producer ID", "err", err)
 			resp.ErrorCode = wire.CoordinatorLoadInProgress // clients retry
 			break
 		}

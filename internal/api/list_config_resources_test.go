@@ -33,7 +33,7 @@ func TestListConfigResources(t *testing.T) {
 			{1, []int8{2, 99}, nil, wire.UnsupportedVersion},
 		} {
 			var resp wire.ListConfigResourcesResponse
-			c.ask(&wire.ListConfigResourcesRequest{ResourceTypes: tc.kinds}, tc.version, &resp)
+			c.roundTrip(&wire.ListConfigResourcesRequest{ResourceTypes: tc.kinds}, tc.version, &resp)
 			var got []string
 			for _, r := range resp.ConfigResources {
 				got = append(got, fmt.Sprint(r.ResourceType, " ", r.ResourceName))

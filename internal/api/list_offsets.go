@@ -12,7 +12,7 @@ package api
 //	v10  timeout for remote lookups
 //	v11  -6, the first offset not tiered yet (KIP-1023)
 //
-// Differences: an isolation level that does not exist is INVALID_REQUEST.
+// Difference from Kafka: an unknown isolation level is INVALID_REQUEST.
 
 import (
 	"github.com/brolga-io/brolga/internal/replica"
@@ -48,38 +48,38 @@ func (a *API) listOffsets(c *Call, req *wire.ListOffsetsRequest) *wire.ListOffse
 		topic := wire.ListOffsetsResponseListOffsetsTopicResponse{Name: t.Name}
 		for j := range t.Partitions {
 			q := &t.Partitions[j]
-			var answer wire.ListOffsetsResponseListOffsetsPartitionResponse
-			answer.SetDefaults()
-			answer.PartitionIndex = q.PartitionIndex
+			var result wire.ListOffsetsResponseListOffsetsPartitionResponse
+			result.SetDefaults()
+			result.PartitionIndex = q.PartitionIndex
 			if twice[topicPartition{t.Name, q.PartitionIndex}] {
-				answer.ErrorCode = wire.InvalidRequest
+				result.ErrorCode = wire.InvalidRequest
 			} else {
-				a.listOffset(c, req, t.Name, q, &answer)
+				a.listOffset(c, req, t.Name, q, &result)
 			}
-			topic.Partitions = append(topic.Partitions, answer)
+			topic.Partitions = append(topic.Partitions, result)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}
 	return resp
 }
 
-// ListOffsets answers a request of this broker itself, about partitions that it leads.
+// ListOffsets handles an in-process request for partitions that this broker leads.
 func (a *API) ListOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	return a.listOffsets(&Call{Version: listOffsetsVersion, Image: a.Image()}, req)
 }
 
-// listOffsetsVersion is the newest version that is served.
+// listOffsetsVersion is the highest supported version.
 const listOffsetsVersion = 11
 
 // listOffset handles one partition.
 func (a *API) listOffset(c *Call, req *wire.ListOffsetsRequest, topic string,
-	q *wire.ListOffsetsRequestListOffsetsPartition, answer *wire.ListOffsetsResponseListOffsetsPartitionResponse) {
+	q *wire.ListOffsetsRequestListOffsetsPartition, result *wire.ListOffsetsResponseListOffsetsPartitionResponse) {
 	switch {
 	case !timestampServed(q.Timestamp, c.Version):
-		answer.ErrorCode = wire.UnsupportedVersion
+		result.ErrorCode = wire.UnsupportedVersion
 		return
 	case req.IsolationLevel != readUncommitted && req.IsolationLevel != readCommitted:
-		answer.ErrorCode = wire.InvalidRequest
+		result.ErrorCode = wire.InvalidRequest
 		return
 	}
 	p, err := a.Replicas.Find(c.Image, topic, q.PartitionIndex)
@@ -91,9 +91,9 @@ func (a *API) listOffset(c *Call, req *wire.ListOffsetsRequest, topic string,
 			CommittedOnly: req.IsolationLevel == readCommitted,
 			ToLogEnd:      req.ReplicaId != consumerReplicaID,
 		})
-		answer.Offset, answer.Timestamp, answer.LeaderEpoch = found.Offset, found.Timestamp, found.LeaderEpoch
+		result.Offset, result.Timestamp, result.LeaderEpoch = found.Offset, found.Timestamp, found.LeaderEpoch
 	}
-	answer.ErrorCode = errorCode(err)
+	result.ErrorCode = errorCode(err)
 }
 
 type topicPartition struct {

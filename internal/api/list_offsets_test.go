@@ -22,7 +22,7 @@ func (c *client) listOffset(
 	q.PartitionIndex, q.Timestamp = partition, timestamp
 	req.Topics = []wire.ListOffsetsRequestListOffsetsTopic{{Name: topic, Partitions: []wire.ListOffsetsRequestListOffsetsPartition{q}}}
 	var resp wire.ListOffsetsResponse
-	c.ask(req, version, &resp)
+	c.roundTrip(req, version, &resp)
 	return resp.Topics[0].Partitions[0]
 }
 
@@ -122,7 +122,7 @@ func TestListOffsetsRejectsInvalidTimestampsAndDuplicates(t *testing.T) {
 				{Name: "t", Partitions: []wire.ListOffsetsRequestListOffsetsPartition{q, once, q}},
 			}
 			var resp wire.ListOffsetsResponse
-			c.ask(req, version, &resp)
+			c.roundTrip(req, version, &resp)
 			for i, want := range []wire.ErrorCode{wire.InvalidRequest, 0, wire.InvalidRequest} {
 				if got := resp.Topics[0].Partitions[i].ErrorCode; got != want {
 					t.Errorf("version %d, partition twice, answer %d: %v", version, i, got.Name())
@@ -130,7 +130,7 @@ func TestListOffsetsRejectsInvalidTimestampsAndDuplicates(t *testing.T) {
 			}
 			if version >= 2 {
 				req.IsolationLevel = 9
-				c.ask(req, version, &resp)
+				c.roundTrip(req, version, &resp)
 				if got := resp.Topics[0].Partitions[1].ErrorCode; got != wire.InvalidRequest {
 					t.Errorf("version %d, isolation level 9: %v", version, got.Name())
 				}
@@ -146,7 +146,7 @@ func TestNewLeaderDoesNotKnowItsWatermarkYet(t *testing.T) {
 		c := b.client()
 		c.produce(9, produceTo("t", 0, 1, timed(100, 200)))
 		change := isrChange("t", 0, 1, 2)
-		change.Leader = 1 // again, in a new epoch that starts at offset 2
+		change.Leader = 1 // re-elected in a new epoch that starts at offset 2
 		b.apply(change)
 		for version := int16(1); version <= 11; version++ {
 			want := wire.OffsetNotAvailable
@@ -195,7 +195,7 @@ func TestOffsetForLeaderEpoch(t *testing.T) {
 				req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{{Topic: "t",
 					Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: tc.current, LeaderEpoch: tc.epoch}}}}
 				var resp wire.OffsetForLeaderEpochResponse
-				c.ask(req, version, &resp)
+				c.roundTrip(req, version, &resp)
 				got := resp.Topics[0].Partitions[0]
 				if got.ErrorCode != tc.want || got.LeaderEpoch != tc.found || got.EndOffset != tc.end {
 					t.Errorf("version %d, %+v: got %+v", version, tc, got)
@@ -216,7 +216,7 @@ func TestInitProducerID(t *testing.T) {
 			req.TransactionalId = nil
 			change(req)
 			var resp wire.InitProducerIdResponse
-			c.ask(req, version, &resp)
+			c.roundTrip(req, version, &resp)
 			return resp
 		}
 		last := int64(-1)

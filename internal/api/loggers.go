@@ -17,7 +17,7 @@ type Loggers interface {
 	Levels() map[string]string
 	// Set sets a logger's own level.
 	Set(logger, level string)
-	// Unset removes a logger's own level; it then has that of its nearest ancestor.
+	// Unset removes a logger's own level; it then inherits the level of its nearest ancestor.
 	Unset(logger string)
 }
 
@@ -38,14 +38,14 @@ func (a *API) loggerLevels() map[string]string {
 // loggers describes the log levels of this broker.
 func (d configDescription) loggers(broker string) ([]configRow, error) {
 	if broker == "" {
-		return nil, refuse(wire.InvalidRequest, "Broker id must not be empty")
+		return nil, reject(wire.InvalidRequest, "Broker id must not be empty")
 	}
 	id, err := strconv.ParseInt(broker, 10, 32)
 	if err != nil {
-		return nil, refuse(wire.InvalidRequest, "Broker id must be an integer, but it is: "+broker)
+		return nil, reject(wire.InvalidRequest, "Broker id must be an integer, but it is: "+broker)
 	}
 	if int32(id) != d.a.BrokerID {
-		return nil, refuse(wire.InvalidRequest, fmt.Sprintf("Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker))
+		return nil, reject(wire.InvalidRequest, fmt.Sprintf("Unexpected broker id, expected %d but received %s", d.a.BrokerID, broker))
 	}
 	rows := []configRow{}
 	for name, level := range d.a.loggerLevels() {
@@ -74,7 +74,7 @@ func hasLoggers(req *wire.IncrementalAlterConfigsRequest) bool {
 // results keep the order of the request.
 func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest) *wire.IncrementalAlterConfigsResponse {
 	rest := wire.IncrementalAlterConfigsRequest{ValidateOnly: req.ValidateOnly}
-	brokers := make(map[string]int) // how often each is named
+	brokers := make(map[string]int) // occurrences of each broker in the request
 	for i := range req.Resources {
 		if r := &req.Resources[i]; r.ResourceType == resourceBrokerLogger {
 			brokers[r.ResourceName]++
@@ -97,7 +97,7 @@ func (a *API) alterWithLoggers(c *Call, req *wire.IncrementalAlterConfigsRequest
 			resp.Responses, others = append(resp.Responses, others[0]), others[1:]
 			continue
 		}
-		err := refuse(wire.InvalidRequest, "Each resource must appear at most once.")
+		err := reject(wire.InvalidRequest, "Each resource must appear at most once.")
 		if brokers[r.ResourceName] == 1 {
 			err = a.alterLoggers(r, req.ValidateOnly)
 		}
@@ -147,7 +147,7 @@ func (a *API) checkLoggers(r *alteredResource) error {
 	for i := range r.Configs {
 		op := &r.Configs[i]
 		if seen[op.Name] {
-			return refuse(wire.InvalidRequest, "Error due to duplicate config keys")
+			return reject(wire.InvalidRequest, "Error due to duplicate config keys")
 		}
 		seen[op.Name] = true
 		if op.Value == nil && op.ConfigOperation != opUnset {
@@ -155,14 +155,14 @@ func (a *API) checkLoggers(r *alteredResource) error {
 		}
 	}
 	if len(null) > 0 {
-		return refuse(wire.InvalidRequest, "Null value not supported for : "+strings.Join(null, ", "))
+		return reject(wire.InvalidRequest, "Null value not supported for : "+strings.Join(null, ", "))
 	}
 	id, err := strconv.ParseInt(r.ResourceName, 10, 32)
 	switch {
 	case err != nil:
-		return refuse(wire.InvalidRequest, "Node id must be an integer, but it is: "+r.ResourceName)
+		return reject(wire.InvalidRequest, "Node id must be an integer, but it is: "+r.ResourceName)
 	case int32(id) != a.BrokerID:
-		return refuse(wire.InvalidRequest, fmt.Sprintf("Unexpected node id. Expected %d, but received %d", a.BrokerID, id))
+		return reject(wire.InvalidRequest, fmt.Sprintf("Unexpected node id. Expected %d, but received %d", a.BrokerID, id))
 	}
 	levels := a.loggerLevels()
 	for i := range r.Configs {
@@ -176,23 +176,23 @@ func (a *API) checkLoggers(r *alteredResource) error {
 func checkLogger(levels map[string]string, op *wire.IncrementalAlterConfigsRequestAlterableConfig) error {
 	switch op.ConfigOperation {
 	case opAppend:
-		return refuse(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
+		return reject(wire.InvalidRequest, "APPEND operation is not allowed for the BROKER_LOGGER resource")
 	case opSubtract:
-		return refuse(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
+		return reject(wire.InvalidRequest, "SUBTRACT operation is not allowed for the BROKER_LOGGER resource")
 	case opSet, opUnset:
 	default:
-		return refuse(wire.InvalidRequest, fmt.Sprintf("Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
+		return reject(wire.InvalidRequest, fmt.Sprintf("Unknown operation type %d is not allowed for the BROKER_LOGGER resource",
 			op.ConfigOperation))
 	}
 	_, exists := levels[op.Name]
 	switch {
 	case !exists:
-		return refuse(wire.InvalidConfig, "Logger "+op.Name+" does not exist!")
+		return reject(wire.InvalidConfig, "Logger "+op.Name+" does not exist!")
 	case op.ConfigOperation == opSet && !slices.Contains(logLevels, *op.Value):
-		return refuse(wire.InvalidConfig, "Cannot set the log level of "+op.Name+" to "+*op.Value+
+		return reject(wire.InvalidConfig, "Cannot set the log level of "+op.Name+" to "+*op.Value+
 			" as it is not a supported log level. Valid log levels are "+strings.Join(logLevels, ", "))
 	case op.ConfigOperation == opUnset && op.Name == rootLogger:
-		return refuse(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
+		return reject(wire.InvalidRequest, "Removing the log level of the root logger is not allowed")
 	}
 	return nil
 }

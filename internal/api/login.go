@@ -19,42 +19,42 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Logins authenticates clients with SASL. It handles all requests on a connection until the
-// client has logged in, and again when the client has to log in again (KIP-368).
+// Logins authenticates clients with SASL. It handles all requests on a connection until the client has authenticated,
+// and again during re-authentication (KIP-368).
 type Logins struct {
-	// Of returns how clients can log in on a listener, or nil if it does not use SASL.
+	// Of returns the SASL configuration of a listener, or nil if it does not use SASL.
 	Of func(listener string) *auth.Logins
 	// Image returns the metadata, which contains the users.
 	Image func() *metadata.Image
-	// FailureDelay delays the response to a failed login
-	// (connection.failed.authentication.delay.ms). It grows, see failures.
+	// FailureDelay delays the response to a failed authentication (connection.failed.authentication.delay.ms). The
+	// delay grows with repeated failures; see failures.
 	FailureDelay time.Duration
-	// Log receives failed logins, Metrics counts logins. Both may be nil.
+	// Log receives failed authentications, and Metrics counts all of them. Both may be nil.
 	Log     *slog.Logger
 	Metrics *metrics.Server
-	// Audit receives successful logins, at DEBUG. It may be nil.
+	// Audit receives successful authentications at DEBUG. It may be nil.
 	Audit *slog.Logger
-	// Events receives all logins, also failed ones, as records with fields. It may be nil.
+	// Events receives successful and failed authentications as structured records. It may be nil.
 	Events *slog.Logger
 
 	failures failures
 }
 
-// login is the state of the logins on a connection.
+// login is the SASL state of a connection.
 type login struct {
-	versions  bool   // ApiVersions was requested, which is allowed once before the login
-	mechanism string // of the login in progress
+	versions  bool   // ApiVersions was received; it is allowed once before authentication
+	mechanism string // mechanism of the exchange in progress
 	exchange  *auth.Exchange
-	refused   error // the login has failed, but the client may send one more message
+	rejected  error // authentication has failed, but the client may send one more message
 	bare      bool  // tokens have no request header, because the client used version 0 of SaslHandshake
-	// before is the mechanism of the last completed login, which ended at doneMs.
+	// before is the mechanism of the last successful authentication, which completed at doneMs.
 	before string
 	doneMs int64
-	ends   bool // the session has a time limit, so that the client may log in again
+	ends   bool // the session expires, so the client may re-authenticate
 }
 
-// leastBetweenLogins is the minimum time between two logins on a connection.
-const leastBetweenLogins = time.Second
+// minReauthInterval is the minimum time between authentications on a connection.
+const minReauthInterval = time.Second
 
 func loginOf(c *server.Conn) *login {
 	l, _ := c.Login.(*login)
@@ -65,19 +65,18 @@ func loginOf(c *server.Conn) *login {
 	return l
 }
 
-var errBeforeLogin = errors.New("a request before the login")
+var errUnauthenticated = errors.New("unexpected request before authentication")
 
-// Admit handles a frame on a connection whose client is not logged in. If done is true, the
-// frame was a token without a header and has been answered. Otherwise it is an ApiVersions
-// request or belongs to the login, and may be processed.
+// Admit handles a frame on an unauthenticated connection. If done is true, the frame was a token without a header and
+// its response is in out. Otherwise the frame is an ApiVersions or SASL request, which the caller may process.
 func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done bool, err error) {
 	l := loginOf(c)
 	if l.bare {
-		answer, err := s.step(c, l, frame)
+		reply, err := s.step(c, l, frame)
 		if err != nil {
 			return true, err // without a header the response cannot contain an error
 		}
-		out.B = append(out.B, answer...)
+		out.B = append(out.B, reply...)
 		return true, nil
 	}
 	switch key := int16(binary.BigEndian.Uint16(frame)); {
@@ -87,12 +86,12 @@ func (s *Logins) Admit(c *server.Conn, frame []byte, out *server.Response) (done
 		l.versions = true
 		return false, nil
 	default:
-		return false, fmt.Errorf("%w: API key %d", errBeforeLogin, key)
+		return false, fmt.Errorf("%w: API key %d", errUnauthenticated, key)
 	}
 }
 
-// Serve answers requests on a connection whose client is not logged in, for listeners that run
-// before the API exists. Any request that does not belong to the login closes the connection.
+// Serve handles requests on an unauthenticated connection, for listeners that run before the API exists. Any request
+// that is not part of authentication closes the connection.
 func (s *Logins) Serve(c *server.Conn, frame []byte, out *server.Response) error {
 	if done, err := s.Admit(c, frame, out); done || err != nil {
 		return err
@@ -109,7 +108,7 @@ func (s *Logins) Serve(c *server.Conn, frame []byte, out *server.Response) error
 	case wire.APIKeySaslAuthenticate:
 		return s.authenticate(c, r, h.APIVersion, out)
 	}
-	return errBeforeLogin
+	return errUnauthenticated
 }
 
 // handshake handles SaslHandshake.
@@ -118,9 +117,9 @@ func (s *Logins) handshake(c *server.Conn, r *wire.Reader, version int16, out *s
 	if req.Decode(r, version); r.Err() != nil {
 		return r.Err()
 	}
-	resp, goesOn := s.begin(c, &req, version)
+	resp, keepOpen := s.begin(c, &req, version)
 	out.B = resp.Append(out.B, version)
-	out.CloseAfter = !goesOn
+	out.CloseAfter = !keepOpen
 	return nil
 }
 
@@ -130,22 +129,22 @@ func (s *Logins) authenticate(c *server.Conn, r *wire.Reader, version int16, out
 	if req.Decode(r, version); r.Err() != nil {
 		return r.Err()
 	}
-	resp, goesOn := s.goOn(c, &req)
+	resp, keepOpen := s.next(c, &req)
 	out.B = resp.Append(out.B, version)
-	out.CloseAfter = !goesOn
+	out.CloseAfter = !keepOpen
 	return nil
 }
 
-// begin starts a login. goesOn is false if the connection must be closed.
-func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, goesOn bool) {
+// begin starts a SASL exchange. keepOpen is false if the connection must be closed.
+func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version int16) (resp *wire.SaslHandshakeResponse, keepOpen bool) {
 	resp = &wire.SaslHandshakeResponse{}
 	resp.SetDefaults()
 	resp.Mechanisms = []string{}
-	ways := s.Of(c.Listener())
+	sasl := s.Of(c.Listener())
 	l := loginOf(c)
-	if ways == nil || c.Open() && !l.ends {
-		// On a listener without SASL the client counts as logged in. As in Kafka, the connection
-		// stays open.
+	if sasl == nil || c.Open() && !l.ends {
+		// On a listener without SASL the client is already considered authenticated. As in Kafka, the connection stays
+		// open.
 		resp.ErrorCode = wire.IllegalSaslState
 		return resp, true
 	}
@@ -154,15 +153,15 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 		return resp, false
 	}
 	if c.Attached() { // the console may be reachable from hosts that cannot reach this listener
-		ways = ways.WithoutNodeCredential()
+		sasl = sasl.WithoutNodeCredential()
 	}
-	resp.Mechanisms = ways.Mechanisms
-	for _, m := range ways.Mechanisms {
+	resp.Mechanisms = sasl.Mechanisms
+	for _, m := range sasl.Mechanisms {
 		if m != req.Mechanism {
 			continue
 		}
 		l.mechanism, l.bare = m, version == 0
-		l.exchange = ways.Begin(m, s.find(m), s.strangers(m))
+		l.exchange = sasl.Begin(m, s.find(m), s.unknownUsers(m))
 		if l.bare {
 			c.TakeTokens(true)
 		}
@@ -172,8 +171,8 @@ func (s *Logins) begin(c *server.Conn, req *wire.SaslHandshakeRequest, version i
 	return resp, false
 }
 
-// goOn performs the next step of a login. goesOn is false if the connection must be closed.
-func (s *Logins) goOn(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, goesOn bool) {
+// next performs the next step of a SASL exchange. keepOpen is false if the connection must be closed.
+func (s *Logins) next(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *wire.SaslAuthenticateResponse, keepOpen bool) {
 	resp = &wire.SaslAuthenticateResponse{}
 	resp.SetDefaults()
 	resp.AuthBytes = []byte{}
@@ -186,51 +185,51 @@ func (s *Logins) goOn(c *server.Conn, req *wire.SaslAuthenticateRequest) (resp *
 		resp.ErrorCode, resp.ErrorMessage = wire.IllegalSaslState, &message
 		return resp, c.Open()
 	}
-	answer, err := s.step(c, l, req.AuthBytes)
+	reply, err := s.step(c, l, req.AuthBytes)
 	if err != nil {
 		message := err.Error()
 		resp.ErrorCode, resp.ErrorMessage = wire.SaslAuthenticationFailed, &message
 		return resp, false
 	}
-	resp.AuthBytes = answer
+	resp.AuthBytes = reply
 	if l.ends && l.mechanism == "" {
 		resp.SessionLifetimeMs = c.SessionEndMs() - c.NowMs()
 	}
 	return resp, true
 }
 
-// step processes a token. The response to a failed login is delayed.
+// step processes a token. The response to a failed authentication is delayed.
 func (s *Logins) step(c *server.Conn, l *login, token []byte) ([]byte, error) {
-	if l.refused != nil {
-		return nil, l.refused
+	if l.rejected != nil {
+		return nil, l.rejected
 	}
-	answer, user, err := l.exchange.Step(token)
+	reply, user, err := l.exchange.Step(token)
 	if err == nil && user != "" {
-		answer, err = s.admitted(c, l, auth.User(user), answer)
+		reply, err = s.admitted(c, l, auth.User(user), reply)
 	}
 	if err == nil {
-		return answer, nil
+		return reply, nil
 	}
-	var refused *auth.LoginError
-	errors.As(err, &refused)
-	s.fail(c, err, refused)
-	if refused != nil && refused.Answer != nil {
-		l.refused = err
-		return refused.Answer, nil
+	var rejected *auth.LoginError
+	errors.As(err, &rejected)
+	s.fail(c, err, rejected)
+	if rejected != nil && rejected.Answer != nil {
+		l.rejected = err
+		return rejected.Answer, nil
 	}
 	return nil, err
 }
 
-// fail logs a failed login and delays the response.
-func (s *Logins) fail(c *server.Conn, err error, refused *auth.LoginError) {
+// fail logs a failed authentication and delays the response.
+func (s *Logins) fail(c *server.Conn, err error, rejected *auth.LoginError) {
 	from := c.RemoteAddr().Addr().Unmap()
 	if s.Metrics != nil {
 		s.Metrics.AuthenticationFailures.Inc()
 	}
 	if s.Log != nil {
 		details := []any{"listener", c.Listener(), "from", from}
-		if refused != nil && refused.Reason != nil {
-			details = append(details, "err", refused.Reason)
+		if rejected != nil && rejected.Reason != nil {
+			details = append(details, "err", rejected.Reason)
 		}
 		s.Log.Info("Failed authentication: "+err.Error(), details...)
 	}
@@ -245,24 +244,24 @@ func (s *Logins) fail(c *server.Conn, err error, refused *auth.LoginError) {
 	}
 }
 
-// When a client logs in again, it must be the same user.
+// Errors of re-authentication (KIP-368).
 var (
 	errOtherPrincipal = errors.New("Cannot change principals during re-authentication")
 	errOtherMechanism = errors.New("Cannot change SASL mechanism during re-authentication")
-	errTooSoon        = errors.New("Cannot re-authenticate again so soon")
+	errTooSoon        = errors.New("Re-authentication attempted too soon")
 )
 
-// admitted completes a successful login. The session ends with what the client has shown, and after
-// connections.max.reauth.ms.
-func (s *Logins) admitted(c *server.Conn, l *login, who auth.Principal, answer []byte) ([]byte, error) {
+// admitted completes a successful authentication. The session expires with the client's credential or after
+// connections.max.reauth.ms, whichever comes first.
+func (s *Logins) admitted(c *server.Conn, l *login, principal auth.Principal, reply []byte) ([]byte, error) {
 	again := l.before != ""
 	if again {
 		switch {
-		case !who.Is(c.Principal()):
+		case !principal.Is(c.Principal()):
 			return nil, errOtherPrincipal
 		case l.mechanism != l.before:
 			return nil, errOtherMechanism
-		case c.NowMs()-l.doneMs < leastBetweenLogins.Milliseconds():
+		case c.NowMs()-l.doneMs < minReauthInterval.Milliseconds():
 			return nil, errTooSoon
 		}
 	}
@@ -273,13 +272,13 @@ func (s *Logins) admitted(c *server.Conn, l *login, who auth.Principal, answer [
 	if life := s.Of(c.Listener()).LifeMs[l.mechanism]; life > 0 && (until == 0 || c.NowMs()+life < until) {
 		until = c.NowMs() + life
 	}
-	s.logLogin(who, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
+	s.logLogin(principal, c.RemoteAddr().Addr(), c.Listener(), l.mechanism, again)
 	*l = login{versions: true, before: l.mechanism, doneMs: c.NowMs(), ends: until != 0}
-	c.LoggedIn(who, until)
+	c.LoggedIn(principal, until)
 	if s.Metrics != nil {
 		s.Metrics.LoggedIn(again)
 	}
-	return answer, nil
+	return reply, nil
 }
 
 // find returns a function that looks up users in the metadata.
@@ -293,13 +292,13 @@ func (s *Logins) find(mechanism string) auth.ScramLookup {
 	}
 }
 
-// processSecret is the secret of fake salts while the metadata has no broker.
+// processSecret is the secret for fake salts while the metadata contains no broker.
 var processSecret = sync.OnceValue(rand.Text)
 
-// strangers returns the source of fake salts for unknown users. Its secret is the id of a log directory of the first
+// unknownUsers returns the source of fake salts for unknown users. Its secret is the id of a log directory of the first
 // broker, which is random, independent of passwords, the same on all nodes and stable across restarts. A client needs
 // DESCRIBE on the cluster to see such an id, and with that permission it can list the users anyway.
-func (s *Logins) strangers(mechanism string) auth.Strangers {
+func (s *Logins) unknownUsers(mechanism string) auth.Strangers {
 	number := auth.ScramNumber(mechanism)
 	if number == 0 {
 		return auth.Strangers{}

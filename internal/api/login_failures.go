@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// failures says how long the answer to a failed login is held back: the first time as long as
-// connection.failed.authentication.delay.ms says, then twice as long as the last time, for each
-// address. Whoever tries passwords is slowed down; a right one never waits. It is safe for
-// concurrent use.
+// failures computes the delay of the response to a failed authentication. It starts at
+// connection.failed.authentication.delay.ms and doubles with each further failure from the same address. This slows
+// down password guessing without delaying valid clients. It is safe for concurrent use.
 type failures struct {
 	mu   sync.Mutex
 	last map[netip.Prefix]failure
@@ -21,22 +20,22 @@ type failure struct {
 }
 
 const (
-	maxFailureDelay   = time.Second
-	failuresForgotten = time.Minute // after so long without one, the delay is the first again
-	maxFailures       = 10_000      // addresses
+	maxFailureDelay = time.Second
+	failureExpiry   = time.Minute // the delay is reset after this long without a failure
+	maxFailures     = 10_000      // maximum number of tracked addresses
 )
 
-// next counts a failure and returns its delay.
+// next records a failure and returns its delay.
 func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.Duration {
 	if first <= 0 {
 		return 0
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	who := network(from)
-	last, known := f.last[who]
+	prefix := network(from)
+	last, known := f.last[prefix]
 	delay := first
-	if known && nowMs-last.atMs < failuresForgotten.Milliseconds() {
+	if known && nowMs-last.atMs < failureExpiry.Milliseconds() {
 		delay = max(first, min(2*last.delay, maxFailureDelay))
 	}
 	if !known && len(f.last) >= maxFailures {
@@ -45,27 +44,27 @@ func (f *failures) next(from netip.Addr, first time.Duration, nowMs int64) time.
 	if f.last == nil {
 		f.last = make(map[netip.Prefix]failure)
 	}
-	f.last[who] = failure{delay, nowMs}
+	f.last[prefix] = failure{delay, nowMs}
 	return delay
 }
 
-// forget removes old failures, and at least one.
+// forget evicts expired entries and, if the map is still full, arbitrary ones.
 func (f *failures) forget(nowMs int64) {
-	for who, last := range f.last {
-		if nowMs-last.atMs >= failuresForgotten.Milliseconds() {
-			delete(f.last, who)
+	for prefix, last := range f.last {
+		if nowMs-last.atMs >= failureExpiry.Milliseconds() {
+			delete(f.last, prefix)
 		}
 	}
-	for who := range f.last {
+	for prefix := range f.last {
 		if len(f.last) < maxFailures {
 			return
 		}
-		delete(f.last, who)
+		delete(f.last, prefix)
 	}
 }
 
-// network returns what counts as one address: with IPv6 that is a /64, which one host has for
-// itself.
+// network returns the prefix that is treated as one client: a single IPv4 address, or an IPv6 /64, which one host
+// typically owns.
 func network(a netip.Addr) netip.Prefix {
 	a = a.Unmap()
 	bits := a.BitLen()

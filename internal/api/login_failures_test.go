@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// TestFailuresWaitLonger: the delay after a failed login doubles for each address up to a second,
-// and starts anew after a quiet minute. The number of addresses is limited.
-func TestFailuresWaitLonger(t *testing.T) {
+// TestAuthenticationFailureDelayGrows verifies that the delay after a failed authentication doubles per address up to one second and
+// resets after a minute without failures, and that the number of tracked addresses is limited.
+func TestAuthenticationFailureDelayGrows(t *testing.T) {
 	var f failures
 	const first = 100 * time.Millisecond
 	a, b := netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("10.0.0.2")

@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Steps of a client that wants to get in, each a byte of the fuzzer's input.
+// Authentication steps of a client. Each byte of the fuzzer's input selects one.
 const (
 	askVersions = iota
 	shakePlain
@@ -27,8 +27,8 @@ const (
 	loginSteps
 )
 
-// FuzzLoginOrder: in whatever order a client takes these steps, it is served after the right
-// password, and never before.
+// FuzzLoginOrder verifies that for any sequence of steps, a client is served after sending the right password and never
+// before.
 func FuzzLoginOrder(f *testing.F) {
 	f.Add([]byte{askVersions, shakePlain, sendPassword, askMetadata, sendRecords, shakePlain, askMetadata})
 	f.Add([]byte{shakePlainBare, sendPasswordBare, sendRecords, askVersions, sendPassword})
@@ -39,21 +39,21 @@ func FuzzLoginOrder(f *testing.F) {
 	f.Add([]byte{shakePlain, shakeScram, sendRecords})
 	b := newDataBroker(f)
 	b.topic("t", 1)
-	ways := &auth.Logins{Mechanisms: auth.Mechanisms, Plain: auth.PlainUsersOf(auth.JAAS{Options: map[string]string{"user_alice": "pw"}})}
-	b.api.Logins = &Logins{Of: func(string) *auth.Logins { return ways }, Image: b.now}
+	sasl := &auth.Logins{Mechanisms: auth.Mechanisms, Plain: auth.PlainUsersOf(auth.JAAS{Options: map[string]string{"user_alice": "pw"}})}
+	b.api.Logins = &Logins{Of: func(string) *auth.Logins { return sasl }, Image: b.now}
 	l := newPipeListener()
 	b.srv.ServeSecured("SASL", l, server.Security{Login: true})
 	f.Fuzz(func(t *testing.T, steps []byte) {
 		c := &client{t: t, c: l.dial()}
 		defer c.c.Close()
-		if err := c.c.SetDeadline(time.Now().Add(time.Minute)); err != nil { // now, while the server cannot have closed it
+		if err := c.c.SetDeadline(time.Now().Add(time.Minute)); err != nil { // set it now, before the server can close the connection
 			t.Fatal(err)
 		}
-		var shaken byte // the last handshake that was answered
+		var shaken byte // the last handshake that got a response
 		in := false
 		for i, step := range steps {
 			step %= loginSteps
-			answered := c.isAnswered(loginStep(c, step))
+			answered := c.getsResponse(loginStep(c, step))
 			switch step {
 			case shakePlain, shakePlainBare, shakeScram:
 				if !in {
@@ -107,9 +107,8 @@ func loginStep(c *client, step byte) []byte {
 	return c.encode(produceTo("t", 0, 1, records("v")), 9)
 }
 
-// isAnswered sends a frame and reports whether a response comes, rather than the end of the
-// connection.
-func (c *client) isAnswered(frame []byte) bool {
+// getsResponse sends a frame and reports whether the server responds instead of closing the connection.
+func (c *client) getsResponse(frame []byte) bool {
 	c.t.Helper()
 	c.write(frame)
 	var size [4]byte

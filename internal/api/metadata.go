@@ -12,12 +12,11 @@ import (
 //
 //	v0: an empty list means all topics, since v1 null does
 //	v4: the client reports whether unknown topics may be created
-//	v8–10: authorised operations of the cluster, since v8 of topics
+//	v8–10: authorized operations of the cluster, since v8 of topics
 //	v10: topic ids in the response, v12: in the request
 //
-// A missing topic that may be created is created at once and included in the response
-// (auto_create.go). The controller id is that of a live broker, because every broker forwards
-// requests for the controller.
+// A missing topic that may be created is created at once and included in the response (auto_create.go). The controller
+// id is that of a live broker, because every broker forwards requests for the controller.
 func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataResponse {
 	resp := &wire.MetadataResponse{}
 	resp.SetDefaults()
@@ -45,18 +44,18 @@ func (a *API) metadata(c *Call, req *wire.MetadataRequest) *wire.MetadataRespons
 func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataResponseTopic {
 	out := make([]wire.MetadataResponseTopic, 0, len(req.Topics))
 	var missing []int // indexes in out
-	seen := make(map[metadataAsk]struct{}, len(req.Topics))
+	seen := make(map[metadataTopicKey]struct{}, len(req.Topics))
 	for i := range req.Topics {
 		q := &req.Topics[i]
-		ask := metadataAsk{id: q.TopicId, null: q.Name == nil}
+		key := metadataTopicKey{id: q.TopicId, null: q.Name == nil}
 		if q.Name != nil {
-			ask.name = *q.Name
+			key.name = *q.Name
 		}
-		if _, dup := seen[ask]; dup {
+		if _, dup := seen[key]; dup {
 			continue
 		}
-		seen[ask] = struct{}{}
-		t, code := a.findMetadataTopic(c, ask)
+		seen[key] = struct{}{}
+		t, code := a.findMetadataTopic(c, key)
 		if t != nil {
 			out = append(out, a.metadataTopic(c, t, req))
 			continue
@@ -64,8 +63,8 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 		row := wire.MetadataResponseTopic{}
 		row.SetDefaults()
 		row.Name, row.TopicId, row.ErrorCode = q.Name, q.TopicId, code
-		if ask.name != "" {
-			row.IsInternal = metadata.InternalTopic(ask.name)
+		if key.name != "" {
+			row.IsInternal = metadata.InternalTopic(key.name)
 		}
 		row.Partitions = []wire.MetadataResponsePartition{}
 		if code == wire.UnknownTopicOrPartition {
@@ -80,28 +79,28 @@ func (a *API) metadataNamed(c *Call, req *wire.MetadataRequest) []wire.MetadataR
 	return out
 }
 
-type metadataAsk struct {
+type metadataTopicKey struct {
 	id   wire.UUID
 	name string
 	null bool
 }
 
-func (a *API) findMetadataTopic(c *Call, ask metadataAsk) (*metadata.Topic, wire.ErrorCode) {
+func (a *API) findMetadataTopic(c *Call, key metadataTopicKey) (*metadata.Topic, wire.ErrorCode) {
 	switch {
-	case c.Version < 12 && (ask.null || !ask.id.IsZero()):
+	case c.Version < 12 && (key.null || !key.id.IsZero()):
 		return nil, wire.InvalidRequest // versions 10 and 11 have the fields, but requests by id begin with version 12
-	case !ask.id.IsZero(): // it counts, whatever the name is
-		if t := c.Image.TopicByID(ask.id); t != nil {
+	case !key.id.IsZero(): // the ID takes precedence over the name
+		if t := c.Image.TopicByID(key.id); t != nil {
 			return t, wire.None
 		}
 		return nil, wire.UnknownTopicId
-	case ask.null:
+	case key.null:
 		return nil, wire.InvalidRequest
 	}
-	if t := c.Image.TopicByName(ask.name); t != nil {
+	if t := c.Image.TopicByName(key.name); t != nil {
 		return t, wire.None
 	}
-	if metadata.TopicNameFault(ask.name) != "" {
+	if metadata.TopicNameFault(key.name) != "" {
 		return nil, wire.InvalidTopicException
 	}
 	return nil, wire.UnknownTopicOrPartition
@@ -122,10 +121,10 @@ func (a *API) metadataBrokers(c *Call) []wire.MetadataResponseBroker {
 	return out
 }
 
-// listsFenced reports whether a fenced broker is still listed, which it is for clients on top of
-// librdkafka for the time after which Kafka would fence a dead broker. When a group's
-// coordinator leaves the list, their send_offsets_to_transaction can wait for it forever
-// (confluentinc/librdkafka#5511), and here it would leave a moment after its death.
+// listsFenced reports whether a fenced broker is still listed. It is listed for librdkafka-based clients for as long as
+// Kafka would take to fence a dead broker. Their send_offsets_to_transaction can hang forever when the group's
+// coordinator disappears from the list (confluentinc/librdkafka#5511), and brolga fences a dead broker almost
+// immediately.
 func (a *API) listsFenced(c *Call, b *metadata.Broker) bool {
 	name := state(c.Conn).softwareName
 	return (name == "librdkafka" || strings.HasPrefix(name, "confluent-kafka-")) &&

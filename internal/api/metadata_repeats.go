@@ -11,35 +11,36 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// metadataRepeats keeps the last large Metadata response that was asked for twice in a row. When an
-// application starts, its hundreds of clients all ask for the same topics, and to describe a thousand
-// partitions takes longer than all else that the broker does for a new connection.
+// metadataRepeats caches the last large Metadata response that was requested twice in a row. When an application
+// starts, hundreds of its clients request the same topics, and describing a thousand partitions costs more than
+// everything else that the broker does for a new connection.
 type metadataRepeats struct {
-	seed  maphash.Seed
-	asked atomic.Uint64 // hash of the last request whose response would have been worth keeping
-	last  atomic.Pointer[metadataRepeat]
+	seed     maphash.Seed
+	lastHash atomic.Uint64 // hash of the last request with a cacheable response
+	last     atomic.Pointer[metadataRepeat]
 }
 
 type metadataRepeat struct {
-	image             weak.Pointer[metadata.Image] // so that an old one is not kept
+	image             weak.Pointer[metadata.Image] // weak, so that the cache does not retain an old image
 	listener          string
 	version           int16
 	request, response []byte
 	errors            errorTally
 }
 
-// Sizes of responses that are kept: smaller ones are encoded as fast, larger ones take memory, as do large requests.
+// Size limits of cached responses. Smaller ones are cheap to encode, and larger responses or requests take too much
+// memory.
 const (
 	minRepeatBytes = 4 << 10
 	maxRepeatBytes = 256 << 10
 )
 
-// repeatedMetadata answers from what is kept, or with the handler.
+// repeatedMetadata wraps the Metadata handler with the response cache.
 func repeatedMetadata(serve handler) handler {
 	return func(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 		unread := *r
 		request, kept := unread.Rest(), a.metadataRepeats.last.Load()
-		if kept != nil && kept.answers(c, request) {
+		if kept != nil && kept.matches(c, request) {
 			c.row.countErrors(&kept.errors)
 			out.B = append(out.B, kept.response...)
 			return nil
@@ -49,7 +50,7 @@ func repeatedMetadata(serve handler) handler {
 			return err
 		}
 		if c.Image != image {
-			return nil // a topic was created: the response has something of both images
+			return nil // a topic was created, so the response mixes two images
 		}
 		if size := len(out.B) - begin; size >= minRepeatBytes && max(size, len(request)) <= maxRepeatBytes && a.sameForAll(c) {
 			a.metadataRepeats.note(c, request, out.B[begin:])
@@ -58,12 +59,12 @@ func repeatedMetadata(serve handler) handler {
 	}
 }
 
-func (m *metadataRepeat) answers(c *Call, request []byte) bool {
+func (m *metadataRepeat) matches(c *Call, request []byte) bool {
 	return m.version == c.Version && bytes.Equal(m.request, request) && m.listener == c.Conn.Listener() && m.image.Value() == c.Image
 }
 
-// sameForAll reports whether the response depends on the request, the listener and the image only. Rights
-// are those of a client, fenced brokers are listed for some of them, and a missing topic may be created.
+// sameForAll reports whether the response depends only on the request, the listener and the image. It does not if ACLs
+// apply, if a fenced broker is listed for some clients, or if a missing topic may be created.
 func (a *API) sameForAll(c *Call) bool {
 	if a.Authorizer != nil || len(c.errors.others) > 0 {
 		return false
@@ -77,7 +78,7 @@ func (a *API) sameForAll(c *Call) bool {
 }
 
 func (m *metadataRepeats) note(c *Call, request, response []byte) {
-	if sum := maphash.Bytes(m.seed, request); m.asked.Swap(sum) != sum {
+	if sum := maphash.Bytes(m.seed, request); m.lastHash.Swap(sum) != sum {
 		return
 	}
 	m.last.Store(&metadataRepeat{

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestDeadBrokerStaysListedForLibrdkafka: for as long as Kafka would take to notice its death.
-// Without the group's coordinator in the list, librdkafka's transactions can hang.
+// TestDeadBrokerStaysListedForLibrdkafka verifies that a dead broker stays listed for as long as Kafka would take to
+// fence it. librdkafka's transactions can hang if the group's coordinator is not listed.
 func TestDeadBrokerStaysListedForLibrdkafka(t *testing.T) {
 	b := newDataBroker(t)
 	b.configure("broker.session.timeout.ms=3600000")
@@ -43,9 +43,9 @@ func TestDeadBrokerStaysListedForLibrdkafka(t *testing.T) {
 		fence(c.ago)
 		client := b.client()
 		hello := &wire.ApiVersionsRequest{ClientSoftwareName: c.software, ClientSoftwareVersion: "1"}
-		client.ask(hello, 3, new(wire.ApiVersionsResponse))
+		client.roundTrip(hello, 3, new(wire.ApiVersionsResponse))
 		var resp wire.MetadataResponse
-		client.ask(&wire.MetadataRequest{}, 12, &resp)
+		client.roundTrip(&wire.MetadataRequest{}, 12, &resp)
 		if len(resp.Brokers) != c.want {
 			t.Errorf("%s, %s after the death: %d brokers, want %d", c.software, c.ago, len(resp.Brokers), c.want)
 		}
@@ -58,8 +58,8 @@ func (b *dataBroker) register(id int32) {
 	b.apply(r)
 }
 
-// TestRepeatedMetadata: what was answered before is answered again only as long as it is true, and only to
-// those who would get it.
+// TestRepeatedMetadata verifies that a cached response is used only while it is current, and only for clients that
+// would get the same response.
 func TestRepeatedMetadata(t *testing.T) {
 	b := newDataBroker(t)
 	b.register(1)
@@ -69,7 +69,7 @@ func TestRepeatedMetadata(t *testing.T) {
 	partitions := func(name string, version int16) (count int) {
 		t.Helper()
 		var resp wire.MetadataResponse
-		client.ask(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}}, version, &resp)
+		client.roundTrip(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}}, version, &resp)
 		if len(resp.Topics) != 1 || *resp.Topics[0].Name != name || len(resp.Brokers) != b.now().BrokerCount() {
 			t.Fatalf("asked for %s: %d topics, %d brokers", name, len(resp.Topics), len(resp.Brokers))
 		}
@@ -99,13 +99,13 @@ func TestRepeatedMetadata(t *testing.T) {
 	}
 	b.apply(&wire.FenceBrokerRecord{Id: 2, Epoch: 1})
 	var resp wire.MetadataResponse
-	if client.ask(&wire.MetadataRequest{}, 12, &resp); len(resp.Brokers) != 1 {
+	if client.roundTrip(&wire.MetadataRequest{}, 12, &resp); len(resp.Brokers) != 1 {
 		t.Errorf("%d brokers, and one of two is dead", len(resp.Brokers))
 	}
 }
 
-// TestRepeatedMetadataOfCreatedTopic: a response during which a topic was created has the brokers of the time
-// before.
+// TestRepeatedMetadataOfCreatedTopic verifies that a response that created a topic is not cached, because its broker
+// list is from the earlier image.
 func TestRepeatedMetadataOfCreatedTopic(t *testing.T) {
 	n, b := newForwardingPair(t)
 	b.register(1)
@@ -114,7 +114,7 @@ func TestRepeatedMetadataOfCreatedTopic(t *testing.T) {
 	channel := n.client()
 	b.forwarding(func(e *wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
 		resp := new(wire.EnvelopeResponse)
-		channel.ask(e, 0, resp)
+		channel.roundTrip(e, 0, resp)
 		b.register(3)
 		b.topic("again", 1)
 		return resp, nil
@@ -125,7 +125,7 @@ func TestRepeatedMetadataOfCreatedTopic(t *testing.T) {
 			b.apply(&wire.RemoveTopicRecord{TopicId: topicID("again")})
 		}
 		var resp wire.MetadataResponse
-		client.ask(&wire.MetadataRequest{
+		client.roundTrip(&wire.MetadataRequest{
 			AllowAutoTopicCreation: true, Topics: []wire.MetadataRequestTopic{{Name: new("large")}, {Name: new("again")}},
 		}, 12, &resp)
 		if len(resp.Topics) != 2 || resp.Topics[1].ErrorCode != wire.None {
@@ -137,7 +137,8 @@ func TestRepeatedMetadataOfCreatedTopic(t *testing.T) {
 	}
 }
 
-// TestRepeatedMetadataOfLongRequest: a request can name a topic again and again, and is kept with its response.
+// TestRepeatedMetadataOfLongRequest verifies that a very long request, which would be retained with its response, is
+// not cached.
 func TestRepeatedMetadataOfLongRequest(t *testing.T) {
 	b := newDataBroker(t)
 	b.register(1)
@@ -145,7 +146,7 @@ func TestRepeatedMetadataOfLongRequest(t *testing.T) {
 	req := &wire.MetadataRequest{Topics: slices.Repeat([]wire.MetadataRequestTopic{{Name: new("large")}}, maxRepeatBytes/20)}
 	client := b.client()
 	for range 2 {
-		client.ask(req, 12, new(wire.MetadataResponse))
+		client.roundTrip(req, 12, new(wire.MetadataResponse))
 	}
 	if kept := b.api.metadataRepeats.last.Load(); kept != nil {
 		t.Errorf("a request of %d bytes is kept", len(kept.request))

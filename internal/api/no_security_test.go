@@ -7,14 +7,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Without an authorizer, ACLs can neither be listed nor changed.
+// TestACLsWithoutAnAuthorizer verifies that ACLs can be neither listed nor changed without an authorizer.
 func TestACLsWithoutAnAuthorizer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		c := b.client()
 		for version := int16(1); version <= 3; version++ {
 			var described wire.DescribeAclsResponse
-			c.ask(&wire.DescribeAclsRequest{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 1, PermissionType: 1}, version, &described)
+			c.roundTrip(&wire.DescribeAclsRequest{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 1, PermissionType: 1}, version, &described)
 			if described.ErrorCode != wire.SecurityDisabled || described.ErrorMessage == nil {
 				t.Errorf("version %d: described %+v", version, described)
 			}
@@ -22,13 +22,13 @@ func TestACLsWithoutAnAuthorizer(t *testing.T) {
 				ResourceType: 2, ResourceName: "t", ResourcePatternType: 3, Principal: "User:a", Host: "*", Operation: 3, PermissionType: 3,
 			}
 			var created wire.CreateAclsResponse
-			c.ask(&wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{acl, acl}}, version, &created)
+			c.roundTrip(&wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{acl, acl}}, version, &created)
 			if len(created.Results) != 2 || created.Results[1].ErrorCode != wire.SecurityDisabled {
 				t.Errorf("version %d: created %+v", version, created)
 			}
 			filter := wire.DeleteAclsRequestDeleteAclsFilter{ResourceTypeFilter: 1, PatternTypeFilter: 3, Operation: 1, PermissionType: 1}
 			var deleted wire.DeleteAclsResponse
-			c.ask(&wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{filter}}, version, &deleted)
+			c.roundTrip(&wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{filter}}, version, &deleted)
 			if len(deleted.FilterResults) != 1 || deleted.FilterResults[0].ErrorCode != wire.SecurityDisabled {
 				t.Errorf("version %d: deleted %+v", version, deleted)
 			}
@@ -36,8 +36,8 @@ func TestACLsWithoutAnAuthorizer(t *testing.T) {
 	})
 }
 
-// TestUnknownACLEnumValueClosesConnection is the part of row 87 of the bad inputs that needs no authorizer.
-// As in Kafka, the value UNKNOWN of an enum closes the connection.
+// TestUnknownACLEnumValueClosesConnection verifies that, as in Kafka, the value UNKNOWN in an ACL enum closes the
+// connection.
 func TestUnknownACLEnumValueClosesConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -62,8 +62,8 @@ func TestUnknownACLEnumValueClosesConnection(t *testing.T) {
 	})
 }
 
-// A listener without SASL treats all connections as authenticated.
-func TestSASLWithoutSASL(t *testing.T) {
+// TestSASLRequestsOnPlaintextListener verifies that a listener without SASL treats all connections as authenticated.
+func TestSASLRequestsOnPlaintextListener(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)
@@ -71,13 +71,13 @@ func TestSASLWithoutSASL(t *testing.T) {
 		for version := int16(0); version <= 2; version++ {
 			if version <= 1 {
 				var resp wire.SaslHandshakeResponse
-				c.ask(&wire.SaslHandshakeRequest{Mechanism: "PLAIN"}, version, &resp)
+				c.roundTrip(&wire.SaslHandshakeRequest{Mechanism: "PLAIN"}, version, &resp)
 				if resp.ErrorCode != wire.IllegalSaslState || len(resp.Mechanisms) != 0 {
 					t.Errorf("version %d: %+v", version, resp)
 				}
 			}
 			var resp wire.SaslAuthenticateResponse
-			c.ask(&wire.SaslAuthenticateRequest{AuthBytes: []byte("\x00a\x00b")}, version, &resp)
+			c.roundTrip(&wire.SaslAuthenticateRequest{AuthBytes: []byte("\x00a\x00b")}, version, &resp)
 			if resp.ErrorCode != wire.IllegalSaslState || *resp.ErrorMessage != "SaslAuthenticate request received after successful authentication" {
 				t.Errorf("version %d: %+v", version, resp)
 			}
@@ -109,7 +109,7 @@ func TestDescribeUserScramCredentials(t *testing.T) {
 				map[string]wire.ErrorCode{"alice": wire.DuplicateResource, "": wire.ResourceNotFound}},
 		} {
 			var resp wire.DescribeUserScramCredentialsResponse
-			c.ask(&wire.DescribeUserScramCredentialsRequest{Users: tc.users}, 0, &resp)
+			c.roundTrip(&wire.DescribeUserScramCredentialsRequest{Users: tc.users}, 0, &resp)
 			if resp.ErrorCode != wire.None || len(resp.Results) != len(tc.want) {
 				t.Fatalf("%+v: %+v", tc.users, resp)
 			}

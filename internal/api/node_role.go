@@ -5,20 +5,20 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// nodeRole says which node answers a request. wire.API.Listeners says which listeners accept it.
+// nodeRole specifies which node handles a request. wire.API.Listeners specifies which listeners accept it.
 type nodeRole int8
 
 const (
-	// here: the node that receives the request.
+	// here means that the receiving node handles the request.
 	here nodeRole = iota
-	// active: the active controller. Brokers forward the request. Controllers that are not active
-	// refuse it, because their clients look for the active one themselves.
+	// active means that the active controller handles the request. Brokers forward it. Standby controllers reject it,
+	// because their clients locate the active controller themselves.
 	active
-	// both: the receiving node answers a part and asks the active controller for the rest.
+	// both means that the receiving node handles part of the request and sends the rest to the active controller.
 	both
 )
 
-// controller returns the controller that decides this request.
+// controller returns the controller that handles this request.
 func (a *API) controller(c *Call) *controller.Controller {
 	if c.unreachable != nil {
 		return controller.Refusing(c.unreachable)

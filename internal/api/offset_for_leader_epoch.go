@@ -17,15 +17,15 @@ func (a *API) offsetForLeaderEpoch(c *Call, req *wire.OffsetForLeaderEpochReques
 		topic := wire.OffsetForLeaderEpochResponseOffsetForLeaderTopicResult{Topic: t.Topic}
 		for j := range t.Partitions {
 			q := &t.Partitions[j]
-			var answer wire.OffsetForLeaderEpochResponseEpochEndOffset
-			answer.SetDefaults()
-			answer.Partition = q.Partition
+			var result wire.OffsetForLeaderEpochResponseEpochEndOffset
+			result.SetDefaults()
+			result.Partition = q.Partition
 			p, err := a.Replicas.Find(c.Image, t.Topic, q.Partition)
 			if err == nil {
-				answer.LeaderEpoch, answer.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
+				result.LeaderEpoch, result.EndOffset, err = p.EndOfEpoch(q.CurrentLeaderEpoch, q.LeaderEpoch)
 			}
-			answer.ErrorCode = errorCode(err)
-			topic.Partitions = append(topic.Partitions, answer)
+			result.ErrorCode = errorCode(err)
+			topic.Partitions = append(topic.Partitions, result)
 		}
 		resp.Topics = append(resp.Topics, topic)
 	}

@@ -16,7 +16,7 @@ type forwarded struct {
 	broker    int32
 }
 
-var errPrincipal = errors.New("the principal cannot be read")
+var errPrincipal = errors.New("malformed principal")
 
 const (
 	principalVersion = 0
@@ -26,8 +26,8 @@ const (
 	brokerTagBytes = 4
 )
 
-// appendPrincipal appends the principal as it travels in an
-// envelope: Kafka's DefaultPrincipalData behind its version.
+// appendPrincipal appends the encoding of a principal for an envelope: a version followed by Kafka's
+// DefaultPrincipalData.
 func appendPrincipal(dst []byte, principal auth.Principal, broker int32) []byte {
 	dst = wire.AppendInt16(dst, principalVersion)
 	dst = wire.AppendCompactString(dst, principal.Type)
@@ -39,8 +39,8 @@ func appendPrincipal(dst []byte, principal auth.Principal, broker int32) []byte 
 	return wire.AppendInt32(dst, broker)
 }
 
-// parsePrincipal is the reverse of appendPrincipal. The broker is controller.NoBroker if the
-// sender, for example a Kafka broker, did not add it.
+// parsePrincipal is the inverse of appendPrincipal. The broker is controller.NoBroker if the sender, for example a
+// Kafka broker, did not add it.
 func parsePrincipal(b []byte) (principal auth.Principal, broker int32, err error) {
 	var r wire.Reader
 	r.Reset(b)

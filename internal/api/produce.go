@@ -1,9 +1,8 @@
 package api
 
-// Produce (key 0), versions 3–13; versions 0–2 are advertised and refused
-// (KAFKA-18659).
+// Produce (key 0), versions 3–13; versions 0–2 are advertised but rejected (KAFKA-18659).
 //
-//	v5   log start offset in the answer
+//	v5   log start offset in the response
 //	v7   zstd
 //	v8   record errors and error message (KIP-467)
 //	v9   flexible
@@ -11,9 +10,8 @@ package api
 //	v12  implicit addition to the transaction (KIP-890)
 //	v13  topic ids instead of names (KIP-516)
 //
-// Differences: the same partition twice in one request is INVALID_REQUEST for
-// the second one (Kafka leaves one of the two unanswered). Clients may not write
-// to internal topics whatever they call themselves.
+// Differences from Kafka: if a request lists a partition twice, the second entry gets INVALID_REQUEST (Kafka omits one
+// of them from the response). Clients cannot write to internal topics, regardless of their client ID.
 
 import (
 	"fmt"
@@ -37,32 +35,32 @@ type produceRun struct {
 	req    produceRequest
 	staged []stagedPart
 	dirty  []dirtyPartition
-	hints  []int32        // leaders named in the current response
-	topic  *replica.Topic // of the last staged partition
+	hints  []int32        // leader hints of the current response
+	topic  *replica.Topic // topic of the last staged partition
 	at     replica.Staged // position of the last staged batch
 
-	mayWrite, mayTransact writeVerdict // the last verdicts, from the run's image
+	mayWrite, mayTransact writeDecision // cached decisions, based on the run's image
 
 	begin   time.Time
 	worked  time.Duration // time until the responses could be sent
-	tally   errorTally    // of the partitions; a waiting one counts with its result at staging
+	tally   errorTally    // error codes of the partitions; a pending one is counted with its result at staging
 	count   int64         // number of requests, all of the same version
 	version int16
 }
 
 // stagedPart is a staged batch whose response is written but not yet valid.
 type stagedPart struct {
-	part     *replica.Partition
-	dirty    int   // index in produceRun.dirty
-	required int64 // exclusive offset that must be committed, acks=all
-	epoch    int32
-	acks     int16
-	version  int16 // of its request
-	answer   int   // number of the response
-	errorAt  int   // position of its error code in the responses' bytes
-	waitMs   int32
-	ticket   uint64
-	hole     bool
+	part          *replica.Partition
+	dirty         int   // index in produceRun.dirty
+	required      int64 // exclusive offset that must be committed for acks=all
+	epoch         int32
+	acks          int16
+	version       int16 // version of its request
+	responseIndex int   // index of its response
+	errorAt       int   // position of its error code in the responses' bytes
+	waitMs        int32
+	ticket        uint64
+	pending       bool
 }
 
 // dirtyPartition is a partition with staged batches.
@@ -94,7 +92,7 @@ func (a *API) NewRun(c *server.Conn, out *server.StagedResponses) server.Run {
 		r = &produceRun{api: a}
 	}
 	r.conn, r.out, r.image = c, out, a.Image()
-	r.mayWrite, r.mayTransact = writeVerdict{}, writeVerdict{}
+	r.mayWrite, r.mayTransact = writeDecision{}, writeDecision{}
 	r.begin = time.Now()
 	return r
 }
@@ -114,19 +112,19 @@ func (r *produceRun) Stage(frame []byte) error {
 	if q.transactional != nil && !r.prepared() {
 		return server.ErrNotReady
 	}
-	defer r.forgetPrepared()
+	defer r.clearPrepared()
 	r.noteClient()
 	r.count, r.version = r.count+1, q.version
 	if q.acks == acksNone {
-		return r.stageSilently()
+		return r.stageWithoutResponse()
 	}
-	answer := r.out.Next()
+	responseIndex := r.out.Next()
 	b := r.appendHead(r.out.Begin())
 	for i := range q.topics {
 		t := &q.topics[i]
 		b = r.appendTopic(b, t)
 		for j := range q.parts[t.first : t.first+t.count] {
-			b = r.stageAnswered(b, t, j, answer)
+			b = r.stageWithResponse(b, t, j, responseIndex)
 		}
 		b = r.appendNoTags(b)
 	}
@@ -147,9 +145,8 @@ func (r *produceRun) noteClient() {
 	}
 }
 
-// promisedAcks returns the acks that the response waits for. Transactional requests always
-// wait for the commit: the coordinator commits what the client was told is written, and a
-// record that only the leader has could be lost by then.
+// promisedAcks returns the acks that the response waits for. Transactional requests always wait for the commit: the
+// coordinator commits whatever was acknowledged, and a record that exists only on the leader could be lost by then.
 func (q *produceRequest) promisedAcks() int16 {
 	if q.transactional != nil && q.acks == acksOne {
 		return acksAll
@@ -160,9 +157,9 @@ func (q *produceRequest) promisedAcks() int16 {
 // waitMs returns how long the client waits for acks=all.
 func (q *produceRequest) waitMs() int32 { return min(max(q.timeoutMs, 0), maxProduceWaitMs) }
 
-// stageSilently stages a request with acks=0. It has no response: an error closes the
-// connection, which is how the client notices.
-func (r *produceRun) stageSilently() error {
+// stageWithoutResponse stages a request with acks=0. Such a request has no response, so an error is signaled by closing the
+// connection.
+func (r *produceRun) stageWithoutResponse() error {
 	var failed error
 	for i := range r.req.topics {
 		t := &r.req.topics[i]
@@ -178,21 +175,21 @@ func (r *produceRun) stageSilently() error {
 	return failed
 }
 
-// stageAnswered stages one partition and appends its response.
-func (r *produceRun) stageAnswered(b []byte, t *produceTopic, j, answer int) []byte {
+// stageWithResponse stages one partition and appends its response.
+func (r *produceRun) stageWithResponse(b []byte, t *produceTopic, j, responseIndex int) []byte {
 	p := &r.req.parts[t.first+j]
 	part, err := r.stagePart(t, j)
 	if err != nil {
 		r.tally.add(produceErrorCode(r.req.version, err))
-		return r.appendRefused(b, t, p.index, err)
+		return r.appendRejected(b, t, p.index, err)
 	}
-	r.noteStaged(part, len(p.records), answer, len(b)+4)
+	r.noteStaged(part, len(p.records), responseIndex, len(b)+4)
 	return r.appendStaged(b, p.index, &r.at)
 }
 
-// noteStaged records the batch of size bytes that was just staged, whose error code is at
-// errorAt in the responses, and that its log needs a commit.
-func (r *produceRun) noteStaged(part *replica.Partition, size, answer, errorAt int) {
+// noteStaged records a newly staged batch of size bytes and marks its log as needing a commit. errorAt is the position
+// of its error code in the responses.
+func (r *produceRun) noteStaged(part *replica.Partition, size, responseIndex, errorAt int) {
 	n := len(r.dirty)
 	if n == 0 || r.dirty[n-1].part != part {
 		// The same partition may occur again later in the run. Committing it twice is cheaper than
@@ -206,7 +203,7 @@ func (r *produceRun) noteStaged(part *replica.Partition, size, answer, errorAt i
 	traffic.Bytes += int64(size)
 	r.staged = append(r.staged, stagedPart{
 		part: part, dirty: n - 1, required: r.at.Required(), epoch: r.at.Epoch, acks: r.req.promisedAcks(),
-		answer: answer, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
+		responseIndex: responseIndex, errorAt: errorAt, waitMs: r.req.waitMs(), version: r.req.version,
 	})
 }
 
@@ -240,21 +237,22 @@ func (r *produceRun) Commit() error {
 	return failed
 }
 
-// completeOrWait responds to an acks=all batch if it is committed; otherwise the response waits.
+// completeOrWait completes the response to an acks=all batch if the batch is committed, and otherwise leaves its error
+// code pending.
 func (r *produceRun) completeOrWait(s *stagedPart) wire.ErrorCode {
 	code, known := s.part.Committed(s.required, s.epoch)
 	if known {
 		putCode(r.out.Bytes(), s.errorAt, code)
 		return code
 	}
-	s.ticket, s.hole = r.out.Hole(s.answer, s.errorAt), true
+	s.ticket, s.pending = r.out.Hole(s.responseIndex, s.errorAt), true
 	return wire.None
 }
 
 // Armed implements server.Run.
 func (r *produceRun) Armed() {
 	for i := range r.staged {
-		if s := &r.staged[i]; s.hole {
+		if s := &r.staged[i]; s.pending {
 			s.part.Await(s.required, s.epoch, r.conn, s.ticket, r.conn.NowMs(), r.conn.NowMs()+int64(s.waitMs))
 		}
 	}

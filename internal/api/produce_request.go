@@ -11,8 +11,8 @@ import (
 type produceRequest struct {
 	version       int16
 	correlationID int32
-	clientID      []byte // nil is null
-	transactional []byte // transactional id, nil is null
+	clientID      []byte // nil for null
+	transactional []byte // transactional ID; nil for null
 	acks          int16
 	timeoutMs     int32
 	topics        []produceTopic
@@ -29,24 +29,23 @@ type produceTopic struct {
 
 type producePart struct {
 	index    int32
-	repeated bool   // the request has the same partition before
-	records  []byte // nil is null
+	repeated bool   // the partition occurs earlier in the request
+	records  []byte // nil for null
 }
 
-// First versions with another format.
+// Versions in which the format changed.
 const (
 	produceFlexibleFrom = 9
 	produceTopicIDFrom  = 13
 )
 
-// parse fills the view from a frame. It returns false if the request is malformed; then nothing
-// of it may be used.
+// parse fills the view from a frame. It returns false if the request is malformed; the view must then not be used.
 func (q *produceRequest) parse(frame []byte) bool {
 	q.topics, q.parts = q.topics[:0], q.parts[:0]
 	q.version = int16(binary.BigEndian.Uint16(frame[2:]))
 	q.correlationID = int32(binary.BigEndian.Uint32(frame[4:]))
 	c := cursor{b: frame, at: 8}
-	q.clientID = c.nullableString() // two-byte length in every header version
+	q.clientID = c.nullableString() // has a two-byte length in every header version
 	c.flexible = q.version >= produceFlexibleFrom
 	c.tags()
 	q.transactional = c.nullableString()
@@ -88,10 +87,10 @@ func (q *produceRequest) readTopic(c *cursor) {
 	q.topics = append(q.topics, t)
 }
 
-// fewParts is how many partitions are compared with each other; for more a map is built.
+// fewParts is the number of partitions up to which duplicates are found by pairwise comparison instead of with a map.
 const fewParts = 32
 
-// markRepeated marks partitions that occur in the request before.
+// markRepeated marks partitions that occur earlier in the request.
 func (q *produceRequest) markRepeated() {
 	if len(q.parts) > fewParts {
 		q.markRepeatedOfMany()

@@ -96,15 +96,15 @@ func produceErrorCode(version int16, err error) wire.ErrorCode {
 	return downgradesOf(wire.APIKeyProduce).forVersion(version, errorCode(err))
 }
 
-// refusedPosition is the position of a refused batch.
-var refusedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
+// rejectedPosition is the position reported for a rejected batch.
+var rejectedPosition = replica.Staged{AppendInfo: replica.AppendInfo{
 	BaseOffset: unknownOffset, LogAppendTimeMs: unknownOffset, LogStartOffset: unknownOffset,
 }}
 
-// appendRefused appends the response for a batch that was not staged.
-func (r *produceRun) appendRefused(b []byte, t *produceTopic, index int32, err error) []byte {
+// appendRejected appends the response for a batch that was not staged.
+func (r *produceRun) appendRejected(b []byte, t *produceTopic, index int32, err error) []byte {
 	code := produceErrorCode(r.req.version, err)
-	b = r.appendPart(b, index, code, &refusedPosition)
+	b = r.appendPart(b, index, code, &rejectedPosition)
 	if r.req.version >= 8 {
 		b = r.appendRecordErrors(b, t, index, err)
 	}
@@ -123,12 +123,12 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 	if errors.Is(err, replica.ErrDiskFull) {
 		return r.appendMessage(r.appendLength(b, 0), "The broker's disk is full (log.dir.reserve.bytes). Retry when space has been freed.")
 	}
-	var refused *batch.Error
-	if !errors.As(err, &refused) || refused.Kind == batch.TooLarge {
+	var rejected *batch.Error
+	if !errors.As(err, &rejected) || rejected.Kind == batch.TooLarge {
 		return r.appendMessage(r.appendLength(b, 0), "")
 	}
-	b = r.appendLength(b, len(refused.Records))
-	for _, e := range refused.Records {
+	b = r.appendLength(b, len(rejected.Records))
+	for _, e := range rejected.Records {
 		b = wire.AppendInt32(b, e.Index)
 		message := e.Message
 		if message == batch.NoKey {
@@ -137,7 +137,7 @@ func (r *produceRun) appendRecordErrors(b []byte, t *produceTopic, index int32, 
 		b = r.appendMessage(b, message)
 		b = r.appendNoTags(b)
 	}
-	return r.appendMessage(b, refused.Message)
+	return r.appendMessage(b, rejected.Message)
 }
 
 func (r *produceRun) topicName(t *produceTopic) string {
@@ -175,7 +175,7 @@ func (r *produceRun) appendLeader(b []byte, t *produceTopic, index int32) []byte
 	}
 	p := topic.Partition(index)
 	if p.Leader == r.api.BrokerID {
-		return append(b, 0) // this broker was named before, and refuses
+		return append(b, 0) // a hint that points back to this broker would not help
 	}
 	if !slices.Contains(r.hints, p.Leader) {
 		r.hints = append(r.hints, p.Leader)

@@ -28,7 +28,7 @@ func (r *produceRun) stagePart(t *produceTopic, j int) (*replica.Partition, erro
 	return part, part.Stage(p.records, o, &r.at)
 }
 
-// check refuses batches that are invalid for any partition.
+// check rejects batches that are invalid regardless of the partition's state.
 func (q *produceRequest) check(t *produceTopic, j int) error {
 	p := &q.parts[t.first+j]
 	switch {
@@ -39,7 +39,7 @@ func (q *produceRequest) check(t *produceTopic, j int) error {
 	case p.repeated:
 		return wire.InvalidRequest
 	}
-	// The flag in the batch counts, not the one of the request.
+	// The batch's transactional flag is authoritative, not the request's transactional ID.
 	if q.transactional == nil && batch.ClaimsTransaction(p.records) {
 		return wire.TransactionalIdAuthorizationFailed
 	}
@@ -48,14 +48,14 @@ func (q *produceRequest) check(t *produceTopic, j int) error {
 
 var errNoBatch = &batch.Error{Kind: batch.InvalidRecord, Message: "Produce requests must contain exactly one record batch per partition"}
 
-// find returns the partition to append to, if the client may.
+// find returns the partition to append to, if the client is authorized.
 func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, error) {
 	if len(t.name) > maxQuotedName {
 		// No topic has such a name. Shortening it bounds the work for each of its partitions.
 		short := *t
 		short.name, t = t.name[:maxQuotedName], &short
 	}
-	part, err := r.look(t, index)
+	part, err := r.lookup(t, index)
 	if r.api.Authorizer == nil {
 		return part, err
 	}
@@ -68,7 +68,7 @@ func (r *produceRun) find(t *produceTopic, index int32) (*replica.Partition, err
 	} else {
 		name = r.topicName(t)
 	}
-	if name != "" && !r.may(auth.Topic, name) { // there is none of an unknown id
+	if name != "" && !r.may(auth.Topic, name) { // an unknown topic ID has no name to authorize
 		return nil, wire.TopicAuthorizationFailed
 	}
 	return part, err
@@ -82,11 +82,11 @@ func (r *produceRun) mayUseTransactionalID() bool {
 	return r.may(auth.TransactionalID, string(r.req.transactional))
 }
 
-// writeVerdict is whether the client may write to what has that name.
-type writeVerdict struct {
+// writeDecision caches whether the client may write to the named resource.
+type writeDecision struct {
 	name           string
 	known, allowed bool
-	denials        int // in this run
+	denials        int // number of denials in this run
 }
 
 // may authorizes a write, once for consecutive partitions of the same topic.
@@ -109,12 +109,12 @@ func (r *produceRun) may(kind auth.ResourceType, name string) bool {
 	if v.Allowed || denials <= maxLoggedDenials {
 		r.api.logDecision(r.conn.Listener(), wire.APIKeyProduce, &q, v)
 	}
-	*last = writeVerdict{name, true, v.Allowed, denials}
+	*last = writeDecision{name, true, v.Allowed, denials}
 	return v.Allowed
 }
 
-// look returns the partition.
-func (r *produceRun) look(t *produceTopic, index int32) (*replica.Partition, error) {
+// lookup returns the partition without authorizing the request.
+func (r *produceRun) lookup(t *produceTopic, index int32) (*replica.Partition, error) {
 	topic := r.topic
 	byID := r.req.version >= produceTopicIDFrom
 	switch {

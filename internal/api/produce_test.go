@@ -45,7 +45,7 @@ func TestProduceFailsOnFollowerAndBelowMinISR(t *testing.T) {
 		name string
 		req  *wire.ProduceRequest
 		want wire.ErrorCode
-		byID wire.ErrorCode // from version 13 on, if another
+		byID wire.ErrorCode // expected from version 13, if different
 	}{
 		{"unknown topic", produceTo("nope", 0, 1, records("a")), wire.UnknownTopicOrPartition, wire.UnknownTopicId},
 		{"unknown partition", produceTo("t", 7, 1, records("a")), wire.UnknownTopicOrPartition, 0},
@@ -93,7 +93,7 @@ func TestProduceFailsOnFollowerAndBelowMinISR(t *testing.T) {
 	})
 }
 
-func TestProduceNamesTheLeader(t *testing.T) {
+func TestProduceReturnsLeaderHint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		p := partitionRecord("other", 0, 2, 2)
@@ -101,7 +101,7 @@ func TestProduceNamesTheLeader(t *testing.T) {
 		b.topicOf("other", p)
 		for version := int16(10); version <= 13; version++ {
 			var resp wire.ProduceResponse
-			b.client().ask(produceTo("other", 0, 1, records("a")), version, &resp)
+			b.client().roundTrip(produceTo("other", 0, 1, records("a")), version, &resp)
 			leader := resp.Responses[0].PartitionResponses[0].CurrentLeader
 			if leader.LeaderId != 2 || leader.LeaderEpoch != 5 {
 				t.Errorf("version %d: leader %+v, want broker 2 in epoch 5", version, leader)
@@ -125,7 +125,7 @@ func TestProduceSeveralPartitions(t *testing.T) {
 				wire.ProduceRequestPartitionProduceData{Index: 0, Records: records("b")})
 			req.TopicData = append(req.TopicData, produceTo("u", 0, 1, records("c")).TopicData...)
 			var resp wire.ProduceResponse
-			b.client().ask(req, version, &resp)
+			b.client().roundTrip(req, version, &resp)
 			var got []string
 			for _, tr := range resp.Responses {
 				for _, p := range tr.PartitionResponses {
@@ -152,7 +152,7 @@ func TestProducesOfOneReadAreAppendedInOrder(t *testing.T) {
 		c.write(in)
 		for i := range 200 {
 			var resp wire.ProduceResponse
-			if id := c.answer(&resp, 0, 9); id != int32(i+1) {
+			if id := c.readResponse(&resp, 0, 9); id != int32(i+1) {
 				t.Fatalf("answer to request %d, want %d", id, i+1)
 			}
 			if got := resp.Responses[0].PartitionResponses[0]; got.ErrorCode != 0 || got.BaseOffset != int64(i/2) {
@@ -171,7 +171,7 @@ func TestAcksNone(t *testing.T) {
 		in = append(in, c.encode(produceTo("t", 0, acksOne, records("answered")), 9)...)
 		c.write(in)
 		var resp wire.ProduceResponse
-		if id := c.answer(&resp, 0, 9); id != 2 || resp.Responses[0].PartitionResponses[0].BaseOffset != 1 {
+		if id := c.readResponse(&resp, 0, 9); id != 2 || resp.Responses[0].PartitionResponses[0].BaseOffset != 1 {
 			t.Errorf("answer to request %d: %+v; want the second one at offset 1", id, resp)
 		}
 	})
@@ -189,7 +189,7 @@ func TestAcksZeroErrorClosesConnectionAfterEarlierResponses(t *testing.T) {
 			end := b.partition("t", 0).HighWatermark()
 			c.write(in)
 			var resp wire.ProduceResponse
-			c.answer(&resp, 0, version)
+			c.readResponse(&resp, 0, version)
 			c.mustBeClosed()
 			if hw := b.partition("t", 0).HighWatermark(); hw != end+1 {
 				t.Errorf("version %d: high watermark %d, want %d", version, hw, end+1)
@@ -214,7 +214,7 @@ func TestAcksAllWaitsForTheOtherReplica(t *testing.T) {
 		b.apply(isrChange("t", 0, 1))
 		for want := range int64(3) {
 			var resp wire.ProduceResponse
-			c.answer(&resp, 0, 9)
+			c.readResponse(&resp, 0, 9)
 			if got := resp.Responses[0].PartitionResponses[0]; got.ErrorCode != 0 || got.BaseOffset != want {
 				t.Errorf("answer %+v, want offset %d", got, want)
 			}
@@ -233,7 +233,7 @@ func TestAcksAllTimesOutInOrder(t *testing.T) {
 		c.write(append(c.encode(produceTo("t", 0, acksAll, records("a")), 9), c.encode(fetchFrom("t", 0, 0), 12)...))
 		var resp wire.ProduceResponse
 		begin := time.Now()
-		c.answer(&resp, 0, 9)
+		c.readResponse(&resp, 0, 9)
 		if got := resp.Responses[0].PartitionResponses[0]; got.ErrorCode != wire.RequestTimedOut || got.BaseOffset != 0 {
 			t.Errorf("answer %+v, want REQUEST_TIMED_OUT at offset 0", got)
 		}
@@ -241,7 +241,7 @@ func TestAcksAllTimesOutInOrder(t *testing.T) {
 			t.Errorf("timed out after %v, want 5s", waited)
 		}
 		var fetched wire.FetchResponse
-		c.answer(&fetched, 1, 12)
+		c.readResponse(&fetched, 1, 12)
 		if got := fetched.Responses[0].Partitions[0]; got.HighWatermark != 0 || len(got.Records) != 0 {
 			t.Errorf("fetch sees %d bytes below watermark %d of a record that is not committed", len(got.Records), got.HighWatermark)
 		}
@@ -259,7 +259,7 @@ func TestLostLeadershipEndsWaitingProduces(t *testing.T) {
 		change.Leader = 2
 		b.apply(change)
 		var resp wire.ProduceResponse
-		c.answer(&resp, 0, 9)
+		c.readResponse(&resp, 0, 9)
 		if got := resp.Responses[0].PartitionResponses[0].ErrorCode; got != wire.NotLeaderOrFollower {
 			t.Errorf("answer %v, want NOT_LEADER_OR_FOLLOWER", got.Name())
 		}
@@ -288,7 +288,7 @@ func TestProduceToAFailingDisk(t *testing.T) {
 		c.write(in)
 		for range 2 {
 			var resp wire.ProduceResponse
-			c.answer(&resp, 0, 9)
+			c.readResponse(&resp, 0, 9)
 			if got := resp.Responses[0].PartitionResponses[0]; got.ErrorCode != wire.KafkaStorageError || got.BaseOffset != -1 {
 				t.Errorf("answer %+v, want KAFKA_STORAGE_ERROR at -1", got)
 			}
@@ -323,7 +323,7 @@ func TestIdempotentProducer(t *testing.T) {
 		}{
 			{idempotent(0, "a", "b"), 0, 0},
 			{idempotent(2, "c"), 0, 2},
-			{idempotent(0, "a", "b"), 0, 0}, // again
+			{idempotent(0, "a", "b"), 0, 0}, // a duplicate
 			{idempotent(4, "e"), wire.OutOfOrderSequenceNumber, -1},
 			{idempotent(2, "other content, same sequence"), 0, 2},
 			{idempotent(3, "d"), 0, 3},
@@ -339,7 +339,7 @@ func TestIdempotentProducer(t *testing.T) {
 		c.write(append(slices.Clone(req), req...))
 		for range 2 {
 			var resp wire.ProduceResponse
-			c.answer(&resp, 0, 9)
+			c.readResponse(&resp, 0, 9)
 			if got := resp.Responses[0].PartitionResponses[0]; got.ErrorCode != 0 || got.BaseOffset != 4 {
 				t.Errorf("answer %+v, want offset 4", got)
 			}

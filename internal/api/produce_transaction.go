@@ -10,21 +10,20 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A batch that begins a transaction in its partition has to wait until the transaction's
-// coordinator was asked (KIP-890): Stage says that it is not ready, Prepare asks, and the
-// request is staged again. From version 12 on the coordinator adds the partition by that;
-// older clients have added it themselves.
+// A batch that starts a transaction in its partition must first be verified with the transaction coordinator (KIP-890):
+// Stage returns server.ErrNotReady, Prepare contacts the coordinator, and the request is staged again. From version 12,
+// this also adds the partition to the transaction; older clients add it themselves.
 
 // produceAdds is the first version that adds partitions to transactions.
 const produceAdds = 12
 
 // preparedProduce is the result of Prepare for the request that is staged next.
 type preparedProduce struct {
-	done    bool
-	refused []refusedPart
+	done     bool
+	rejected []rejectedPart
 }
 
-type refusedPart struct {
+type rejectedPart struct {
 	part *replica.Partition
 	code wire.ErrorCode
 }
@@ -38,8 +37,8 @@ func (r *produceRun) prepared() bool {
 	return len(r.api.unguarded(&r.req, r)) == 0
 }
 
-// forgetPrepared is called when the prepared request is staged.
-func (r *produceRun) forgetPrepared() {
+// clearPrepared is called when the prepared request is staged.
+func (r *produceRun) clearPrepared() {
 	if r.req.transactional != nil {
 		state(r.conn).prepared = preparedProduce{}
 	}
@@ -55,12 +54,12 @@ func (a *API) verifies() bool {
 // transactional sets the options for a transactional batch, or returns why the transaction
 // does not accept it.
 func (r *produceRun) transactional(part *replica.Partition, records []byte, o *replica.StageOptions) error {
-	for _, refused := range state(r.conn).prepared.refused {
-		if refused.part == part {
-			if refused.code == wire.NotEnoughReplicas {
+	for _, rejected := range state(r.conn).prepared.rejected {
+		if rejected.part == part {
+			if rejected.code == wire.NotEnoughReplicas {
 				part.Refuse(records, o.NowMs)
 			}
-			return refused.code
+			return rejected.code
 		}
 	}
 	o.Guarded = r.req.version >= produceAdds || r.api.verifies()
@@ -110,7 +109,7 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 		for len(parts) > 0 {
 			producer, some := parts[0].producer, parts
 			rest := slices.IndexFunc(parts, func(u unguardedPart) bool { return u.producer != producer })
-			if parts = nil; rest >= 0 { // no client does it
+			if parts = nil; rest >= 0 { // clients do not mix producers in one request
 				some, parts = some[:rest], some[rest:]
 			}
 			a.verify(q, producer, some, &p)
@@ -119,7 +118,7 @@ func (a *API) Prepare(c *server.Conn, frame []byte) {
 	state(c).prepared = p
 }
 
-// verify asks the coordinator about the partitions in which a producer begins its transaction.
+// verify checks with the coordinator the partitions in which a producer starts its transaction.
 func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unguardedPart, p *preparedProduce) {
 	add := txn.Addition{TransactionalID: string(q.transactional), Producer: producer, VerifyOnly: q.version < produceAdds}
 	for _, u := range parts {
@@ -130,7 +129,7 @@ func (a *API) verify(q *produceRequest, producer txn.Producer, parts []unguarded
 			parts[i].part.Verified(producer.ID, producer.Epoch)
 			continue
 		}
-		p.refused = append(p.refused, refusedPart{parts[i].part, unverifiedCode(code, q.version)})
+		p.rejected = append(p.rejected, rejectedPart{parts[i].part, unverifiedCode(code, q.version)})
 	}
 }
 

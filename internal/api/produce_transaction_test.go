@@ -14,8 +14,8 @@ import (
 // fakeCoordinator is another broker, which coordinates all transactions. It implements
 // txn.Sender.
 type fakeCoordinator struct {
-	code  wire.ErrorCode
-	asked []string
+	code      wire.ErrorCode
+	requested []string
 }
 
 // AddPartitionsToTxn implements txn.Sender.
@@ -26,7 +26,7 @@ func (f *fakeCoordinator) AddPartitionsToTxn(_ int32, req *wire.AddPartitionsToT
 		codes := make([]wire.ErrorCode, 0, 1)
 		for _, t := range q.Topics {
 			for _, p := range t.Partitions {
-				f.asked = append(f.asked, fmt.Sprintf("%s %s-%d verifyOnly=%v", q.TransactionalId, t.Name, p, q.VerifyOnly))
+				f.requested = append(f.requested, fmt.Sprintf("%s %s-%d verifyOnly=%v", q.TransactionalId, t.Name, p, q.VerifyOnly))
 				codes = append(codes, f.code)
 			}
 		}
@@ -50,8 +50,8 @@ func transactionalBatch(producerID int64, sequence int32) []byte {
 	return bld.Build(nil)
 }
 
-// TestTransactionalProduceIsVerifiedWithCoordinator: a partition accepts the first batch of a transaction after
-// asking its coordinator, and further ones immediately.
+// TestTransactionalProduceIsVerifiedWithCoordinator verifies that a partition accepts the first batch of a transaction
+// only after checking with the coordinator, and later batches immediately.
 func TestTransactionalProduceIsVerifiedWithCoordinator(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -62,7 +62,7 @@ func TestTransactionalProduceIsVerifiedWithCoordinator(t *testing.T) {
 			req.TransactionalId = &id
 			return b.client().produce(version, req).ErrorCode
 		}
-		if got := send(12, 1, 0); got != wire.NotEnoughReplicas { // clients try again
+		if got := send(12, 1, 0); got != wire.NotEnoughReplicas { // a retriable error
 			t.Errorf("without a coordinator: %s", got.Name())
 		}
 		b.topicOf(metadata.TransactionTopic, partitionRecord(metadata.TransactionTopic, 0, 2, 2))
@@ -82,16 +82,16 @@ func TestTransactionalProduceIsVerifiedWithCoordinator(t *testing.T) {
 					t.Errorf("version %d, sequence %d: %s", version, sequence, got.Name())
 				}
 			}
-			if want := fmt.Sprintf("[tx t-0 verifyOnly=%v]", version < 12); fmt.Sprint(b.coordinator.asked) != want {
-				t.Errorf("version %d asked %v, want %s", version, b.coordinator.asked, want)
+			if want := fmt.Sprintf("[tx t-0 verifyOnly=%v]", version < 12); fmt.Sprint(b.coordinator.requested) != want {
+				t.Errorf("version %d asked %v, want %s", version, b.coordinator.requested, want)
 			}
 		}
 	})
 }
 
-// TestTransactionalFlagCounts: a batch with the transactional flag requires a transactional id
+// TestTransactionalBatchRequiresTransactionalID verifies that a batch with the transactional flag requires a transactional id
 // (CVE-2018-17196).
-func TestTransactionalFlagCounts(t *testing.T) {
+func TestTransactionalBatchRequiresTransactionalID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.topic("t", 1)

@@ -8,11 +8,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// raftMessages receives messages of another controller's raft core (key 10000, private,
-// version 0). Raft's replies are messages of their own; this response only reports errors of
-// the sender.
+// raftMessages receives Raft messages from another controller (private key 10000, version 0). Raft replies are sent as
+// separate messages; this response reports only errors caused by the sender.
 //
-// A request without messages is a quorum.Query for the state of this controller's metadata log. It needs no cluster id.
+// A request without messages is a quorum.Query for the state of this controller's metadata log. It needs no cluster ID.
 func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMessagesResponse {
 	if a.MetadataLog != nil && len(req.Messages) == 0 && (req.ClusterId == "" || req.ClusterId == a.ClusterID) {
 		state, err := a.MetadataLog.HandleQuery(req)
@@ -32,11 +31,11 @@ func (a *API) raftMessages(_ *Call, req *wire.RaftMessagesRequest) *wire.RaftMes
 func (a *API) receiveRaft(req *wire.RaftMessagesRequest) (wire.ErrorCode, string) {
 	switch {
 	case a.MetadataLog == nil:
-		return wire.NotController, fmt.Sprintf("node %d is no controller", a.BrokerID)
+		return wire.NotController, fmt.Sprintf("node %d is not a controller", a.BrokerID)
 	case req.ClusterId != a.ClusterID:
 		return wire.InconsistentClusterId, fmt.Sprintf(
-			"controller %d belongs to cluster %s, but controller %d, which it speaks to, belongs to cluster %s: "+
-				"one of the two has the wrong data directory, or controller.quorum.voters names the wrong address",
+			"controller %d belongs to cluster %s, but its peer, controller %d, belongs to cluster %s: one of them has the wrong data "+
+				"directory, or controller.quorum.voters has the wrong address",
 			req.NodeId, req.ClusterId, a.BrokerID, a.ClusterID)
 	}
 	err := a.MetadataLog.Receive(req)

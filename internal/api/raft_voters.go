@@ -10,16 +10,16 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// promotePause is the pause between checks whether a new controller has caught up.
+// promotePause is the interval between checks whether a new controller has caught up.
 const promotePause = 20 * time.Millisecond
 
 // AddRaftVoter (key 80), versions 0–1 (KIP-853).
 //
 //	v1: the response may come before the new voter set is committed
 //
-// The controller first gets the log without a vote, and its vote when it has caught up. If it
-// is already catching up, the request waits too. With AckWhenCommitted false the response
-// comes when the vote is in the leader's log.
+// The controller is added as a learner and promoted to voter once it has caught up. If it is already a learner, the
+// request also waits. If AckWhenCommitted is false, the response is sent as soon as the promotion is in the leader's
+// log.
 func (a *API) addRaftVoter(c *Call, req *wire.AddRaftVoterRequest) *wire.AddRaftVoterResponse {
 	err := a.checkVoterRequest(req.ClusterId)
 	if err == nil {
@@ -41,8 +41,7 @@ func (a *API) removeRaftVoter(_ *Call, req *wire.RemoveRaftVoterRequest) *wire.R
 	return resp
 }
 
-// checkVoterRequest refuses requests for another cluster, or if this node is not the active
-// controller.
+// checkVoterRequest rejects a request if it is for another cluster or this node is not the active controller.
 func (a *API) checkVoterRequest(clusterID *string) error {
 	if a.MetadataLog == nil {
 		return wire.NotLeaderOrFollower
@@ -58,24 +57,24 @@ func (a *API) checkVoterRequest(clusterID *string) error {
 
 func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 	if !a.MetadataLog.Mode().Dynamic {
-		return refuse(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
+		return reject(wire.UnsupportedVersion, "Cluster doesn't support adding voter because the kraft.version feature is 0")
 	}
 	if req.VoterId < 0 || req.VoterDirectoryId.IsZero() || len(req.Listeners) == 0 {
-		return refuse(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
+		return reject(wire.InvalidRequest, "Add voter request didn't include a voter id, a directory id and a listener")
 	}
 	m := quorum.Member{RaftID: quorum.JoinedRaftID(req.VoterDirectoryId), NodeID: req.VoterId, DirectoryID: req.VoterDirectoryId}
 	for _, l := range req.Listeners {
 		m.Endpoints = append(m.Endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
 	for _, other := range a.MetadataLog.Members() {
-		if other.NodeID == m.NodeID && other.Vacant() { // a recovery has kept the place for a node with controller.quorum.voters
+		if other.NodeID == m.NodeID && other.Vacant() { // quorum recovery reserved this slot for a node in controller.quorum.voters
 			if err := await(func(done func(error)) { a.MetadataLog.Remove(other.RaftID, done) }); err != nil {
 				return err
 			}
 			continue
 		}
 		if other.NodeID == m.NodeID && (other.DirectoryID != m.DirectoryID || !other.Learner) {
-			return refuse(wire.DuplicateVoter, fmt.Sprintf("The voter id for %d is already part of the set of voters", m.NodeID))
+			return reject(wire.DuplicateVoter, fmt.Sprintf("The voter id for %d is already part of the set of voters", m.NodeID))
 		}
 	}
 	late := time.NewTimer(time.Duration(req.TimeoutMs) * time.Millisecond)
@@ -94,15 +93,15 @@ func (a *API) addVoter(c *Call, req *wire.AddRaftVoterRequest) error {
 		case <-late.C:
 			removed := await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
 			if removed != nil {
-				a.log.Warn("A controller that did not catch up stays without a vote", "controller", m.NodeID, "err", removed)
+				a.log.Warn("Failed to remove a controller that did not catch up; it remains a learner", "controller", m.NodeID, "err", removed)
 			}
-			return refuse(wire.RequestTimedOut, fmt.Sprintf("Controller %d did not catch up with the metadata log in time", m.NodeID))
+			return reject(wire.RequestTimedOut, fmt.Sprintf("Controller %d did not catch up with the metadata log in time", m.NodeID))
 		}
 	}
 	return err
 }
 
-// promote gives a vote to a controller that has caught up.
+// promote makes a controller that has caught up a voter.
 func (a *API) promote(raftID uint64, ackWhenCommitted bool) error {
 	end := make(chan error, 1)
 	a.MetadataLog.Promote(raftID, func(err error) { end <- err })
@@ -120,24 +119,24 @@ func (a *API) promote(raftID uint64, ackWhenCommitted bool) error {
 func (a *API) removeVoter(id int32, dir wire.UUID) error {
 	status := a.MetadataLog.Status()
 	if !status.Mode.Dynamic {
-		return refuse(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
+		return reject(wire.UnsupportedVersion, "Cluster doesn't support removing voter because the kraft.version feature is 0")
 	}
 	for _, m := range slices.Concat(status.Voters, status.Learners) {
 		if m.NodeID == id && m.DirectoryID == dir {
 			return await(func(done func(error)) { a.MetadataLog.Remove(m.RaftID, done) })
 		}
 	}
-	return refuse(wire.VoterNotFound, fmt.Sprintf("Cannot remove voter %d with directory id %s: it is not in the set of voters", id, dir))
+	return reject(wire.VoterNotFound, fmt.Sprintf("Cannot remove voter %d with directory id %s: it is not in the set of voters", id, dir))
 }
 
-// await waits for the end of a quorum change.
+// await waits for a quorum change to complete.
 func await(change func(done func(error))) error {
 	end := make(chan error, 1)
 	change(func(err error) { end <- err })
 	return <-end
 }
 
-// voterError returns code and message for an error of a quorum change.
+// voterError returns the code and message for an error of a quorum change.
 func (a *API) voterError(err error) (wire.ErrorCode, *string) {
 	var code wire.ErrorCode
 	switch {

@@ -15,8 +15,8 @@ type leads chan int32
 func (l leads) Lead(epoch int32) { l <- epoch }
 func (l leads) Resign()          {}
 
-// TestUpdateRaftVoter: a voter that has moved can update its address. Everything else is
-// rejected as in Kafka, with the current leader in the response.
+// TestUpdateRaftVoter verifies that a voter that has moved can update its address. Everything else is rejected as in
+// Kafka, with the current leader in the response.
 func TestUpdateRaftVoter(t *testing.T) {
 	role := make(leads, 1)
 	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
@@ -54,26 +54,26 @@ func TestUpdateRaftVoter(t *testing.T) {
 			Listeners: []wire.UpdateRaftVoterRequestListener{{Name: listenerName, Host: "new", Port: 77}}}
 		req.KRaftVersionFeature.MaxSupportedVersion = 1
 		tc.spoil(req)
-		for q.Status().Changing { // the answer before did not wait for the commit
+		for q.Status().Changing { // the previous response did not wait for the commit
 			runtime.Gosched()
 		}
 		var resp wire.UpdateRaftVoterResponse
-		if c.ask(req, 0, &resp); resp.ErrorCode != tc.want || resp.CurrentLeader.LeaderId != 1 || resp.CurrentLeader.LeaderEpoch != epoch {
+		if c.roundTrip(req, 0, &resp); resp.ErrorCode != tc.want || resp.CurrentLeader.LeaderId != 1 || resp.CurrentLeader.LeaderEpoch != epoch {
 			t.Errorf("%s: %s, leader %+v", tc.name, resp.ErrorCode.Name(), resp.CurrentLeader)
 		}
 	}
 	var shown wire.DescribeQuorumResponse
-	c.ask(quorumRequest("__cluster_metadata", 0), 2, &shown)
-	for len(shown.Nodes) != 1 || len(shown.Nodes[0].Listeners) != 1 { // the answer did not wait for the commit
-		c.ask(quorumRequest("__cluster_metadata", 0), 2, &shown)
+	c.roundTrip(quorumRequest("__cluster_metadata", 0), 2, &shown)
+	for len(shown.Nodes) != 1 || len(shown.Nodes[0].Listeners) != 1 { // the response did not wait for the commit
+		c.roundTrip(quorumRequest("__cluster_metadata", 0), 2, &shown)
 	}
 	if l := shown.Nodes[0].Listeners[0]; l.Host != "new" || l.Port != 77 || l.Name != listenerName {
 		t.Errorf("it is shown at %+v", l)
 	}
 }
 
-// TestUpdateRaftVoterOfALearner: a node that is still catching up is not told that it is
-// unknown, because it would then leave the quorum.
+// TestUpdateRaftVoterOfALearner verifies that a learner does not get VOTER_NOT_FOUND, which would make it leave the
+// quorum.
 func TestUpdateRaftVoterOfALearner(t *testing.T) {
 	role := make(leads, 1)
 	q, err := quorum.Open(quorum.Options{FS: vfs.NewMem(), Dir: "meta", NodeID: 1, DirectoryID: wire.UUID{5}, Role: role})
@@ -95,7 +95,7 @@ func TestUpdateRaftVoterOfALearner(t *testing.T) {
 			Listeners: []wire.UpdateRaftVoterRequestListener{{Name: listenerName, Host: "h", Port: 77}}}
 		req.KRaftVersionFeature.MaxSupportedVersion = 1
 		var resp wire.UpdateRaftVoterResponse
-		if b.client().ask(req, 0, &resp); resp.ErrorCode != want {
+		if b.client().roundTrip(req, 0, &resp); resp.ErrorCode != want {
 			t.Errorf("directory %v: %s", dir, resp.ErrorCode.Name())
 		}
 	}

@@ -12,10 +12,10 @@ import (
 type replayConn struct {
 	net.Conn
 	in      []byte
-	request int // its size
-	left    int // requests to come
+	request int // size of one request
+	left    int // remaining requests
 	once    sync.Once
-	done    chan struct{} // closed when all requests were processed or the server gave up
+	done    chan struct{} // closed when all requests were processed or the server closed the connection
 }
 
 func (c *replayConn) Read(p []byte) (int, error) {
@@ -33,7 +33,7 @@ func (c *replayConn) RemoteAddr() net.Addr            { return &net.UnixAddr{} }
 func (c *replayConn) SetDeadline(time.Time) error     { return nil }
 func (c *replayConn) SetReadDeadline(time.Time) error { return nil }
 
-// replay lets the broker process a request n times, perRead of them at once.
+// replay lets the broker process a request n times, delivering perRead requests per read.
 func (b *dataBroker) replay(request []byte, n, perRead int) {
 	c := &replayConn{in: bytes.Repeat(request, perRead), request: len(request), left: n, done: make(chan struct{})}
 	b.serveConn(c)

@@ -5,14 +5,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// saslHandshake answers SaslHandshake (key 17), versions 0–1; v1: SaslAuthenticate follows
-// (KIP-152), before it bare tokens.
+// saslHandshake handles SaslHandshake (key 17), versions 0–1. After v0 the client sends bare tokens; after v1 it sends
+// SaslAuthenticate requests (KIP-152).
 func saslHandshake(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	return a.Logins.handshake(c.Conn, r, c.Version, out)
 }
 
-// saslAuthenticate answers SaslAuthenticate (key 36), versions 0–2; v1: for how long the login
-// is valid (KIP-368).
+// saslAuthenticate handles SaslAuthenticate (key 36), versions 0–2. v1 adds the session lifetime (KIP-368).
 func saslAuthenticate(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	return a.Logins.authenticate(c.Conn, r, c.Version, out)
 }

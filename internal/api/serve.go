@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	errNotServed = errors.New("API or version not served")
+	errNotServed = errors.New("unsupported API or version")
 	errListener  = errors.New("API not enabled on this listener")
 )
 
@@ -21,7 +21,7 @@ func (a *API) Connected(c *server.Conn) {
 
 // Disconnected implements server.Handler.
 func (a *API) Disconnected(c *server.Conn) {
-	if a.Shares != nil { // a controller has none
+	if a.Shares != nil { // nil on a controller
 		a.Shares.Disconnected(c)
 	}
 	if p, ok := a.heartbeats.lost(c); ok && c.PeerClosed() {
@@ -84,7 +84,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 	if c == nil {
 		c = &Call{}
 	}
-	c.Conn, c.NowMs, c.forwarded, c.unreachable, c.ownName = conn, conn.NowMs(), nil, nil, false
+	c.Conn, c.NowMs, c.forwarded, c.unreachable, c.asBroker = conn, conn.NowMs(), nil, nil, false
 	c.Header.ClientID, c.logged = state(conn).clientID, 0
 	c.reader.Reset(frame)
 	return c
@@ -92,7 +92,7 @@ func (a *API) newCall(conn *server.Conn, frame []byte) *Call {
 
 func (a *API) endCall(c *Call) {
 	c.reserved.release()
-	c.forgetRows()
+	c.resetRows()
 	a.calls.Put(c)
 }
 

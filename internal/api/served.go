@@ -14,7 +14,7 @@ type served struct {
 	listeners wire.Listeners
 	once      sync.Once
 	api       *metrics.API
-	versions  []*metrics.Request // from row.min on
+	versions  []*metrics.Request // indexed by version - row.min
 	noErrors  *metrics.Counter
 }
 

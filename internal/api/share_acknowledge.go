@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// shareAcknowledge answers ShareAcknowledge (key 79), versions 1–2 (KIP-932).
+// shareAcknowledge handles ShareAcknowledge (key 79), versions 1–2 (KIP-932).
 //
-//	v2  renewed locks (KIP-1222)
+//	v2  lock renewal (KIP-1222)
 //
-// The response leaves when the results are committed.
+// The response is sent when the acknowledgements are committed.
 func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire.ShareAcknowledgeResponse {
 	resp := &wire.ShareAcknowledgeResponse{}
 	if resp.ErrorCode = a.checkShare(c, req.GroupId, req.MemberId); resp.ErrorCode != wire.None {
@@ -26,8 +26,9 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	resp.AcquisitionLockTimeoutMs = lockMs
 	var hints []int32
 	for _, r := range results {
-		row := wire.ShareAcknowledgeResponsePartitionData{PartitionIndex: r.Number, ErrorCode: errorCode(r.Err), ErrorMessage: whyRefused(r.Err),
-			// the default, 0, is a broker
+		row := wire.ShareAcknowledgeResponsePartitionData{PartitionIndex: r.Number, ErrorCode: errorCode(r.Err),
+			ErrorMessage: rejectionMessage(r.Err),
+			// The zero value would be a valid broker ID.
 			CurrentLeader: wire.ShareAcknowledgeResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
 		if leader := a.newLeader(c, r.Topic, r.Number, row.ErrorCode); leader != nil {
 			row.CurrentLeader.LeaderId, row.CurrentLeader.LeaderEpoch = leader.Leader, leader.LeaderEpoch
@@ -48,11 +49,11 @@ func (a *API) shareAcknowledge(c *Call, req *wire.ShareAcknowledgeRequest) *wire
 	return resp
 }
 
-// whyRefused returns what a client is told about results that were not taken.
-func whyRefused(err error) *string {
-	var refusal *share.Refusal
-	if !errors.As(err, &refusal) {
+// rejectionMessage returns the error message for rejected acknowledgements, or nil.
+func rejectionMessage(err error) *string {
+	var rejection *share.Refusal
+	if !errors.As(err, &rejection) {
 		return nil
 	}
-	return &refusal.Message
+	return &rejection.Message
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// shareFetch answers ShareFetch (key 78), versions 1–2 (KIP-932).
+// shareFetch handles ShareFetch (key 78), versions 1–2 (KIP-932).
 //
-//	v2  an exact limit of records (KIP-1206), renewed locks (KIP-1222)
+//	v2  strict record limit (KIP-1206), lock renewal (KIP-1222)
 //
-// It is refused with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent from
-// the log's file, as those of Fetch are. A partition without records and without an error is only in the
-// response to the request that adds it to the session. Differences: a group that reads committed records only gets no
-// aborted ones in its acquired records, nor control batches.
+// It fails with UNSUPPORTED_VERSION while the feature share.version is 0. The records are sent directly from the log
+// file, as in Fetch. A partition without records and without an error appears only in the response to the request that
+// adds it to the session. Difference from Kafka: the acquired ranges of a read_committed group include neither aborted
+// records nor control batches.
 func shareFetch(a *API, c *Call, r *wire.Reader, out *server.Response) error {
 	var req wire.ShareFetchRequest
 	if err := a.decode(c, r, &req); err != nil {
@@ -51,8 +51,8 @@ func tallyOf(code wire.ErrorCode) *errorTally {
 	return &tally
 }
 
-// checkShare refuses share groups that are not enabled or that the client may not read, and impossible
-// members.
+// checkShare rejects a request if share groups are disabled, the client may not read the group, or the member ID is
+// invalid.
 func (a *API) checkShare(c *Call, group, member *string) wire.ErrorCode {
 	switch {
 	case c.Image.Feature(metadata.ShareVersion) < 1:
@@ -76,11 +76,11 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 	for i := range got.Parts {
 		p := &got.Parts[i]
 		row := wire.ShareFetchResponsePartitionData{PartitionIndex: p.Number, ErrorCode: errorCode(p.Err),
-			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: whyRefused(p.ResultErr), Records: noRecords,
+			AcknowledgeErrorCode: errorCode(p.ResultErr), AcknowledgeErrorMessage: rejectionMessage(p.ResultErr), Records: noRecords,
 			CurrentLeader: wire.ShareFetchResponseLeaderIdAndEpoch{LeaderId: metadata.NoLeader, LeaderEpoch: -1}}
 		tally.add(row.ErrorCode)
 		if n := p.Records.Len(); n > 0 {
-			row.Records, row.RecordsSize = nil, int32(n) // they are in the file
+			row.Records, row.RecordsSize = nil, int32(n) // the records are sent from the file
 		}
 		for _, q := range p.Acquired {
 			row.AcquiredRecords = append(row.AcquiredRecords, wire.ShareFetchResponseAcquiredRecords{
@@ -108,8 +108,8 @@ func (a *API) fillShareFetch(c *Call, resp *wire.ShareFetchResponse, got *share.
 	}
 }
 
-// newLeader returns the leader of a partition that this broker does not lead, for the client to ask
-// next; nil if the codes are others, or nobody is known.
+// newLeader returns the partition's current state as a leader hint. It returns nil unless one of the codes indicates a
+// leader change and this broker is not the leader.
 func (a *API) newLeader(c *Call, topic wire.UUID, number int32, codes ...wire.ErrorCode) *metadata.Partition {
 	for _, code := range codes {
 		if code != wire.NotLeaderOrFollower && code != wire.FencedLeaderEpoch {

@@ -27,7 +27,7 @@ func (a *API) shareGroupDescribe(c *Call, req *wire.ShareGroupDescribeRequest) *
 	return resp
 }
 
-// noShareGroup is the description of a group that cannot be described.
+// noShareGroup returns the error entry for a group that cannot be described.
 func noShareGroup(id string, code wire.ErrorCode, message *string) wire.ShareGroupDescribeResponseDescribedGroup {
 	g := wire.ShareGroupDescribeResponseDescribedGroup{}
 	g.SetDefaults()
@@ -38,7 +38,7 @@ func noShareGroup(id string, code wire.ErrorCode, message *string) wire.ShareGro
 func authorizeShareGroupDescribe(
 	a *API, c *Call, req *wire.ShareGroupDescribeRequest,
 ) (*wire.ShareGroupDescribeResponse, func(*wire.ShareGroupDescribeResponse)) {
-	kept, refused := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
+	kept, denied := split(req.GroupIds, func(g *string) bool { return a.may(c, auth.Describe, auth.Group, *g) })
 	req.GroupIds = kept
 	hidden := func(t wire.ShareGroupDescribeResponseTopicPartitions) bool {
 		return !a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
@@ -53,7 +53,7 @@ func authorizeShareGroupDescribe(
 				*g = noShareGroup(g.GroupId, wire.TopicAuthorizationFailed, &message)
 			}
 		}
-		for _, id := range refused {
+		for _, id := range denied {
 			resp.Groups = append(resp.Groups, noShareGroup(id, wire.GroupAuthorizationFailed, nil))
 		}
 	}

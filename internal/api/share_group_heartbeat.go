@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ShareGroupHeartbeat (key 76), version 1 (KIP-932). It is refused with UNSUPPORTED_VERSION while the
-// feature share.version is 0. Nobody joins either while a broker of a release that does not know share
-// groups is registered: as their coordinator it would find neither members nor states.
+// ShareGroupHeartbeat (key 76), version 1 (KIP-932). It fails with UNSUPPORTED_VERSION while the feature share.version
+// is 0. Joining also fails while any registered broker runs a release without share groups, because that broker could
+// become the coordinator and would not load their members or state.
 //
-// The first member of all creates __share_group_state, without which no group gets partitions.
+// The first heartbeat in a cluster creates __share_group_state, which is required to assign partitions.
 func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest) *wire.ShareGroupHeartbeatResponse {
 	if !servesShareGroups(c) || req.MemberEpoch == 0 && !allServe(c.Image, metadata.ShareGroupsServed) {
 		return &wire.ShareGroupHeartbeatResponse{ErrorCode: wire.UnsupportedVersion}
@@ -29,13 +29,13 @@ func (a *API) shareGroupHeartbeat(c *Call, req *wire.ShareGroupHeartbeatRequest)
 	return a.Groups.ShareGroupHeartbeat(client, req)
 }
 
-// isLongMemberID reports whether a member of a share group has an id that is longer than a UUID as text.
+// isLongMemberID reports whether a share group member ID is longer than a UUID string.
 func isLongMemberID(id string) bool { return utf8.RuneCountInString(id) > 36 }
 
 // servesShareGroups reports whether the cluster's features allow share groups.
 func servesShareGroups(c *Call) bool { return c.Image.Feature(metadata.ShareVersion) >= 1 }
 
-// authorizeShareGroupHeartbeat refuses a member that subscribes to a topic which it may not see.
+// authorizeShareGroupHeartbeat requires READ on the group and DESCRIBE on all subscribed topics.
 func authorizeShareGroupHeartbeat(
 	a *API, c *Call, req *wire.ShareGroupHeartbeatRequest,
 ) (*wire.ShareGroupHeartbeatResponse, func(*wire.ShareGroupHeartbeatResponse)) {

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// While a cluster is being upgraded, a broker of an earlier release may come to coordinate any group, and
-// would know nothing of a share group's. Nobody joins one yet, nor while share.version is 0.
+// TestShareGroupsWaitForAllBrokers verifies that share groups cannot be joined while share.version is 0 or during an
+// upgrade, when a broker of an earlier release could become the coordinator.
 func TestShareGroupsWaitForAllBrokers(t *testing.T) {
 	b := newDataBroker(t)
 	b.api.Groups = group.New(group.Options{
@@ -23,7 +23,8 @@ func TestShareGroupsWaitForAllBrokers(t *testing.T) {
 	expect := func(when string, epoch int32, want wire.ErrorCode) {
 		t.Helper()
 		var resp wire.ShareGroupHeartbeatResponse
-		c.ask(&wire.ShareGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, SubscribedTopicNames: []string{"t"}}, 1, &resp)
+		c.roundTrip(&wire.ShareGroupHeartbeatRequest{GroupId: "g", MemberId: "m", MemberEpoch: epoch, SubscribedTopicNames: []string{"t"}},
+			1, &resp)
 		if resp.ErrorCode != want {
 			t.Errorf("%s: %v, want %v", when, resp.ErrorCode.Name(), want.Name())
 		}

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The offsets of a share group are where its share partitions start (KIP-932).
+// The offsets of a share group are the start offsets of its share partitions (KIP-932).
 
 // DescribeShareGroupOffsets (key 90), versions 0–1; v1: the lag.
 func (a *API) describeShareGroupOffsets(c *Call, req *wire.DescribeShareGroupOffsetsRequest) *wire.DescribeShareGroupOffsetsResponse {
@@ -28,7 +28,7 @@ func noShareOffsets(group string, code wire.ErrorCode) wire.DescribeShareGroupOf
 func authorizeDescribeShareGroupOffsets(
 	a *API, c *Call, req *wire.DescribeShareGroupOffsetsRequest,
 ) (*wire.DescribeShareGroupOffsetsResponse, func(*wire.DescribeShareGroupOffsetsResponse)) {
-	kept, refused := split(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
+	kept, denied := split(req.Groups, func(g *wire.DescribeShareGroupOffsetsRequestGroup) bool {
 		return a.may(c, auth.Describe, auth.Group, g.GroupId)
 	})
 	req.Groups = kept
@@ -44,7 +44,7 @@ func authorizeDescribeShareGroupOffsets(
 		for i := range resp.Groups {
 			g := &resp.Groups[i]
 			if g.ErrorCode != wire.None {
-				continue // as in Kafka, no topic is answered if the group is refused
+				continue // as in Kafka, a group-level error has no topic results
 			}
 			g.Topics, _ = split(g.Topics, func(t *wire.DescribeShareGroupOffsetsResponseTopic) bool {
 				return a.isAllowed(c, auth.Describe, auth.Topic, t.TopicName)
@@ -59,7 +59,7 @@ func authorizeDescribeShareGroupOffsets(
 				g.Topics = append(g.Topics, row)
 			}
 		}
-		for _, g := range refused {
+		for _, g := range denied {
 			resp.Groups = append(resp.Groups, noShareOffsets(g.GroupId, wire.GroupAuthorizationFailed))
 		}
 	}
@@ -84,13 +84,13 @@ func authorizeAlterShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.AlterShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, refused := split(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
+	kept, denied := split(req.Topics, func(t *wire.AlterShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
 	req.Topics = kept
 	return nil, func(resp *wire.AlterShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {
-			return // like above
+			return // as in Kafka, a group-level error has no topic results
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			row, message := wire.AlterShareGroupOffsetsResponseTopic{TopicName: t.TopicName}, wire.TopicAuthorizationFailed.Error()
 			for _, p := range t.Partitions {
 				row.Partitions = append(row.Partitions, wire.AlterShareGroupOffsetsResponsePartition{
@@ -118,13 +118,13 @@ func authorizeDeleteShareGroupOffsets(
 		message := wire.GroupAuthorizationFailed.Error()
 		return &wire.DeleteShareGroupOffsetsResponse{ErrorCode: wire.GroupAuthorizationFailed, ErrorMessage: &message}, nil
 	}
-	kept, refused := split(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
+	kept, denied := split(req.Topics, func(t *wire.DeleteShareGroupOffsetsRequestTopic) bool { return a.mayTopic(c, auth.Read, t.TopicName) })
 	req.Topics = kept
 	return nil, func(resp *wire.DeleteShareGroupOffsetsResponse) {
 		if resp.ErrorCode != wire.None {
-			return // like above
+			return // as in Kafka, a group-level error has no topic results
 		}
-		for _, t := range refused {
+		for _, t := range denied {
 			message := wire.TopicAuthorizationFailed.Error()
 			resp.Responses = append(resp.Responses, wire.DeleteShareGroupOffsetsResponseTopic{
 				TopicName: t.TopicName, ErrorCode: wire.TopicAuthorizationFailed, ErrorMessage: &message,

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// row is an API: its key, the supported versions, the node that answers and the handler.
+// row describes an API: its key, the supported versions, the node that handles it and the handler.
 type row struct {
 	key      int16
 	min, max int16
@@ -14,7 +14,7 @@ type row struct {
 	serve    handler
 }
 
-// table returns all APIs that are served.
+// table returns all supported APIs.
 func table() []row {
 	return []row{
 		{0, 3, 13, here, nil}, // Produce is staged, see produce.go

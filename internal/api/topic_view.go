@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// brokerView says which brokers a client can reach. It remembers some of them, because a topic
-// names the same few brokers in each of its partitions.
+// brokerView determines which brokers a client can reach. It caches recent results, because the partitions of a topic
+// refer to the same few brokers.
 type brokerView struct {
 	call *Call
 	seen [16]struct {
@@ -16,7 +16,7 @@ type brokerView struct {
 	}
 }
 
-// reach returns why a client on this listener cannot reach the broker.
+// reach returns the error code if a client on this listener cannot reach the broker, and wire.None otherwise.
 func (v *brokerView) reach(id int32) wire.ErrorCode {
 	s := &v.seen[uint32(id)%uint32(len(v.seen))]
 	if s.known && s.id == id {
@@ -31,8 +31,8 @@ func (v *brokerView) reach(id int32) wire.ErrorCode {
 	return s.code
 }
 
-// leaderError returns why a client on this listener cannot reach the partition's leader
-// (Kafka's KRaftMetadataCache).
+// leaderError returns the error code if a client on this listener cannot reach the partition's leader (Kafka's
+// KRaftMetadataCache).
 func (v *brokerView) leaderError(p *metadata.Partition) wire.ErrorCode {
 	if p.Leader < 0 {
 		return wire.LeaderNotAvailable

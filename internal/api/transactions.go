@@ -5,8 +5,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// clientConn numbers the client's connection for the coordinator. In the old protocol epochs
-// do not tell one transaction from the next, but a later connection has a higher number.
+// clientConn returns the sequence number of the client's connection, for the coordinator. In the old transaction
+// protocol, epochs do not distinguish consecutive transactions, but a later connection has a higher number.
 func clientConn(c *Call) uint64 { return state(c.Conn).number }
 
 // addition converts the topics of a request and returns which of their partitions do not

@@ -8,12 +8,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// handler answers a request: it reads the body from r and appends the response after the
-// header that is already in out. An error closes the connection.
+// handler handles a request. It reads the body from r and appends the response to the header that is already in out. An
+// error closes the connection.
 type handler func(a *API, c *Call, r *wire.Reader, out *server.Response) error
 
-// typed turns a method that takes and returns messages into a handler. A nil response closes
-// the connection. Error codes are downgraded to those that the request's version knows.
+// typed turns a method that takes and returns messages into a handler. A nil response closes the connection. Error
+// codes are downgraded to those that the request's version supports.
 func typed[PQ request[Q], PR response[R], Q, R any](method func(*API, *Call, PQ) PR) handler {
 	errorFields := sync.OnceValue(func() errorFields { return errorFieldsOf(reflect.TypeFor[R]()) })
 	downgrades := downgradesOf(PQ(new(Q)).APIKey())

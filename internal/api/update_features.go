@@ -7,7 +7,7 @@ import "github.com/brolga-io/brolga/internal/wire"
 //	v1: upgrade type, validation only (KIP-778)
 //	v2: all or nothing, so there are no results per feature (KIP-1022)
 //
-// The controller decides (controller/update_features.go).
+// The logic is in controller/update_features.go.
 func (a *API) updateFeatures(c *Call, req *wire.UpdateFeaturesRequest) *wire.UpdateFeaturesResponse {
 	resp, err := a.controller(c).UpdateFeatures(c.caller(a), req)
 	if err == nil {

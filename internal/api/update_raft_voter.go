@@ -10,8 +10,7 @@ import (
 
 // UpdateRaftVoter (key 82), version 0 (KIP-853).
 //
-// A voter reports its endpoints to the leader after its start. The response comes when they
-// are in the leader's log.
+// A voter reports its endpoints to the leader after it starts. The response is sent when they are in the leader's log.
 func (a *API) updateRaftVoter(c *Call, req *wire.UpdateRaftVoterRequest) *wire.UpdateRaftVoterResponse {
 	resp := &wire.UpdateRaftVoterResponse{}
 	resp.SetDefaults()
@@ -30,7 +29,8 @@ func (a *API) updateRaftVoter(c *Call, req *wire.UpdateRaftVoterRequest) *wire.U
 	return resp
 }
 
-// updateVoter checks in Kafka's order (KafkaRaftClient.handleUpdateVoterRequest).
+// updateVoter validates the request in the same order as Kafka (KafkaRaftClient.handleUpdateVoterRequest) and applies
+// it.
 func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 	if a.MetadataLog == nil {
 		return wire.NotLeaderOrFollower
@@ -57,17 +57,17 @@ func (a *API) updateVoter(c *Call, req *wire.UpdateRaftVoterRequest) error {
 		endpoints = append(endpoints, quorum.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
 	}
 	if !slices.ContainsFunc(endpoints, func(e quorum.Endpoint) bool { return e.Name == c.Conn.Listener() }) {
-		return wire.InvalidRequest // the others could not reach it
+		return wire.InvalidRequest // the other voters could not reach it
 	}
-	asks := func(r quorum.ReplicaStatus) bool {
+	isRequester := func(r quorum.ReplicaStatus) bool {
 		return r.NodeID == req.VoterId && r.DirectoryID == req.VoterDirectoryId
 	}
 	status := a.MetadataLog.Status()
-	if i := slices.IndexFunc(status.Voters, asks); i >= 0 {
+	if i := slices.IndexFunc(status.Voters, isRequester); i >= 0 {
 		return await(func(done func(error)) { a.MetadataLog.Update(status.Voters[i].RaftID, endpoints, done) })
 	}
-	if slices.ContainsFunc(status.Learners, asks) {
-		return wire.RequestTimedOut // it gets its vote when it has caught up
+	if slices.ContainsFunc(status.Learners, isRequester) {
+		return wire.RequestTimedOut // retriable: a learner becomes a voter once it has caught up
 	}
 	return wire.VoterNotFound
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// TestVerificationCanBeSwitchedOff while the broker runs, and on again.
-func TestVerificationCanBeSwitchedOff(t *testing.T) {
+// TestVerificationCanBeDisabled verifies that transaction verification can be disabled and re-enabled at run time.
+func TestVerificationCanBeDisabled(t *testing.T) {
 	static, err := config.Load(config.Standalone(), nil)
 	if err != nil {
 		t.Fatal(err)

@@ -10,13 +10,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// markersWait is how long markers may take to be replicated before the response is sent with
-// what is done: one slow partition must not delay the others.
+// markersWait is the timeout for replicating markers. After it, the response is sent with the results so far, so that
+// one slow partition does not delay the others.
 const markersWait = 500 * time.Millisecond
 
-// WriteTxnMarkers (key 27), versions 1–2; v2: the protocol of the transaction (KIP-1228).
+// WriteTxnMarkers (key 27), versions 1–2; v2: transaction version (KIP-1228).
 //
-// The coordinator tells the leaders of a transaction's partitions how it ended.
+// The coordinator sends it to the leaders of a transaction's partitions to commit or abort the transaction.
 func (a *API) writeTxnMarkers(c *Call, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
 	if !a.markerConns.newest(c.ClientID(), state(c.Conn).number) {
 		return nil
@@ -31,7 +31,7 @@ type newestConns struct {
 	number map[string]uint64
 }
 
-// maxCoordinators limits the remembered names.
+// maxCoordinators limits the number of tracked client IDs.
 const maxCoordinators = 10_000
 
 func (n *newestConns) newest(name string, number uint64) bool {
@@ -64,7 +64,7 @@ func (w markerWaits) Complete(ticket uint64, code int16) {
 // they are committed.
 func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wire.WriteTxnMarkersResponse {
 	resp := &wire.WriteTxnMarkersResponse{Markers: make([]wire.WriteTxnMarkersResponseWritableTxnMarkerResult, len(req.Markers))}
-	var codes []*wire.ErrorCode // of the partitions, by ticket
+	var codes []*wire.ErrorCode // the partitions' error codes, indexed by ticket
 	count := 0
 	for i := range req.Markers {
 		for j := range req.Markers[i].Topics {
@@ -100,7 +100,7 @@ func (a *API) WriteTxnMarkers(nowMs int64, req *wire.WriteTxnMarkersRequest) *wi
 	return resp
 }
 
-// writeMarker writes one marker; waits gets the result.
+// writeMarker writes one marker and reports the result to waits.
 func (a *API) writeMarker(
 	m *wire.WriteTxnMarkersRequestWritableTxnMarker, topic string, number int32, nowMs int64, waits markerWaits, ticket uint64,
 ) {

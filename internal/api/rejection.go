@@ -6,24 +6,23 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// refusal is an error code with a message.
-type refusal struct {
+// rejection is an error code with a message.
+type rejection struct {
 	code    wire.ErrorCode
 	message string
 }
 
 // Error implements error.
-func (r *refusal) Error() string { return r.message }
+func (r *rejection) Error() string { return r.message }
 
 // Unwrap lets errorCode find the code.
-func (r *refusal) Unwrap() error { return r.code }
+func (r *rejection) Unwrap() error { return r.code }
 
-func refuse(code wire.ErrorCode, message string) error {
-	return &refusal{code: code, message: message}
+func reject(code wire.ErrorCode, message string) error {
+	return &rejection{code: code, message: message}
 }
 
-// controllerError returns code and message for an error that fails a whole request to the
-// controller.
+// controllerError returns the code and message for an error that fails a whole request to the controller.
 func controllerError(err error) (wire.ErrorCode, *string) {
 	code := wire.NotController
 	var known wire.ErrorCode

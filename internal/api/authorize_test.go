@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// allow returns the record of an ACL for clients without a login.
+// allow returns the record of an ACL for unauthenticated clients.
 func allow(id byte, kind int8, name string, op auth.Operation) *wire.AccessControlEntryRecord {
 	return &wire.AccessControlEntryRecord{
 		Id: wire.UUID{id}, ResourceType: kind, ResourceName: name, PatternType: int8(auth.Literal), Principal: auth.Anonymous.String(), Host: "*",
@@ -16,14 +16,14 @@ func allow(id byte, kind int8, name string, op auth.Operation) *wire.AccessContr
 	}
 }
 
-// TestRevokedACLsApplyToOpenSessions: a producer and a fetch session that could go on yesterday cannot when
-// their ACLs are removed, on the same connection.
+// TestRevokedACLsApplyToOpenSessions verifies that removing ACLs affects a producer and a fetch session on an existing
+// connection.
 func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
 		b.topic("t", 1)
-		// Every request reuses the state of the previous one, which a pool does only by chance.
+		// Reuse one run for every request, which a pool does only by chance.
 		run := &produceRun{api: b.api}
 		b.api.runs.New = func() any { return run }
 		c := b.client()
@@ -44,7 +44,7 @@ func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 			if want != wire.None {
 				req.SessionEpoch, req.Topics = 1, nil
 			}
-			c.ask(req, 12, &session)
+			c.roundTrip(req, 12, &session)
 			if session.SessionId == 0 || len(session.Responses) != 1 || session.Responses[0].Partitions[0].ErrorCode != want {
 				t.Fatalf("read: %+v, want %s", session, want.Name())
 			}
@@ -52,9 +52,9 @@ func TestRevokedACLsApplyToOpenSessions(t *testing.T) {
 	})
 }
 
-// TestFollowersNeedAMandate: who is no broker cannot fetch as one and move the high watermark
+// TestFollowerFetchRequiresBrokerIdentity verifies that a client cannot fetch as a follower and advance the high watermark
 // (CVE-2018-1288).
-func TestFollowersNeedAMandate(t *testing.T) {
+func TestFollowerFetchRequiresBrokerIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
 		b.api.Authorizer = &auth.Authorizer{}
@@ -71,7 +71,7 @@ func TestFollowersNeedAMandate(t *testing.T) {
 				want, watermark = wire.None, 1
 			}
 			var resp wire.FetchResponse
-			if c.ask(followerFetch(0, 0, "t", 1, 0, 0), 17, &resp); resp.ErrorCode != want {
+			if c.roundTrip(followerFetch(0, 0, "t", 1, 0, 0), 17, &resp); resp.ErrorCode != want {
 				t.Errorf("allowed %v: %s", allowed, resp.ErrorCode.Name())
 			}
 			if hw := b.partition("t", 0).HighWatermark(); hw != watermark {
@@ -81,8 +81,8 @@ func TestFollowersNeedAMandate(t *testing.T) {
 	})
 }
 
-// TestForwardedRequestIsAuthorizedAsItsClient: what a broker passes on is allowed to its client, not to the
-// broker, who may do everything.
+// TestForwardedRequestIsAuthorizedAsItsClient verifies that a forwarded request is authorized for the client, not for
+// the forwarding broker, which is a super user.
 func TestForwardedRequestIsAuthorizedAsItsClient(t *testing.T) {
 	n := newControllerNode(t)
 	n.api.Authorizer = &auth.Authorizer{Super: []auth.Principal{auth.Anonymous}}
@@ -92,21 +92,21 @@ func TestForwardedRequestIsAuthorizedAsItsClient(t *testing.T) {
 	id := "tool"
 	h := wire.RequestHeader{APIKey: wire.APIKeyCreateTopics, APIVersion: 7, CorrelationID: 77, ClientID: &id}
 	for _, tc := range []struct {
-		who  auth.Principal
-		want wire.ErrorCode
+		principal auth.Principal
+		want      wire.ErrorCode
 	}{{auth.User("alice"), wire.TopicAuthorizationFailed}, {auth.Anonymous, wire.None}} {
 		var resp wire.EnvelopeResponse
-		c.ask(&wire.EnvelopeRequest{
-			RequestData: createRequest().Append(h.Append(nil), 7), RequestPrincipal: appendPrincipal(nil, tc.who, 1),
+		c.roundTrip(&wire.EnvelopeRequest{
+			RequestData: createRequest().Append(h.Append(nil), 7), RequestPrincipal: appendPrincipal(nil, tc.principal, 1),
 			ClientHostAddress: []byte{10, 0, 0, 1},
 		}, 0, &resp)
 		r := wire.NewReader(resp.ResponseData)
 		var created wire.CreateTopicsResponse
 		if _, err := wire.DecodeResponseHeader(r, wire.APIKeyCreateTopics, 7); err != nil || resp.ErrorCode != wire.None {
-			t.Fatalf("%s: %v, %+v", tc.who, err, resp)
+			t.Fatalf("%s: %v, %+v", tc.principal, err, resp)
 		}
 		if created.Decode(r, 7); len(created.Topics) != 1 || created.Topics[0].ErrorCode != tc.want {
-			t.Errorf("%s: %+v, want %s", tc.who, created.Topics, tc.want.Name())
+			t.Errorf("%s: %+v, want %s", tc.principal, created.Topics, tc.want.Name())
 		}
 	}
 }

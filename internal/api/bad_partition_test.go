@@ -11,10 +11,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 8, 49, 53, 54, 60 and 61 of the list of bad inputs.
+// This file tests requests that are well-formed but invalid for their partition or position (see
+// test/lint/testdata/bad-input.md).
 
-// TestResponsesStayInOrderBehindWaitingFetch: responses keep the order of the requests while a Fetch is
-// waiting, in every version of Fetch.
+// TestResponsesStayInOrderBehindWaitingFetch verifies for every Fetch version that responses keep the request order
+// while a fetch is waiting.
 func TestResponsesStayInOrderBehindWaitingFetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -34,7 +35,7 @@ func TestResponsesStayInOrderBehindWaitingFetch(t *testing.T) {
 				key, version int16
 				after        time.Duration
 			}{{0, 9, 0}, {1, version, 500 * time.Millisecond}, {0, 9, 500 * time.Millisecond}, {18, 3, 500 * time.Millisecond}} {
-				if id := c.answer(wire.NewResponse(a.key), a.key, a.version); id != int32(i+1) {
+				if id := c.readResponse(wire.NewResponse(a.key), a.key, a.version); id != int32(i+1) {
 					t.Errorf("version %d: answer %d, want %d", version, id, i+1)
 				}
 				if d := time.Since(begin); d != a.after {
@@ -121,8 +122,8 @@ func TestDuplicateOlderThanFiveBatchesIsRejected(t *testing.T) {
 	})
 }
 
-// TestRepeatedSequenceKeepsFirstContent: a batch with a known sequence number is a duplicate, and
-// the first content is kept.
+// TestRepeatedSequenceKeepsFirstContent verifies that a batch with a known sequence number is a duplicate, and that the
+// first content is kept.
 func TestRepeatedSequenceKeepsFirstContent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newDataBroker(t)
@@ -158,7 +159,7 @@ func TestProduceRejectsUnknownTopicsAndPartitions(t *testing.T) {
 		b.topic("again", 1)
 		b.apply(&wire.RemoveTopicRecord{TopicId: topicID("again")})
 		renewed := topicID("again")
-		renewed[15]++ // the same name but another topic id
+		renewed[15]++ // same name, different topic ID
 		p := partitionRecord("again", 0, 1, 1)
 		p.TopicId = renewed
 		b.apply(&wire.TopicRecord{Name: "again", TopicId: renewed}, p)
