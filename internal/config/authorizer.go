@@ -2,8 +2,8 @@ package config
 
 import "slices"
 
-// everyoneKey and superUsersKey are keys of Kafka's authorizer, not of its server: they only
-// have a meaning together with authorizer.class.name.
+// everyoneKey and superUsersKey belong to Kafka's authorizer, not to the broker. They apply only if
+// authorizer.class.name is set.
 const (
 	authorizerKey = "authorizer.class.name"
 	everyoneKey   = "allow.everyone.if.no.acl.found"
@@ -20,8 +20,8 @@ var authorizers = []string{
 // IsAuthorizerKey reports whether a key belongs to Kafka's authorizer.
 func IsAuthorizerKey(name string) bool { return name == everyoneKey || name == superUsersKey }
 
-// Ignored returns the keys of Unknown that are not used. With an authorizer its own keys are
-// used.
+// Ignored returns the keys from Unknown that have no effect. Authorizer keys are excluded if an authorizer is
+// configured.
 func (s *Static) Ignored() []string {
 	if s.set[authorizerKey] == "" {
 		return s.unknown

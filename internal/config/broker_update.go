@@ -8,11 +8,10 @@ import (
 	"strings"
 )
 
-// ValidateBroker checks dynamic broker configs: all of one broker, or with
-// perBroker false the cluster's defaults. Names that nobody knows are stored,
-// as Kafka does. Code: INVALID_REQUEST.
+// ValidateBroker validates the complete dynamic configuration of one broker or, if perBroker is false, the cluster-wide
+// defaults. Unknown names are accepted, as in Kafka. The error code is INVALID_REQUEST.
 //
-// It looks at each value by itself; Effective.CheckRules compares them.
+// Each value is validated in isolation; Effective.CheckRules checks constraints between keys.
 func ValidateBroker(configs map[string]string, perBroker bool) error {
 	if err := checkUpdatable(configs); err != nil {
 		return err
@@ -38,11 +37,11 @@ func ValidateBroker(configs map[string]string, perBroker bool) error {
 	if len(onlyOne) > 0 {
 		return invalid("Cannot update these configs at default cluster level, broker id must be specified: [", strings.Join(onlyOne, ", "), "]")
 	}
-	return checkReadAtStart(configs)
+	return checkStartupOnly(configs)
 }
 
-// checkReadAtStart refuses what Kafka changes while it runs and brolga does not.
-func checkReadAtStart(configs map[string]string) error {
+// checkStartupOnly rejects keys that Kafka can update dynamically but brolga reads only at startup.
+func checkStartupOnly(configs map[string]string) error {
 	for _, name := range []string{"config.providers", "listeners", "listener.security.protocol.map", "num.recovery.threads.per.data.dir"} {
 		if _, ok := configs[name]; ok {
 			return invalid(name, " is read when the broker starts: change it in the broker's configuration file and restart the broker.")
@@ -51,7 +50,7 @@ func checkReadAtStart(configs map[string]string) error {
 	return nil
 }
 
-// checkUpdatable refuses keys that only a restart changes.
+// checkUpdatable rejects read-only keys, and keys that lack a required listener prefix.
 func checkUpdatable(configs map[string]string) error {
 	var fixed, needPrefix []string
 	for _, name := range sortedKeys(configs) {
@@ -75,8 +74,8 @@ func checkUpdatable(configs map[string]string) error {
 	return nil
 }
 
-// needsListener reports whether a key can be changed only with the prefix of a
-// listener: keys and trust of TLS.
+// needsListener reports whether a key can be updated only with a listener prefix. This applies to TLS key stores and
+// trust stores.
 func needsListener(name string) bool {
 	return name == "ssl.key.password" || strings.HasPrefix(name, "ssl.keystore.") || strings.HasPrefix(name, "ssl.truststore.")
 }
@@ -105,8 +104,8 @@ func checkListenerSecurity(configs map[string]string) error {
 }
 
 // CheckStoredSecurity returns an error if a stored dynamic config sets a security key of one of the node's listeners to
-// another value than the file does. Earlier releases applied such configs, and this one does not, so starting could turn
-// off client authentication or bring back an old password. A per-broker value overrides the cluster's.
+// a value that differs from the file. Earlier releases applied such configs, and this one does not, so starting could
+// disable client authentication or restore an old password. A per-broker value overrides the cluster's.
 func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) error {
 	stored := map[string]string{}
 	maps.Copy(stored, cluster)
@@ -122,7 +121,7 @@ func CheckStoredSecurity(static *Static, cluster, perBroker map[string]string) e
 	return nil
 }
 
-// checkDynamicValue makes the checks that a file is spared.
+// checkDynamicValue performs the checks that apply only to dynamic values.
 func checkDynamicValue(d Def, value, given string) error {
 	if d.Type == List && d.Name != "config.providers" && len(SplitList(value)) < len(SplitList(given)) {
 		return invalid("Configuration '", d.Name, "' values must not be duplicated.")
@@ -142,8 +141,8 @@ func checkDynamicValue(d Def, value, given string) error {
 	return checkClass(d, value)
 }
 
-// CheckRules reports whether what is in force keeps the rules that hold for a file,
-// and those that Kafka has for changes only. before is what was in force until now.
+// CheckRules validates the effective configuration against the constraints of a static configuration and against those
+// that Kafka applies only to updates. before is the configuration before the update.
 func (e Effective) CheckRules(before Effective) error {
 	if err := cmp.Or(checkListenerSecurity(e.Cluster), checkListenerSecurity(e.PerBroker)); err != nil {
 		return err
@@ -158,7 +157,7 @@ func (e Effective) CheckRules(before Effective) error {
 	return merged.checkPools(before.merged())
 }
 
-// merged is the configuration as a file would have to say it.
+// merged returns a Static that combines the static and dynamic values.
 func (e Effective) merged() *Static {
 	merged := *e.Static
 	merged.set = e.Static.Set()
@@ -175,8 +174,8 @@ func (e Effective) merged() *Static {
 	return &merged
 }
 
-// checkLocalRetention wants no more kept on the disk than in all, and no more held
-// back from the remote storage than kept on the disk.
+// checkLocalRetention checks that local retention does not exceed total retention, and that the remote copy lag does
+// not exceed local retention.
 func (s *Static) checkLocalRetention() error {
 	t := ResolveTopic(nil, s.Lookup)
 	for _, r := range []struct {
@@ -206,15 +205,15 @@ func (s *Static) checkLocalRetention() error {
 	return nil
 }
 
-// pools are the numbers of threads that change by a factor of two at most at a time.
-var pools = []string{
+// threadPoolKeys lists the thread pool sizes, which a single update may at most double or halve.
+var threadPoolKeys = []string{
 	"background.threads", "num.io.threads", "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
 	"remote.log.manager.copier.thread.pool.size", "remote.log.manager.expiration.thread.pool.size",
 	"remote.log.manager.follower.thread.pool.size", "remote.log.reader.threads",
 }
 
 func (s *Static) checkPools(before *Static) error {
-	for _, name := range pools {
+	for _, name := range threadPoolKeys {
 		now, was := s.Long(name), before.Long(name)
 		change := "Dynamic thread count update validation failed for " + name + "=" + strconv.FormatInt(now, 10) + ", value should "
 		switch {
@@ -227,19 +226,19 @@ func (s *Static) checkPools(before *Static) error {
 	return nil
 }
 
-// Ignored is a dynamic config that is stored and not in force.
+// Ignored describes a dynamic config that is stored but not applied.
 type Ignored struct {
-	Name, Value string // the value is empty if it is secret
-	PerBroker   bool   // stored for one broker, not for all
+	Name, Value string // Value is empty for sensitive keys
+	PerBroker   bool   // stored for one broker, not cluster-wide
 	Why         error
 }
 
-// InForce returns the configuration of a broker without the stored values that are
-// not valid or break a rule: earlier releases let them pass, and to follow them may
-// cost data. For what is left out, the next level counts.
+// InForce returns the effective configuration of a broker, omitting stored values that are invalid or violate a
+// constraint. Earlier releases accepted such values, and applying them could lose data. An omitted value falls back to
+// the next level of precedence.
 func InForce(static *Static, cluster, perBroker map[string]string) (Effective, []Ignored) {
 	whole := Effective{Static: static, Cluster: cluster, PerBroker: perBroker}
-	if whole.unchecked() == nil {
+	if whole.validateStored() == nil {
 		return whole, nil
 	}
 	type entry struct {
@@ -261,13 +260,13 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 		return cluster, good.Cluster
 	}
 	why := map[entry]error{}
-	// A value may need another one that comes later.
+	// Repeat until nothing changes, because a value may be valid only together with a later one.
 	for before := -1; before != len(rest); {
 		before = len(rest)
 		rest = slices.DeleteFunc(rest, func(e entry) bool {
 			from, to := place(e)
 			to[e.name] = from[e.name]
-			if why[e] = good.unchecked(); why[e] != nil {
+			if why[e] = good.validateStored(); why[e] != nil {
 				delete(to, e.name)
 			}
 			return why[e] == nil
@@ -277,7 +276,7 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 	for _, e := range rest {
 		from, _ := place(e)
 		i := Ignored{Name: e.name, Value: from[e.name], PerBroker: e.perBroker, Why: why[e]}
-		if _, _, base := SplitListenerPrefix(e.name); secret(base) {
+		if _, _, base := SplitListenerPrefix(e.name); isSensitive(base) {
 			i.Value = ""
 		}
 		ignored = append(ignored, i)
@@ -285,16 +284,16 @@ func InForce(static *Static, cluster, perBroker map[string]string) (Effective, [
 	return good, ignored
 }
 
-func secret(name string) bool {
+func isSensitive(name string) bool {
 	d, ok := Broker(name)
 	return !ok || d.Sensitive()
 }
 
-// unchecked finds what a check should have refused. Changes by more than a factor
-// of two are over by now.
-func (e Effective) unchecked() error {
+// validateStored returns an error for a stored value that validation should have rejected. It skips the limit on resizing
+// thread pools, which applies only at the time of an update.
+func (e Effective) validateStored() error {
 	for _, level := range e.dynamic() {
-		if err := checkReadAtStart(level.configs); err != nil {
+		if err := checkStartupOnly(level.configs); err != nil {
 			return err
 		}
 		if err := checkListenerSecurity(level.configs); err != nil {

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// check resolves roles and listeners and checks what concerns more than one key, as Kafka's
-// KafkaConfig does at start.
+// check resolves roles and listeners and validates constraints between keys, as Kafka's KafkaConfig does at startup.
 func (s *Static) check() error {
 	for _, step := range []func() error{
 		s.checkRoles, s.checkQuorum, s.checkListeners, s.checkAdvertised,
@@ -19,7 +18,7 @@ func (s *Static) check() error {
 	return nil
 }
 
-// checkRules does the checks that also apply to changes while the broker runs.
+// checkRules performs the checks that also apply to dynamic updates.
 func (s *Static) checkRules() error {
 	for _, step := range []func() error{s.checkLog, s.checkReplica, s.checkConnections, s.checkGroups, s.checkCodecs} {
 		if err := step(); err != nil {
@@ -50,8 +49,8 @@ func missing(name string) error {
 	return invalid(`Missing required configuration "`, name, `" which has no default value.`)
 }
 
-// checkQuorum parses voters and bootstrap servers. Unlike in Kafka, a node with both roles may
-// have neither: then it is a quorum of its own.
+// checkQuorum parses voters and bootstrap servers. Unlike in Kafka, a node with both roles may have neither: it then
+// forms a single-node quorum.
 func (s *Static) checkQuorum() (err error) {
 	if s.voters, err = parseVoters(s.List(votersKey)); err != nil {
 		return err
@@ -121,8 +120,8 @@ func (s *Static) checkListeners() error {
 	return nil
 }
 
-// protocolMap parses listener.security.protocol.map. If it is not set, controller listeners of
-// any name are PLAINTEXT, unless another protocol is already used.
+// protocolMap parses listener.security.protocol.map. If it is not set, controller listeners of any name are PLAINTEXT,
+// unless another protocol is in use.
 func (s *Static) protocolMap() (map[string]Protocol, error) {
 	protocols, err := parseProtocolMap(s.String("listener.security.protocol.map"))
 	if err != nil || s.IsSet("listener.security.protocol.map") {

@@ -42,7 +42,7 @@ func (s *Static) checkAdvertisedNames() error {
 	return nil
 }
 
-// checkInterBroker resolves the listener between brokers.
+// checkInterBroker resolves the inter-broker listener.
 func (s *Static) checkInterBroker() error {
 	if s.IsSet("inter.broker.listener.name") && s.IsSet("security.inter.broker.protocol") {
 		return invalid("Only one of inter.broker.listener.name and security.inter.broker.protocol should be set.")
@@ -63,7 +63,7 @@ func (s *Static) checkInterBroker() error {
 		"The valid options based on currently configured listeners are ", listenerNames(s.advertised))
 }
 
-// listens reports whether listeners has that name.
+// listens reports whether a listener with the given name is configured.
 func (s *Static) listens(name string) bool {
 	for _, l := range s.listeners {
 		if l.Name == name {

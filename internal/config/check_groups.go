@@ -28,8 +28,8 @@ var groupBounds = []struct {
 	{"group.streams.", "task.offset.interval.ms", true, false},
 }
 
-// boundName returns the key of a bound. For delivery.count.limit and record.… the plain name
-// already contains max, so min. and max. go in front.
+// boundName returns the key that holds the minimum or maximum of a group default. The bounds of the num.* keys omit
+// "num.".
 func boundName(prefix, which, name string) string {
 	switch name {
 	case "num.standby.replicas":
@@ -59,7 +59,7 @@ func (s *Static) checkGroups() error {
 	for _, name := range s.List("group.consumer.assignors") {
 		if _, ok := ConsumerAssignor(name); !ok {
 			return invalid("Invalid value ", name,
-				" for configuration group.consumer.assignors: there are uniform and range, and no Java classes can be loaded")
+				" for configuration group.consumer.assignors: supported values are uniform and range; Java classes cannot be loaded")
 		}
 	}
 	shared := s.List("group.share.assignors")
@@ -77,8 +77,8 @@ func (s *Static) checkGroups() error {
 	return nil
 }
 
-// ConsumerAssignor returns the name of an assignor of consumer groups, which may be given by Kafka's
-// class. ok is false if there is none.
+// ConsumerAssignor returns the short name of a consumer group assignor, given its short name or its Kafka class name.
+// ok is false if the assignor is unknown.
 func ConsumerAssignor(text string) (name string, ok bool) {
 	switch strings.TrimPrefix(text, "org.apache.kafka.coordinator.group.assignor.") {
 	case "uniform", "UniformAssignor":

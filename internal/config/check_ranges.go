@@ -8,7 +8,7 @@ import (
 // bytesPerCleaner is the minimum size of a cleaner thread's key map.
 const bytesPerCleaner = 1 << 20
 
-// checkLog compares the keys of the log.
+// checkLog validates constraints between log keys.
 func (s *Static) checkLog() error {
 	t := ResolveTopic(nil, s.Lookup)
 	switch {
@@ -19,8 +19,7 @@ func (s *Static) checkLog() error {
 	case t.RetentionMs == 0:
 		return invalid("log.retention.ms must be unlimited (-1) or, greater than or equal to 1")
 	case s.Long("log.cleaner.threads") == 0:
-		return invalid("log.cleaner.threads must be at least 1: without a thread nothing is ever compacted. " +
-			"log.cleaner.enable=false turns the cleaner off.")
+		return invalid("log.cleaner.threads must be at least 1. To disable the log cleaner, set log.cleaner.enable=false.")
 	case s.Long("log.cleaner.dedupe.buffer.size")/s.Long("log.cleaner.threads") <= bytesPerCleaner:
 		return invalid("log.cleaner.dedupe.buffer.size must be at least 1MB per cleaner thread.")
 	}
@@ -36,7 +35,7 @@ func (s *Static) checkLog() error {
 	return nil
 }
 
-// checkReplica compares the times of replication.
+// checkReplica validates constraints between replication timeouts.
 func (s *Static) checkReplica() error {
 	wait := s.Long("replica.fetch.wait.max.ms")
 	switch {
@@ -49,7 +48,7 @@ func (s *Static) checkReplica() error {
 	return nil
 }
 
-// checkConnections compares limits and times of connections.
+// checkConnections validates constraints between connection limits and timeouts.
 func (s *Static) checkConnections() error {
 	if n := s.Long("queued.max.request.bytes"); n > 0 && n < s.Long("socket.request.max.bytes") {
 		return invalid("queued.max.request.bytes must be larger or equal to socket.request.max.bytes")

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// checkClass refuses Java classes that are not built in, because ignoring a policy, an
-// authorizer or a principal builder would open what its owner meant to close. Classes that
-// only report, tune or fetch are accepted and ignored.
+// checkClass rejects Java classes that are not built in, because ignoring a policy, an authorizer or a principal
+// builder would weaken security. Classes that only affect reporting or tuning are accepted and ignored.
 func checkClass(d Def, value string) error {
 	if value == "" && d.Type != Class {
 		return nil
@@ -45,8 +44,8 @@ func checkClass(d Def, value string) error {
 	return invalidValue(d.Name, value, "Class "+value+" could not be found.")
 }
 
-// oauthClasses are the classes of OAUTHBEARER, whose work is built in. Those in the package secured
-// are of Kafka 3.1 to 3.3.
+// oauthClasses are the OAUTHBEARER classes that have built-in equivalents. The classes in the "secured" package are
+// from Kafka 3.1 to 3.3.
 var oauthClasses = map[string][]string{
 	"sasl.server.callback.handler.class": {
 		"OAuthBearerValidatorCallbackHandler", "secured.OAuthBearerValidatorCallbackHandler",

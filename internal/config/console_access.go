@@ -5,8 +5,8 @@ import "slices"
 // ListenerAuth describes how a listener authenticates its clients.
 type ListenerAuth struct {
 	Name       string
-	Controller bool     // it is in controller.listener.names
-	SASL       bool     // its protocol is SASL_PLAINTEXT or SASL_SSL
+	Controller bool     // listed in controller.listener.names
+	SASL       bool     // the protocol is SASL_PLAINTEXT or SASL_SSL
 	Mechanisms []string // sasl.enabled.mechanisms
 	ClientAuth string   // the ssl.client.auth in effect, or "" without TLS
 }
@@ -16,7 +16,7 @@ func (l ListenerAuth) Authenticates() bool {
 	return l.SASL || l.ClientAuth == "required" || l.ClientAuth == "requested"
 }
 
-// ConsoleMode is who can use the console of a node.
+// ConsoleMode determines how the console of a node authenticates its users.
 type ConsoleMode int
 
 // The modes of a console.
@@ -31,7 +31,7 @@ const (
 	ConsoleClusterLogin
 )
 
-// NodeAuth holds the settings that determine who can use the console of a node.
+// NodeAuth holds the settings that determine access to the console of a node.
 type NodeAuth struct {
 	Listeners   []ListenerAuth
 	InterBroker string
@@ -41,7 +41,7 @@ type NodeAuth struct {
 	AllowAnonymous bool // console.allow.anonymous
 }
 
-// ConsoleAccess is how users get into the console of a node, and how it connects to the broker.
+// ConsoleAccess describes how the console of a node authenticates users and connects to the broker.
 type ConsoleAccess struct {
 	Mode ConsoleMode
 	// Secured is true if a listener authenticates or the authorizer denies by default.
@@ -52,9 +52,9 @@ type ConsoleAccess struct {
 	Mechanisms []string
 }
 
-// Console decides who can use the console. The server and `brolga secure --check` both use it.
-// A secured node is never open unless AllowAnonymous is set: a listener without authentication
-// may be safe only because other machines cannot reach it, which is not true of the console.
+// Console determines the access mode of the console. The server and `brolga secure --check` both use it. A secured node
+// is never open unless AllowAnonymous is set: a listener without authentication may be safe only because other machines
+// cannot reach it, which is not true of the console.
 func (n NodeAuth) Console() ConsoleAccess {
 	a := ConsoleAccess{Secured: n.DenyByDefault || slices.ContainsFunc(n.Listeners, ListenerAuth.Authenticates)}
 	open := n.pick(func(l ListenerAuth) bool { return !l.SASL })

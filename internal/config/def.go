@@ -42,7 +42,7 @@ func (t Type) String() string {
 	return "UNKNOWN"
 }
 
-// Importance is how important a key is to its reader. The program does not use it.
+// Importance ranks a key for documentation. It does not affect behavior.
 type Importance int8
 
 // The importances of Kafka's ConfigDef.
@@ -68,7 +68,7 @@ type UpdateMode int8
 
 // The update modes of KIP-226.
 const (
-	ReadOnly    UpdateMode = iota // only in the file, takes a restart
+	ReadOnly    UpdateMode = iota // static only; a change requires a restart
 	PerBroker                     // dynamic, for one broker only
 	ClusterWide                   // dynamic, for one broker or for all
 )
@@ -88,18 +88,18 @@ func (m UpdateMode) String() string {
 type Def struct {
 	Name       string
 	Type       Type
-	Default    string // canonical; empty as well when Null or Required
+	Default    string // canonical form; empty if Null or Required
 	Null       bool   // the default is null
 	Required   bool   // there is no default: the key must be set
 	Rule       Rule   // allowed values, beyond the type
 	Importance Importance
-	Update     UpdateMode // of a broker key
-	Internal   bool       // accepted, but left out of descriptions
-	Synonyms   []string   // keys used instead while this one is unset, nearest first
-	Doc        string     // one line
+	Update     UpdateMode // broker keys only
+	Internal   bool       // accepted, but omitted from DescribeConfigs
+	Synonyms   []string   // fallback keys, in order of precedence
+	Doc        string     // one-line description
 
-	DynamicOnly bool // a broker key that no file can set
-	Own         bool // brolga's, unknown to Kafka
+	DynamicOnly bool // a broker key that cannot be set in a file
+	Own         bool // specific to brolga
 }
 
 // HasDefault reports whether the key has a default that is not null.

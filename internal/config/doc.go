@@ -1,16 +1,18 @@
-// Package config knows every config key: its name, type, default, allowed values, one line of
-// documentation, and whether it can be changed at run time. It reads server.properties,
-// applies --override arguments, checks everything with Kafka's rules and messages, and turns
-// the configs of topics, brokers and groups from the metadata log into typed settings.
+// Package config defines every configuration key: its name, type, default, valid values, description and update mode.
+// It parses server.properties, applies --override arguments, validates the result with Kafka's rules and messages, and
+// resolves the topic, broker and group configs in the metadata log into typed settings.
 //
-// Invariants. The tables are those of the pinned Kafka release (a test compares them with a
-// recording) plus brolga's own keys; they never change at run time. A value that was accepted
-// once is accepted again. The text of an InvalidError is Kafka's and may be sent to clients.
+// The package opens no files (callers pass a reader, and Sources for config.providers), stores nothing, and does not
+// translate environment variables into properties.
 //
-// Concurrency. Tables and a loaded Static are read-only and may be shared. An Effective is a
-// value: create a new one for new metadata.
+// # Invariants
 //
-// It deliberately opens no files (it gets a reader, and Sources for config.providers), stores
-// nothing, does not know which room uses which key, and does not turn environment variables
-// into properties.
+// The key tables match the pinned Kafka release, plus the keys specific to brolga; a test compares them with a
+// recording. They never change at run time. A value that was accepted once remains valid. The text of an InvalidError
+// matches Kafka's and may be sent to clients.
+//
+// # Concurrency
+//
+// The key tables and a loaded Static are immutable and safe for concurrent use. An Effective is a value; create a new
+// one when the metadata changes.
 package config

@@ -6,8 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// FuzzDynamic: any value of any key, for every type of resource, is rejected or can be
-// resolved.
+// FuzzDynamic verifies that any value of any key, for every resource type, is either rejected or can be resolved.
 func FuzzDynamic(f *testing.F) {
 	for i, kv := range [][2]string{{"retention.ms", "-1"}, {"cleanup.policy", "compact,delete"},
 		{"max.connections.per.ip.overrides", "a:1,b:2"},
@@ -47,7 +46,7 @@ func FuzzDynamic(f *testing.F) {
 	})
 }
 
-// FuzzOverrides: any text after --override.
+// FuzzOverrides passes arbitrary text as an --override argument.
 func FuzzOverrides(f *testing.F) {
 	for _, s := range []string{"node.id=1", "=", "a", "log.dirs=", "process.roles=broker", "listeners=PLAINTEXT://:1=2"} {
 		f.Add(s)

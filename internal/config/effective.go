@@ -1,8 +1,7 @@
 package config
 
-// Effective is the configuration of a broker: its static configuration and the dynamic configs
-// from the metadata log, for it and for all brokers. The maps must not be changed; nil maps
-// are empty.
+// Effective is the configuration of a broker: its static configuration combined with the per-broker and cluster-wide
+// dynamic configs from the metadata log. The maps must not be modified and may be nil.
 type Effective struct {
 	Static    *Static
 	PerBroker map[string]string // resource BROKER, this node's id
@@ -59,9 +58,9 @@ type Synonym struct {
 	Source      Source
 }
 
-// BrokerSynonyms returns the chain of a broker key, starting with the value in force:
-// per-broker, cluster default, static and default values of the key and of its synonyms. As in
-// Kafka, a key that is null while a synonym is used has no chain.
+// BrokerSynonyms returns the chain of a broker key, starting with the effective value: per-broker, cluster default,
+// static and default values of the key and of its synonyms. As in Kafka, a key that is null while a synonym is used has
+// no chain.
 func (e Effective) BrokerSynonyms(name string) []Synonym {
 	names := brokerSynonyms(name)
 	var chain []Synonym

@@ -24,7 +24,7 @@ func TestDynamicValuesWin(t *testing.T) {
 	equal(t, "topic", config.ResolveTopic(nil, e.Lookup).RetentionMs, 2)
 }
 
-// The synonyms are listed in the same order as by a real Kafka; see also kafka-configs --all.
+// TestSynonyms verifies that synonyms are listed in the same order as in Kafka (see kafka-configs --all).
 func TestSynonyms(t *testing.T) {
 	e := config.Effective{
 		Static: load(t, config.Standalone(), "log.retention.ms=4", "log.roll.hours=5", "ssl.key.password=secret",

@@ -1,7 +1,7 @@
 package config
 
-// InvalidError is an invalid name or value. Its text is Kafka's message, which can be sent to
-// a client (INVALID_CONFIG) or printed when a server refuses to start.
+// InvalidError is an invalid name or value. Its text is Kafka's message, which can be sent to a client (INVALID_CONFIG)
+// or printed when startup fails.
 type InvalidError struct{ Text string }
 
 func (e *InvalidError) Error() string { return e.Text }

@@ -21,7 +21,7 @@ func ValidateGroup(configs map[string]string, broker Lookup) error {
 	if strings.HasPrefix(configs["errors.deadletterqueue.topic.name"], "__") {
 		return invalid("errors.deadletterqueue.topic.name: DLQ topic name must not start with '__'")
 	}
-	if tags := SplitList(configs["streams.rack.aware.assignment.tags"]); len(withoutRepetitions(tags)) < len(tags) {
+	if tags := SplitList(configs["streams.rack.aware.assignment.tags"]); len(withoutDuplicates(tags)) < len(tags) {
 		return invalid("streams.rack.aware.assignment.tags must not contain duplicate tag keys.")
 	}
 	if a, set := configs["streams.assignor.name"]; set && a != "sticky" {
@@ -52,7 +52,7 @@ func checkGroupBounds(name, value string, broker Lookup) error {
 	return nil
 }
 
-// checkGroupTimes checks that the heartbeat interval is shorter than the session time-out.
+// checkGroupTimes checks that the heartbeat interval is shorter than the session timeout.
 func checkGroupTimes(kind string, configs map[string]string, broker Lookup) error {
 	value := func(name string) int64 {
 		if v, ok := configs[kind+name]; ok {

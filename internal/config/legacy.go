@@ -2,8 +2,8 @@ package config
 
 import "strings"
 
-// removedKeys are keys of earlier releases without a meaning today. They are accepted
-// silently, because old files contain them. Sorted by name.
+// removedKeys are obsolete keys of earlier Kafka releases. They are accepted silently, because old files contain them.
+// Sorted by name.
 var removedKeys = []string{
 	"auto.include.jmx.reporter",
 	"broker.id.generation.enable",
@@ -29,7 +29,7 @@ var removedKeys = []string{
 	"reserved.broker.max.id",
 }
 
-// removed reports whether an earlier Kafka had the key.
+// removed reports whether name is an obsolete key of an earlier Kafka release.
 func removed(name string) bool {
 	return strings.HasPrefix(name, "zookeeper.") || contains(removedKeys, name)
 }

@@ -31,7 +31,7 @@ func (p Protocol) String() string {
 	return "PLAINTEXT"
 }
 
-// ParseProtocol reads a protocol's name, letter case ignored.
+// ParseProtocol parses a protocol name, ignoring case.
 func ParseProtocol(name string) (Protocol, bool) {
 	for p := Plaintext; p <= SASLSSL; p++ {
 		if strings.EqualFold(name, p.String()) {
@@ -45,11 +45,11 @@ func ParseProtocol(name string) (Protocol, bool) {
 type Listener struct {
 	Name     string // upper case
 	Host     string // empty: every interface, or the host's own name when advertised
-	Port     int    // 0: the system picks one
+	Port     int    // 0 selects an ephemeral port
 	Protocol Protocol
 }
 
-// String writes the listener as in the file.
+// String formats the listener as NAME://host:port.
 func (l Listener) String() string {
 	host := l.Host
 	if strings.Contains(host, ":") {
@@ -88,7 +88,7 @@ func parseListeners(entries []string, protocols map[string]Protocol, distinctPor
 		}
 	}
 	if distinctPorts {
-		if why := portClash(listeners, shown); why != "" {
+		if why := portConflict(listeners, shown); why != "" {
 			return fail(why)
 		}
 	}
@@ -133,15 +133,15 @@ func splitHostPort(s string) (host string, port int, ok bool) {
 	return host, port, !strings.ContainsFunc(host, func(r rune) bool { return !isHostRune(r) })
 }
 
-// isHostRune reports whether Kafka allows a character in a host. What people leave in a file to
-// be replaced, such as <your-ip> or $HOST, has others.
+// isHostRune reports whether Kafka allows r in a host name. Unreplaced placeholders, such as <your-ip> or $HOST, fail
+// this check.
 func isHostRune(r rune) bool {
 	return '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || strings.ContainsRune("-%._", r)
 }
 
-// portClash returns why listeners may not share a port, or "".
-func portClash(listeners []Listener, shown string) string {
-	checked := map[int]bool{0: true} // 0: the system picks a free one
+// portConflict returns an error message if listeners conflict on a port, or "".
+func portConflict(listeners []Listener, shown string) string {
+	checked := map[int]bool{0: true} // port 0 is ephemeral and never conflicts
 	for _, l := range listeners {
 		if checked[l.Port] {
 			continue

@@ -54,7 +54,7 @@ func ClientMetricsDefs() []Def { return slices.Clone(clientMetricsKeys) }
 
 // find searches a sorted table.
 func find(table []Def, name string) (Def, bool) {
-	// By index, because a Def is large, and a comparison function would get copies.
+	// Search by index, because a Def is large and a comparison function would copy it.
 	i := sort.Search(len(table), func(i int) bool { return table[i].Name >= name })
 	if i == len(table) || table[i].Name != name {
 		return Def{}, false

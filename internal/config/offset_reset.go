@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The timestamps of ListOffsets for the two ends of a log.
+// The special ListOffsets timestamps for the end and the start of a log.
 const (
 	latestTimestamp   int64 = -1
 	earliestTimestamp int64 = -2
@@ -25,7 +25,7 @@ func ResetTimestamp(value string, nowMs int64) int64 {
 	for _, m := range regexp.MustCompile(`(\d+(?:[.,]\d*)?)([DHMS])`).FindAllStringSubmatch(strings.ToUpper(value[len("by_duration:"):]), -1) {
 		n, err := strconv.ParseFloat(strings.ReplaceAll(m[1], ",", "."), 64)
 		if err != nil {
-			panic("BUG: " + value + " was checked")
+			panic("BUG: " + value + " passed validation but cannot be parsed")
 		}
 		ago += time.Duration(n * float64(map[string]time.Duration{"D": 24 * time.Hour, "H": time.Hour, "M": time.Minute, "S": time.Second}[m[2]]))
 	}

@@ -11,8 +11,8 @@ func (s *Static) ProcessRoles() []Role { return s.roles }
 // HasRole reports whether the process has a role.
 func (s *Static) HasRole(r Role) bool { return slices.Contains(s.roles, r) }
 
-// Alone reports whether this node is a quorum of its own that nobody can join: neither voters
-// nor bootstrap servers are set.
+// Alone reports whether this node is a single-node quorum that other nodes cannot join, because neither voters nor
+// bootstrap servers are set.
 func (s *Static) Alone() bool { return len(s.voters) == 0 && len(s.bootstrap) == 0 }
 
 // Listeners returns the listeners for clients and brokers.
@@ -20,15 +20,13 @@ func (s *Static) Listeners() []Listener {
 	return s.pick(s.listeners, false)
 }
 
-// ControllerListeners returns the listeners of the controller role; a node that is alone may
-// have none.
+// ControllerListeners returns the listeners of the controller role; a single-node quorum may have none.
 func (s *Static) ControllerListeners() []Listener {
 	return s.pick(s.listeners, true)
 }
 
-// AdvertisedListeners returns the listeners for clients, without the controller's. An empty
-// host stands for the machine's own name, and port 0 for the actual port; whoever opens the
-// listeners fills them in.
+// AdvertisedListeners returns the listeners for clients, without the controller's. An empty host stands for the
+// machine's own name, and port 0 for the actual port; the caller that opens the listeners fills them in.
 func (s *Static) AdvertisedListeners() []Listener { return s.advertised }
 
 // AdvertisedControllerListeners returns the addresses of this controller for other nodes, from
@@ -58,12 +56,12 @@ func (s *Static) ControllerListenerNames() []string { return s.controllerNames }
 func (s *Static) ListenerProtocol(name string) Protocol {
 	protocols, err := s.protocolMap()
 	if err != nil {
-		panic("BUG: listener.security.protocol.map was checked: " + err.Error())
+		panic("BUG: listener.security.protocol.map passed validation but cannot be parsed: " + err.Error())
 	}
 	return protocols[name]
 }
 
-// InterBrokerListener returns the name of the listener between brokers.
+// InterBrokerListener returns the name of the inter-broker listener.
 func (s *Static) InterBrokerListener() string { return s.interBroker }
 
 // Voters returns controller.quorum.voters.
@@ -88,7 +86,7 @@ func (s *Static) MetadataLogDir() string {
 	return s.LogDirs()[0]
 }
 
-// pick returns the listeners that are, or are not, the controllers'.
+// pick returns the controller listeners in from or, if controllers is false, the other listeners.
 func (s *Static) pick(from []Listener, controllers bool) []Listener {
 	var picked []Listener
 	for _, l := range from {

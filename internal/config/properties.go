@@ -30,10 +30,10 @@ func Parse(r io.Reader) (Properties, error) {
 	for read := 0; ; {
 		line, n, err := logicalLine(in)
 		if read += n; read > maxPropertiesBytes {
-			return nil, fmt.Errorf("properties file larger than %d bytes", maxPropertiesBytes)
+			return nil, fmt.Errorf("properties file exceeds %d bytes", maxPropertiesBytes)
 		}
 		if err != nil && err != io.EOF {
-			return nil, fmt.Errorf("read properties: %w", err)
+			return nil, fmt.Errorf("failed to read properties: %w", err)
 		}
 		if line != "" {
 			key, value, uerr := splitProperty(line)

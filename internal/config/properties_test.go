@@ -48,7 +48,7 @@ func TestParseProperties(t *testing.T) {
 	}
 }
 
-func TestParsePropertiesRefuses(t *testing.T) {
+func TestParsePropertiesErrors(t *testing.T) {
 	broken := errors.New("broken disk")
 	tests := []struct {
 		name string
@@ -58,7 +58,7 @@ func TestParsePropertiesRefuses(t *testing.T) {
 		{"short unicode escape", strings.NewReader(`a=\u12`), `Malformed \uxxxx encoding.`},
 		{"unicode escape without hex", strings.NewReader(`a=\u12x4`), `Malformed \uxxxx encoding.`},
 		{"unicode escape with a sign", strings.NewReader(`\u+123=1`), `Malformed \uxxxx encoding.`},
-		{"too large", strings.NewReader(strings.Repeat("a=1\n", 1<<20) + "\n"), "larger than 4194304 bytes"},
+		{"too large", strings.NewReader(strings.Repeat("a=1\n", 1<<20) + "\n"), "exceeds 4194304 bytes"},
 		{"failing reader", iotest.ErrReader(broken), "broken disk"},
 	}
 	for _, tt := range tests {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Sources are the sources of config providers. Nil functions provide nothing.
+// Sources gives config providers access to the environment and to files. A nil function disables that source.
 type Sources struct {
 	Env  func(name string) (value string, set bool)
 	File func(path string) ([]byte, error)
@@ -25,12 +25,12 @@ type provider struct {
 	from    Sources
 	kind    string // EnvVar, File or Directory
 	allowed []string
-	names   *regexp.Regexp // of environment variables
+	names   *regexp.Regexp // allowed environment variable names
 }
 
-// Resolve replaces references to config providers by their values: Kafka's
-// EnvVarConfigProvider, FileConfigProvider and DirectoryConfigProvider, with their parameters.
-// References to providers that are not configured stay. The error is an *InvalidError.
+// Resolve replaces references to config providers with their values. It supports Kafka's EnvVarConfigProvider,
+// FileConfigProvider and DirectoryConfigProvider, with their parameters. References to providers that are not
+// configured are left unchanged. The error is an *InvalidError.
 func (p Properties) Resolve(from Sources) (Properties, error) {
 	providers, err := p.providers(from)
 	if err != nil || len(providers) == 0 {
@@ -50,7 +50,7 @@ func (p Properties) Resolve(from Sources) (Properties, error) {
 			}
 			value, why := provider.get(parts[2], parts[3])
 			if why != "" {
-				err = invalid("Configuration ", key, " has no value: ", text, " ", why)
+				err = invalid("Configuration ", key, " cannot be resolved: ", text, " ", why)
 			}
 			return value
 		})
@@ -68,7 +68,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 		prefix := providersKey + "." + name + "."
 		class, given := p[prefix+"class"]
 		if !given {
-			return nil, invalid(providersKey, " names ", name, ", but ", prefix, "class is not set.")
+			return nil, invalid(providersKey, " lists ", name, ", but ", prefix, "class is not set.")
 		}
 		one := provider{from: from, kind: strings.TrimSuffix(strings.TrimPrefix(class, providersClass), "ConfigProvider")}
 		if class != providersClass+one.kind+"ConfigProvider" || !contains([]string{"EnvVar", "File", "Directory"}, one.kind) {
@@ -83,7 +83,7 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 		if pattern, given := p[prefix+"param.allowlist.pattern"]; given {
 			names, err := regexp.Compile(pattern)
 			if err != nil {
-				return nil, invalidValue(prefix+"param.allowlist.pattern", pattern, "not a regular expression")
+				return nil, invalidValue(prefix+"param.allowlist.pattern", pattern, "invalid regular expression")
 			}
 			one.names = names
 		}
@@ -92,23 +92,23 @@ func (p Properties) providers(from Sources) (map[string]provider, error) {
 	return providers, nil
 }
 
-// get returns a value, or why there is none.
+// get returns the value of a reference, or the reason why it cannot be resolved.
 func (p provider) get(path, key string) (value, why string) {
 	if p.kind == "EnvVar" {
 		return p.variable(path, key)
 	}
 	if path == "" {
-		return "", "names no path"
+		return "", "does not specify a path"
 	}
 	path = filepath.Clean(path)
 	switch {
 	case !p.allows(path):
-		return "", "is outside of the allowed.paths of its provider"
+		return "", "is outside the provider's allowed.paths"
 	case p.from.File == nil:
-		return "", "cannot be read here"
+		return "", "cannot be read in this context"
 	case p.kind == "Directory":
 		if key == "" || key == "." || key == ".." || strings.ContainsRune(key, filepath.Separator) {
-			return "", "names no file of a directory"
+			return "", "does not specify a file in the directory"
 		}
 		data, err := p.from.File(filepath.Join(path, key))
 		if err != nil {
@@ -126,7 +126,7 @@ func (p provider) get(path, key string) (value, why string) {
 	}
 	value, set := props[key]
 	if !set {
-		return "", "is not in that file"
+		return "", "is not defined in the file"
 	}
 	return value, ""
 }
@@ -134,11 +134,11 @@ func (p provider) get(path, key string) (value, why string) {
 func (p provider) variable(path, key string) (value, why string) {
 	switch {
 	case path != "":
-		return "", "has a path, and environment variables have none"
+		return "", "specifies a path, which the environment variable provider does not support"
 	case p.names != nil && !p.names.MatchString(key):
-		return "", "does not match the allowlist.pattern of its provider"
+		return "", "does not match the provider's allowlist.pattern"
 	case p.from.Env == nil:
-		return "", "cannot be read here"
+		return "", "cannot be read in this context"
 	}
 	value, set := p.from.Env(key)
 	if !set {
@@ -157,8 +157,7 @@ func (p provider) allows(path string) bool {
 	return len(p.allowed) == 0
 }
 
-// checkResolved refuses a value with an unresolved ${…}. Passwords and rules with regular
-// expressions may contain it.
+// checkResolved rejects a value with an unresolved ${…}. Passwords and rules with regular expressions may contain it.
 func checkResolved(d Def, name, value string) error {
 	begin := strings.Index(value, "${")
 	if begin < 0 || d.Type == Password || strings.HasSuffix(d.Name, ".rules") {
@@ -168,6 +167,6 @@ func checkResolved(d Def, name, value string) error {
 	if end := strings.IndexByte(variable, '}'); end >= 0 {
 		variable = variable[:end+1]
 	}
-	return invalid("Configuration ", name, "=", value, " cannot be used: nothing has replaced ", variable,
-		" (a shell, Docker Compose or one of config.providers would).")
+	return invalid("Configuration ", name, "=", value, " contains the unresolved placeholder ", variable,
+		" (it must be substituted by a shell, Docker Compose or one of config.providers).")
 }

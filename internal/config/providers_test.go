@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// TestProviders: references are replaced as by Kafka's three providers. One without a value is
-// an error.
+// TestProviders verifies that references are resolved as by Kafka's three providers, and that an unresolvable reference
+// is an error.
 func TestProviders(t *testing.T) {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"secrets.properties": "racks=a\nname = b c\n", "rack": "from a file"} {
@@ -39,20 +39,21 @@ func TestProviders(t *testing.T) {
 		{"${file:DIR/secrets.properties:name}", "b c", ""},
 		{"${dir:DIR:rack}", "from a file", ""},
 		{"$HOME", "$HOME", ""},
-		{"${env:MISSING}", "", "Configuration broker.rack has no value: ${env:MISSING} is not set in the environment"},
-		{"${env:SECRET}", "", "Configuration broker.rack has no value: ${env:SECRET} does not match the allowlist.pattern of its provider"},
-		{"${env:/a:RACK}", "", "Configuration broker.rack has no value: ${env:/a:RACK} has a path, and environment variables have none"},
+		{"${env:MISSING}", "", "Configuration broker.rack cannot be resolved: ${env:MISSING} is not set in the environment"},
+		{"${env:SECRET}", "", "Configuration broker.rack cannot be resolved: ${env:SECRET} does not match the provider's allowlist.pattern"},
+		{"${env:/a:RACK}", "",
+			"Configuration broker.rack cannot be resolved: ${env:/a:RACK} specifies a path, which the environment variable provider does not support"},
 		{"${file:DIR/secrets.properties:no}", "",
-			"Configuration broker.rack has no value: ${file:DIR/secrets.properties:no} is not in that file"},
+			"Configuration broker.rack cannot be resolved: ${file:DIR/secrets.properties:no} is not defined in the file"},
 		{"${file:DIR/../secret:no}", "",
-			"Configuration broker.rack has no value: ${file:DIR/../secret:no} is outside of the allowed.paths of its provider"},
+			"Configuration broker.rack cannot be resolved: ${file:DIR/../secret:no} is outside the provider's allowed.paths"},
 		{"${file:DIRECTORY:no}", "",
-			"Configuration broker.rack has no value: ${file:DIRECTORY:no} is outside of the allowed.paths of its provider"},
-		{"${dir:DIR:../x}", "", "Configuration broker.rack has no value: ${dir:DIR:../x} names no file of a directory"},
-		{"${other:X}", "", "Configuration broker.rack=${other:X} cannot be used: " +
-			"nothing has replaced ${other:X} (a shell, Docker Compose or one of config.providers would)."},
-		{"${RACK}", "", "Configuration broker.rack=${RACK} cannot be used: " +
-			"nothing has replaced ${RACK} (a shell, Docker Compose or one of config.providers would)."},
+			"Configuration broker.rack cannot be resolved: ${file:DIRECTORY:no} is outside the provider's allowed.paths"},
+		{"${dir:DIR:../x}", "", "Configuration broker.rack cannot be resolved: ${dir:DIR:../x} does not specify a file in the directory"},
+		{"${other:X}", "", "Configuration broker.rack=${other:X} contains the unresolved placeholder " +
+			"${other:X} (it must be substituted by a shell, Docker Compose or one of config.providers)."},
+		{"${RACK}", "", "Configuration broker.rack=${RACK} contains the unresolved placeholder " +
+			"${RACK} (it must be substituted by a shell, Docker Compose or one of config.providers)."},
 	} {
 		here := strings.NewReplacer("DIR", dir)
 		s, err := config.LoadFrom(config.Standalone(), append(base, "broker.rack="+here.Replace(tt.rack)), from)
@@ -70,11 +71,11 @@ func TestProviders(t *testing.T) {
 	for _, tt := range []struct{ override, refused string }{
 		{"config.providers.env.class=com.vendor.Vault",
 			"Invalid value com.vendor.Vault for configuration config.providers.env.class: Class com.vendor.Vault could not be found."},
-		{"config.providers=vault", "config.providers names vault, but config.providers.vault.class is not set."},
+		{"config.providers=vault", "config.providers lists vault, but config.providers.vault.class is not set."},
 		{"config.providers.dir.param.allowed.paths=a", "Path a is not absolute"},
 		{"advertised.listeners=PLAINTEXT://${HOST_IP}:9092",
-			"Configuration advertised.listeners=PLAINTEXT://${HOST_IP}:9092 cannot be used: " +
-				"nothing has replaced ${HOST_IP} (a shell, Docker Compose or one of config.providers would)."},
+			"Configuration advertised.listeners=PLAINTEXT://${HOST_IP}:9092 contains the unresolved placeholder " +
+				"${HOST_IP} (it must be substituted by a shell, Docker Compose or one of config.providers)."},
 	} {
 		_, err := config.LoadFrom(config.Standalone(), append(base, tt.override), from)
 		if err == nil || err.Error() != tt.refused {
@@ -83,7 +84,7 @@ func TestProviders(t *testing.T) {
 	}
 }
 
-// FuzzResolve: any text in place of a reference.
+// FuzzResolve resolves arbitrary text as a reference.
 func FuzzResolve(f *testing.F) {
 	for _, s := range []string{"${env:A}", "${env:a:b:c}", "${", "${}", "${env:${env:A}}", "}${:::}"} {
 		f.Add(s)

@@ -55,7 +55,7 @@ func pairs(text string) map[string]string {
 	return m
 }
 
-func TestKeysAreKafkas(t *testing.T) {
+func TestKeysMatchKafka(t *testing.T) {
 	recorded := map[string]bool{}
 	for _, row := range rows(t, "keys.tsv", 7) {
 		kind, name := row[0], row[1]
@@ -96,7 +96,7 @@ func TestKeysAreKafkas(t *testing.T) {
 	}
 }
 
-func TestValuesAreKafkas(t *testing.T) {
+func TestValuesMatchKafka(t *testing.T) {
 	for _, row := range rows(t, "values.tsv", 4) {
 		kind, name, input, want := row[0], row[1], row[2], row[3]
 		d, ok := lookup(kind, name)
@@ -152,7 +152,7 @@ var startupDifferences = map[string]string{
 	"combined ;; max.connections.per.ip=0 ;; max.connections.per.ip.overrides=127.0.0.1:100": "ok",
 }
 
-func TestStartupIsKafkas(t *testing.T) {
+func TestStartupMatchesKafka(t *testing.T) {
 	bases := map[string]string{}
 	data, err := os.ReadFile("testdata/startup.in")
 	if err != nil {
@@ -218,7 +218,7 @@ var updateDifferences = map[string]string{
 // function, the caller has to check that.
 const tieredStorageOff = "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
 
-func TestUpdatesAreKafkas(t *testing.T) {
+func TestUpdatesMatchKafka(t *testing.T) {
 	static, err := config.Load(config.Standalone(), nil)
 	if err != nil {
 		t.Fatal(err)

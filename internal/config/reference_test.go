@@ -15,9 +15,9 @@ import (
 // referencePath is the document generated from the tables in this package.
 const referencePath = "../../docs/operate/configuration-reference.md"
 
-var update = flag.Bool("update", false, "write the configuration reference anew")
+var update = flag.Bool("update", false, "regenerate the configuration reference")
 
-// TestReference: the document is up to date.
+// TestReference verifies that the generated configuration reference is up to date.
 func TestReference(t *testing.T) {
 	want := reference()
 	if *update {
@@ -36,16 +36,16 @@ func TestReference(t *testing.T) {
 
 const referenceHead = `# Configuration reference
 
-<!-- Made of internal/config by: go test ./internal/config -run TestReference -update -->
+<!-- Generated from internal/config by: go test ./internal/config -run TestReference -update -->
 
-Keys, defaults and limits are those of Apache Kafka; brolga's own keys are marked. How to set
-them is in [configuration](configuration.md).
+Keys, defaults and limits match Apache Kafka's; keys specific to brolga are marked. See
+[configuration](configuration.md) for how to set them.
 
-**Change** says how a key can be changed while a broker runs: *restart* means that it cannot,
-*broker* for one broker and *cluster* for one or all of them, both with ` + "`kafka-configs`" + `.
+The **Update** column shows how to change a key: *restart* requires a restart, *broker* can be set per broker,
+and *cluster* can be set per broker or cluster-wide. Apply dynamic updates with ` + "`kafka-configs`" + `.
 
-Some pauses, timeouts and buffers count only when they are set, such as
-` + "`controller.quorum.append.linger.ms`" + `: otherwise brolga waits less than Kafka's default says.
+Some delays, timeouts and buffer sizes apply only when they are set explicitly, such as
+` + "`controller.quorum.append.linger.ms`" + `. Otherwise brolga waits for less time than Kafka's default.
 
 [Brokers and controllers](#brokers-and-controllers) ·
 [Topics](#topics) ·
@@ -55,7 +55,7 @@ Some pauses, timeouts and buffers count only when they are set, such as
 func reference() string {
 	var b strings.Builder
 	b.WriteString(referenceHead)
-	b.WriteString("\n## Brokers and controllers\n\n| key | default | change | |\n|---|---|---|---|\n")
+	b.WriteString("\n## Brokers and controllers\n\n| Key | Default | Update | Description |\n|---|---|---|---|\n")
 	var idle []string
 	for _, d := range config.BrokerDefs() {
 		if _, ok := config.NoEffect(d.Name); ok {
@@ -64,8 +64,8 @@ func reference() string {
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, defaultOf(d), change(d), explain(d))
 		}
 	}
-	b.WriteString("\n## Topics\n\nA topic that does not set a key has the value of the broker's key.\n\n")
-	b.WriteString("| key | default | the broker's key | |\n|---|---|---|---|\n")
+	b.WriteString("\n## Topics\n\nA topic that does not set a key inherits the value of the corresponding broker key.\n\n")
+	b.WriteString("| Key | Default | Broker key | Description |\n|---|---|---|---|\n")
 	for _, d := range config.TopicDefs() {
 		without := slices.ContainsFunc(d.Synonyms, func(name string) bool { _, ok := config.NoEffect(name); return ok })
 		if d.Internal || without {
@@ -77,7 +77,7 @@ func reference() string {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, defaultOf(d), synonym, explain(d))
 	}
-	b.WriteString("\n## Accepted without effect\n\nA `server.properties` may have these keys; the log names those that are set.\n")
+	b.WriteString("\n## Accepted without effect\n\nThese keys are accepted in `server.properties` but have no effect. The broker logs any that are set.\n")
 	byReason := config.WithoutEffect(idle)
 	for _, why := range slices.Sorted(maps.Keys(byReason)) {
 		fmt.Fprintf(&b, "\n**%s%s:** `%s`\n", strings.ToUpper(why[:1]), why[1:], strings.Join(byReason[why], "`, `"))
@@ -119,7 +119,7 @@ func explain(d config.Def) string {
 		text += " Values: `" + strings.Join(r.Values, "`, `") + "`."
 	}
 	if d.Own {
-		text += " *Only brolga has this key.*"
+		text += " *Specific to brolga.*"
 	}
 	return strings.ReplaceAll(text, "|", `\|`)
 }

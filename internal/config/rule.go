@@ -9,15 +9,14 @@ import (
 // RuleKind is the kind of check in a Rule.
 type RuleKind int8
 
-// The checks of Kafka's validators, as data instead of code, so that the tables need no
-// initialisation.
+// The rule kinds mirror Kafka's validators. They are data instead of code so that the tables need no initialization.
 const (
 	Any               RuleKind = iota
 	AtLeast                    // number ≥ Min
 	Between                    // Min ≤ number ≤ Max
 	GzipLevel                  // 1 to 9, or -1
 	OneOf                      // string among Values
-	OneOfFold                  // the same, letter case ignored
+	OneOfFold                  // like OneOf, ignoring case
 	NonEmpty                   // string that is not empty
 	NonEmptyList               // list with at least one element
 	ListOf                     // list of Values, may be empty

@@ -22,10 +22,10 @@ type Static struct {
 	unknown []string          // unknown keys, sorted
 
 	unknownValues map[string]string
-	javaOptions   string // KAFKA_OPTS
+	javaOptions   string // the value of KAFKA_OPTS
 
-	superUsers string // as set, if there is an authorizer
-	everyone   bool   // the authorizer allows everything while there are no ACLs
+	superUsers string // super.users, if an authorizer is configured
+	everyone   bool   // allow.everyone.if.no.acl.found
 
 	nodeID          int32
 	roles           []Role
@@ -54,9 +54,8 @@ func Standalone() Properties {
 	}
 }
 
-// Load checks properties and overrides of the form key=value, of which the last one wins, and
-// returns the configuration. The error is one sentence, in Kafka's words if Kafka has one.
-// Unknown keys are no error.
+// Load validates props and the key=value overrides and returns the configuration. Later overrides take precedence.
+// Errors use Kafka's message where one exists. Unknown keys are not an error.
 func Load(props Properties, overrides []string) (*Static, error) {
 	return LoadFrom(props, overrides, Sources{})
 }
@@ -91,8 +90,7 @@ func LoadFrom(props Properties, overrides []string, from Sources) (*Static, erro
 	return s, nil
 }
 
-// parseValues checks each value by itself, sorted by name, so that the first error reported is
-// always the same.
+// parseValues validates each value in isolation, in name order so that the first error is deterministic.
 func (s *Static) parseValues(props Properties) error {
 	names := make([]string, 0, len(props))
 	for name := range props {
@@ -193,7 +191,7 @@ func (s *Static) Long(name string) int64 {
 	}
 	n, err := strconv.ParseInt(v, 10, 64)
 	if err != nil {
-		panic("BUG: config key " + name + " is no integer")
+		panic("BUG: config key " + name + " is not an integer")
 	}
 	return n
 }
@@ -205,7 +203,7 @@ func (s *Static) Int(name string) int { return int(s.Long(name)) }
 func (s *Static) Double(name string) float64 {
 	f, err := strconv.ParseFloat(s.String(name), 64)
 	if err != nil {
-		panic("BUG: config key " + name + " is no number")
+		panic("BUG: config key " + name + " is not a number")
 	}
 	return f
 }
@@ -213,8 +211,8 @@ func (s *Static) Double(name string) float64 {
 // List returns the elements of a LIST key, nil when it is null or empty.
 func (s *Static) List(name string) []string { return SplitList(s.String(name)) }
 
-// Unknown returns the keys that neither Kafka nor brolga knows, sorted. They are ignored and
-// should be logged. Keys of earlier Kafka releases are not included.
+// Unknown returns the sorted keys that neither Kafka nor brolga defines. They are ignored and should be logged.
+// Obsolete keys of earlier Kafka releases are not included.
 func (s *Static) Unknown() []string { return s.unknown }
 
 // Set returns the keys that were set, with their canonical values, in a new map. It contains

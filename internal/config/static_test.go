@@ -42,8 +42,8 @@ func TestStandalone(t *testing.T) {
 	}
 }
 
-// The environment of the lab's compose file as properties. Each listener has its own
-// advertised address.
+// TestTwoListenersWithNames loads the settings of the lab's Compose file, in which each listener has its own advertised
+// address.
 func TestTwoListenersWithNames(t *testing.T) {
 	s := load(t, config.Properties{
 		"process.roles": "broker,controller", "node.id": "1",
@@ -62,7 +62,7 @@ func TestTwoListenersWithNames(t *testing.T) {
 	equal(t, "unknown", s.Unknown(), "[confluent.support.customer.id jmx.port]")
 }
 
-// A host is what Kafka takes for one: what people forget to replace is refused.
+// TestHosts verifies that host names follow Kafka's syntax, so that unreplaced placeholders are rejected.
 func TestHosts(t *testing.T) {
 	for host, ok := range map[string]bool{"a-b.example": true, "my_host": true, "": true, "[::1]": true, "2001:db8::1": true,
 		"fe80::1%eth0": true,
@@ -145,7 +145,7 @@ func TestListenerPrefix(t *testing.T) {
 	}
 }
 
-func TestTablesAreInOrder(t *testing.T) {
+func TestTablesAreSorted(t *testing.T) {
 	for _, defs := range [][]config.Def{config.BrokerDefs(), config.TopicDefs(), config.GroupDefs(), config.ClientMetricsDefs()} {
 		if !slices.IsSortedFunc(defs, func(a, b config.Def) int {
 			if a.Name < b.Name {

@@ -16,9 +16,8 @@ func (s *Static) Lookup(name string) (string, bool) {
 	return v, ok
 }
 
-// TopicSettings holds all settings of a topic. Times are in milliseconds, sizes in bytes. As
-// in Kafka, -1 stands for no limit; -2 in the Local… fields stands for the value of the whole
-// retention.
+// TopicSettings holds all settings of a topic. Times are in milliseconds, sizes in bytes. As in Kafka, -1 stands for no
+// limit; -2 in the Local… fields stands for the total retention.
 type TopicSettings struct {
 	Delete, Compact bool // cleanup.policy
 
@@ -89,9 +88,8 @@ func inMilliseconds(name, value string) string {
 	return strconv.FormatInt(n*factor, 10)
 }
 
-// ResolveTopic returns the settings of a topic with these overrides on a broker with that
-// configuration. Invalid stored values, which only a damaged or foreign log contains, count as
-// not set.
+// ResolveTopic returns the settings of a topic with these overrides on a broker with that configuration. Invalid stored
+// values, which only a damaged or foreign log contains, are treated as unset.
 func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 	r := resolver{overrides, broker}
 	policy := r.list("cleanup.policy")
@@ -137,8 +135,7 @@ func ResolveTopic(overrides map[string]string, broker Lookup) TopicSettings {
 	}
 }
 
-// ElectionSettings returns two of a topic's settings, for callers that need them for many
-// topics.
+// ElectionSettings resolves only the two topic settings that affect leader election. It is cheaper than ResolveTopic.
 func ElectionSettings(overrides map[string]string, broker Lookup) (minInsyncReplicas int, unclean bool) {
 	r := resolver{overrides, broker}
 	return int(r.long("min.insync.replicas")), r.bool("unclean.leader.election.enable")

@@ -67,8 +67,8 @@ func TestTopicFallsBackToTheBroker(t *testing.T) {
 	}
 }
 
-// Changing the value of any topic key must change TopicSettings.
-func TestEveryTopicKeyCounts(t *testing.T) {
+// TestEveryTopicKeyAffectsSettings verifies that changing the value of any topic key changes TopicSettings.
+func TestEveryTopicKeyAffectsSettings(t *testing.T) {
 	static := load(t, config.Standalone())
 	before := config.ResolveTopic(nil, static.Lookup)
 	other := map[config.Type]string{config.Boolean: "true", config.Int: "7", config.Long: "77", config.Double: "0.75", config.List: "0:1"}

@@ -18,8 +18,8 @@ const (
 	clientAuthKey = "ssl.client.auth"
 )
 
-// restrictiveKeys are the keys that limit who is accepted, or as whom. Ignoring one weakens security, whereas
-// ignoring a key store or a password only keeps clients out.
+// restrictiveKeys are the keys that restrict which clients are accepted or which principal they get. Ignoring one
+// weakens security, whereas ignoring a key store or a password only locks clients out.
 var restrictiveKeys = []string{
 	authorizerKey, reauthKey, clientAuthKey, "ssl.cipher.suites", "ssl.enabled.protocols", "ssl.principal.mapping.rules",
 	"ssl.truststore.certificates", "ssl.truststore.location", "sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience",
@@ -34,8 +34,8 @@ func HasPlaceholder(value string) bool {
 	return strings.Contains(value, "${") && placeholder().MatchString(value)
 }
 
-// ListenerKey returns the name under which a key is in force for a SASL mechanism on a listener: with the prefix of both
-// if that is set, else with the listener's if that is set, else without a prefix. mechanism may be "".
+// ListenerKey returns the most specific name under which key is set for a SASL mechanism on a listener: with the
+// listener and mechanism prefix, with the listener prefix, or without a prefix. mechanism may be "".
 func (s *Static) ListenerKey(listener, mechanism, key string) string {
 	prefix := "listener.name." + strings.ToLower(listener) + "."
 	if name := prefix + strings.ToLower(mechanism) + "." + key; mechanism != "" && s.IsSet(name) {
@@ -62,7 +62,7 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 			continue
 		}
 		if HasPlaceholder(value) && !strings.HasSuffix(key, ".rules") {
-			warnings = append(warnings, "The value of "+name+" contains a placeholder that nothing has replaced; it is used literally")
+			warnings = append(warnings, "The value of "+name+" contains an unresolved placeholder and is used literally")
 		}
 		why := s.whyUnapplied(name, known, listener, mechanism, key)
 		if why == "" {
@@ -78,13 +78,14 @@ func (s *Static) UnappliedSecurity() (warnings []string, err error) {
 		if s.ListenerProtocol(l.Name) == SASLSSL && s.String(clientAuthKey) != "none" &&
 			s.ListenerKey(l.Name, "", clientAuthKey) == clientAuthKey {
 			warnings = append(warnings, "As in Kafka, "+clientAuthKey+" is not applied to the SASL_SSL listener "+l.Name+
-				": set listener.name."+strings.ToLower(l.Name)+"."+clientAuthKey+" to ask for client certificates there")
+				": set listener.name."+strings.ToLower(l.Name)+"."+clientAuthKey+" to request client certificates on that listener")
 		}
 	}
 	return warnings, nil
 }
 
-// intendedKey splits an unknown name, and corrects its case and up to two typing errors if that gives a restrictive key.
+// intendedKey splits an unknown name, and corrects its case and up to two typing errors if the result is a restrictive
+// key.
 func (s *Static) intendedKey(name string) (listener, mechanism, key string) {
 	lower := strings.ToLower(name)
 	listener, mechanism, key = SplitListenerPrefix(lower)
@@ -129,14 +130,14 @@ func editDistance(a, b string) int {
 	return row[len(b)]
 }
 
-// namedListener returns the listener that a prefix names in any case: one of this node or of the protocol map.
+// namedListener returns the protocol of the listener that a prefix refers to, ignoring case.
 func (s *Static) namedListener(prefix string) (Protocol, bool) {
 	protocols, _ := s.protocolMap() // checked by Load
 	protocol, found := protocols[strings.ToUpper(prefix)]
 	return protocol, found
 }
 
-// uses reports whether a key has a meaning on a listener with this protocol.
+// uses reports whether a key applies to a listener with this protocol.
 func (p Protocol) uses(key string) bool {
 	if strings.HasPrefix(key, "ssl.") {
 		return p == SSL || p == SASLSSL
@@ -153,7 +154,7 @@ func (s *Static) whyUnapplied(name string, known bool, listener, mechanism, key 
 	case IsAuthorizerKey(name):
 		return ""
 	case !known && slices.Contains(restrictiveKeys, key):
-		return "there is no such key (is it meant to be " + key + ", or that with the prefix listener.name.<listener>.?)"
+		return "there is no such key (did you mean " + key + ", optionally with the prefix listener.name.<listener>.?)"
 	case !known:
 		return "there is no such key"
 	case key == "sasl.jaas.config" && mechanism == "":
@@ -172,13 +173,13 @@ func (s *Static) whyUnapplied(name string, known bool, listener, mechanism, key 
 		return "the protocol of listener " + strings.ToUpper(listener) + " is " + protocol.String()
 	case mechanism != "" && !contains([]string{"plain", "scram-sha-256", "scram-sha-512", "oauthbearer", "gssapi"}, mechanism),
 		mechanism != "" && mechanism != "oauthbearer" && strings.HasPrefix(key, "sasl.oauthbearer."):
-		return "it does not apply to a SASL mechanism " + mechanism
+		return "it does not apply to the SASL mechanism " + mechanism
 	}
 	return ""
 }
 
-// weakenedWithout returns what is less protected if a setting is ignored, or "". If the prefix names no listener, the
-// setting may be meant for any listener that has no value of its own.
+// weakenedWithout names the listener or cluster that is less protected if a setting is ignored, or returns "". If the
+// prefix matches no listener, the setting may be intended for any listener that has no value of its own.
 func (s *Static) weakenedWithout(listener, mechanism, key, value string) string {
 	switch {
 	case !slices.Contains(restrictiveKeys, key), value == "", key == clientAuthKey && value == "none", key == reauthKey && value == "0":
@@ -202,7 +203,7 @@ func (s *Static) weakenedWithout(listener, mechanism, key, value string) string 
 		switch {
 		case found && !strings.EqualFold(l.Name, listener), !found && inForce != key:
 		case found && key == clientAuthKey && value == "required" && !protocol.uses(key) && !protocol.uses(reauthKey):
-			return "listener " + l.Name // it authenticates nobody
+			return "listener " + l.Name // the listener performs no authentication
 		case !protocol.uses(key), key == clientAuthKey && current == "required":
 		case oauth && !slices.Contains(s.List(s.ListenerKey(l.Name, "", "sasl.enabled.mechanisms")), "OAUTHBEARER"):
 		case key == "sasl.server.callback.handler.class" &&

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// ValidateTopic checks all overrides of a topic, as CreateTopics and AlterConfigs have to
-// before they store anything. The brokers' values apply to everything else. The error is an
-// *InvalidError; its code is INVALID_CONFIG.
+// ValidateTopic validates all overrides of a topic; CreateTopics and AlterConfigs call it before they store anything.
+// Keys without an override use the broker's value. The error is an *InvalidError with the code INVALID_CONFIG.
 func ValidateTopic(overrides map[string]string, broker Lookup) error {
 	if err := checkAll(overrides, Topic, "Unknown topic config name: "); err != nil {
 		return err

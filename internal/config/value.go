@@ -6,11 +6,10 @@ import (
 	"strings"
 )
 
-// Parse checks a value and returns it in canonical form, as DescribeConfigs shows it: trimmed,
-// numbers without a plus sign, booleans in lower case, lists without spaces and duplicates.
-// The error is an *InvalidError.
+// Parse checks a value and returns it in canonical form, as DescribeConfigs shows it: trimmed, numbers without a plus
+// sign, booleans in lower case, lists without spaces and duplicates. The error is an *InvalidError.
 //
-// Class names are not checked: whoever uses the key decides which Java classes it supports.
+// Class names are not checked: the user of the key decides which Java classes it supports.
 func (d Def) Parse(value string) (string, error) {
 	switch d.Type {
 	case Boolean:
@@ -22,7 +21,7 @@ func (d Def) Parse(value string) (string, error) {
 	case List:
 		items := SplitList(value)
 		if d.Rule.Kind != ThrottledReplicas {
-			items = withoutRepetitions(items)
+			items = withoutDuplicates(items)
 		}
 		return strings.Join(items, ","), d.Rule.checkList(d.Name, items)
 	case Password:
@@ -109,8 +108,8 @@ func SplitList(value string) []string {
 	return items
 }
 
-// withoutRepetitions removes duplicates, as Kafka 4.2 and later do.
-func withoutRepetitions(items []string) []string {
+// withoutDuplicates removes duplicates, as Kafka 4.2 and later do.
+func withoutDuplicates(items []string) []string {
 	kept := items[:0]
 	for _, s := range items {
 		if !contains(kept, s) {

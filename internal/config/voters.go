@@ -68,7 +68,7 @@ func parseBootstrap(entries []string) ([]Address, error) {
 	return addresses, nil
 }
 
-// routable refuses the address that stands for all interfaces.
+// routable rejects the wildcard address.
 func routable(host string) error {
 	if addr, err := netip.ParseAddr(host); err == nil && addr.IsUnspecified() {
 		return &InvalidError{"Host string (" + host + ") is not routeable"}

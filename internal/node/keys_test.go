@@ -31,7 +31,7 @@ func TestEveryKey(t *testing.T) {
 		_, noEffect := config.NoEffect(d.Name)
 		switch tested := checks[d.Name] != nil || listed[d.Name]; {
 		case tested && noEffect:
-			t.Errorf("%s has a test of its effect, but internal/config/idle.go says that it has none", d.Name)
+			t.Errorf("%s has a test of its effect, but internal/config/no_effect.go says that it has none", d.Name)
 		case !tested && !noEffect:
 			t.Errorf("%s has no test: see \"Adding a configuration key\" in CONTRIBUTING.md", d.Name)
 		}
@@ -121,7 +121,7 @@ func TestKeysWithoutEffectAreNotRead(t *testing.T) {
 			text := string(must(os.ReadFile(file))(t))
 			for _, d := range keys {
 				if strings.Contains(text, `"`+d.Name+`"`) {
-					t.Errorf("%s reads %s, but internal/config/idle.go says that it has no effect", file, d.Name)
+					t.Errorf("%s reads %s, but internal/config/no_effect.go says that it has no effect", file, d.Name)
 				}
 			}
 		}

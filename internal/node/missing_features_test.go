@@ -23,11 +23,11 @@ func TestSettingsOfMissingFeaturesAreLogged(t *testing.T) {
 	}}}
 	mustEqual(t, ask(n, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, wire.None)
 	for _, want := range []string{
-		"no tiered storage: remote.log.storage.system.enable (",
-		"no quotas of clients: quota.window.num (",
+		"does not support tiered storage: remote.log.storage.system.enable (",
+		"does not support client quotas: quota.window.num (",
 		"The value streams of group.coordinator.rebalance.protocols has no effect",
-		"no tiered storage: local.retention.ms, remote.log.copy.disable (",
-		"no streams groups: streams.num.standby.replicas (",
+		"does not support tiered storage: local.retention.ms, remote.log.copy.disable (",
+		"does not support streams groups: streams.num.standby.replicas (",
 	} {
 		eventually(t, "the log contains "+want, func() bool { return strings.Contains(n.text.String(), want) })
 	}

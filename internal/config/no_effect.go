@@ -5,37 +5,37 @@ import (
 	"strings"
 )
 
-// keysWithoutEffect are the keys that are accepted but have no effect, grouped by reason: they
-// concern the Java virtual machine, or a feature that this release does not have yet. A name
-// that ends with a dot stands for all keys with this prefix, except those in but.
+// keysWithoutEffect are the keys that are accepted but have no effect, grouped by reason: they apply to the Java
+// virtual machine, or a feature that this release does not have yet. A name that ends with a dot stands for all keys
+// with this prefix, except those in except.
 var keysWithoutEffect = []struct {
-	why   string
-	names []string
-	but   []string
+	why    string
+	names  []string
+	except []string
 }{
-	{why: "brolga is no Java program and has no such threads, queues or classes", names: []string{
+	{why: "brolga does not run on the JVM and has no such threads, queues or classes", names: []string{
 		"background.threads", "num.io.threads", "num.network.threads", "group.coordinator.threads", "group.coordinator.background.threads",
 		"queued.max.requests", "delete.records.purgatory.purge.interval.requests", "fetch.purgatory.purge.interval.requests",
 		"producer.purgatory.purge.interval.requests", "share.fetch.purgatory.purge.interval.requests", "share.coordinator.threads",
 		"group.share.persister.class.name", "group.share.dlq.manager.class.name", "metric.reporters", "kafka.metrics.",
 		"metrics.", "security.providers",
-	}, but: []string{"metrics.listener"}},
-	{why: "TLS is that of Go, which has no such choice", names: []string{
+	}, except: []string{"metrics.listener"}},
+	{why: "Go's TLS implementation has no such option", names: []string{
 		"ssl.keymanager.algorithm", "ssl.trustmanager.algorithm", "ssl.provider", "ssl.secure.random.implementation",
 	}},
-	{why: "this release has no Kerberos", names: []string{"sasl.kerberos."}},
-	{why: "this release has no delegation tokens", names: []string{"delegation.token."}},
-	{why: "this release has no tiered storage", names: []string{
+	{why: "this release does not support Kerberos", names: []string{"sasl.kerberos."}},
+	{why: "this release does not support delegation tokens", names: []string{"delegation.token."}},
+	{why: "this release does not support tiered storage", names: []string{
 		"remote.", "log.local.retention.", "log.remote.copy.lag.", "follower.fetch.last.tiered.offset.enable",
 	}},
-	{why: "this release has no streams groups", names: []string{"group.streams."}},
-	{why: "assignments are always computed beside the coordinator's loop",
+	{why: "this release does not support streams groups", names: []string{"group.streams."}},
+	{why: "assignments are always computed outside the coordinator's event loop",
 		names: []string{"group.consumer.assignor.offload.enable", "group.share.assignor.offload.enable"}},
-	{why: "this release has no two-phase commit", names: []string{"transaction.two.phase.commit.enable"}},
-	{why: "no listener waits for the authorizer, whose ACLs are part of the metadata", names: []string{"early.start.listeners"}},
-	{why: "this release has no quotas of clients", names: []string{"quota.window.", "controller.quota.window."}},
-	{why: "this release takes no metrics of clients", names: []string{"telemetry.max.bytes"}},
-	{why: "this release does not gather what coordinators write, but writes it at once",
+	{why: "this release does not support two-phase commit", names: []string{"transaction.two.phase.commit.enable"}},
+	{why: "ACLs are part of the metadata, so listeners do not wait for the authorizer", names: []string{"early.start.listeners"}},
+	{why: "this release does not support client quotas", names: []string{"quota.window.", "controller.quota.window."}},
+	{why: "this release does not support client telemetry", names: []string{"telemetry.max.bytes"}},
+	{why: "coordinators write records immediately, without lingering",
 		names: []string{"group.coordinator.append.linger.ms", "share.coordinator.append.linger.ms"}},
 	{why: "this release has no unstable versions", names: []string{"unstable.api.versions.enable", "unstable.feature.versions.enable"}},
 }
@@ -45,7 +45,7 @@ var keysWithoutEffect = []struct {
 func NoEffect(name string) (why string, ok bool) {
 	_, _, name = SplitListenerPrefix(name)
 	for _, reason := range keysWithoutEffect {
-		if !slices.Contains(reason.but, name) && slices.ContainsFunc(reason.names, func(n string) bool {
+		if !slices.Contains(reason.except, name) && slices.ContainsFunc(reason.names, func(n string) bool {
 			return n == name || strings.HasSuffix(n, ".") && strings.HasPrefix(name, n)
 		}) {
 			return reason.why, true
@@ -54,7 +54,7 @@ func NoEffect(name string) (why string, ok bool) {
 	return "", false
 }
 
-// WithoutEffect returns the names without an effect, sorted and grouped by the reason.
+// WithoutEffect returns the given keys that have no effect, sorted and grouped by reason.
 func WithoutEffect(names []string) map[string][]string {
 	idle := map[string][]string{}
 	for _, name := range names {
