@@ -42,7 +42,8 @@ func TestProviders(t *testing.T) {
 		{"${env:MISSING}", "", "Configuration broker.rack cannot be resolved: ${env:MISSING} is not set in the environment"},
 		{"${env:SECRET}", "", "Configuration broker.rack cannot be resolved: ${env:SECRET} does not match the provider's allowlist.pattern"},
 		{"${env:/a:RACK}", "",
-			"Configuration broker.rack cannot be resolved: ${env:/a:RACK} specifies a path, which the environment variable provider does not support"},
+			"Configuration broker.rack cannot be resolved: ${env:/a:RACK} " +
+				"specifies a path, which the environment variable provider does not support"},
 		{"${file:DIR/secrets.properties:no}", "",
 			"Configuration broker.rack cannot be resolved: ${file:DIR/secrets.properties:no} is not defined in the file"},
 		{"${file:DIR/../secret:no}", "",

@@ -77,7 +77,8 @@ func reference() string {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", d.Name, defaultOf(d), synonym, explain(d))
 	}
-	b.WriteString("\n## Accepted without effect\n\nThese keys are accepted in `server.properties` but have no effect. The broker logs any that are set.\n")
+	b.WriteString("\n## Accepted without effect\n\nThese keys are accepted in `server.properties` but have no effect. " +
+		"The broker logs any that are set.\n")
 	byReason := config.WithoutEffect(idle)
 	for _, why := range slices.Sorted(maps.Keys(byReason)) {
 		fmt.Fprintf(&b, "\n**%s%s:** `%s`\n", strings.ToUpper(why[:1]), why[1:], strings.Join(byReason[why], "`, `"))

@@ -26,8 +26,7 @@ import (
 	"github.com/brolga-io/brolga/internal/version"
 )
 
-// consoleClusters is the file, beside the logs, with the clusters that were added in the
-// console.
+// consoleClusters is the file in the first data directory that stores the clusters added in the console.
 const consoleClusters = "console-clusters.json"
 
 const consoleKey = "console.listener"
@@ -36,8 +35,8 @@ const consoleKey = "console.listener"
 func consoleOptions(cfg *config.Static) (o console.Options, connect []connectors.Cluster, err error) {
 	where := cfg.String(consoleKey)
 	if _, _, err := console.ParseListener(where); err != nil {
-		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: "+
-			"it must be http://host:port, http://host:port/path, either also with https, or %s", where, consoleKey, console.Off)
+		return o, nil, fmt.Errorf("Invalid value %s for configuration %s: expected http[s]://host:port[/path] or "+
+			"%s", where, consoleKey, console.Off)
 	}
 	others, err := console.EnvironmentClusters(os.Environ())
 	if err != nil {
@@ -75,15 +74,14 @@ func checkConsole(cfg *config.Static, listeners *security.Listeners) error {
 		o.Clusters = append([]console.ClusterOptions{own}, o.Clusters...)
 	}
 	o.Log = slog.New(slog.DiscardHandler)
-	s, err := console.New(o) // connects to no cluster before Serve
+	s, err := console.New(o) // does not connect to any cluster until Serve
 	if err == nil {
 		s.Close()
 	}
 	return err
 }
 
-// serveConsole opens console.listener. If the port is taken, it logs a warning and the node
-// works without the console.
+// serveConsole opens console.listener. If the port is in use, it logs a warning and the node runs without the console.
 func (n *instance) serveConsole() error {
 	where := n.cfg.String(consoleKey)
 	if where == console.Off {
@@ -101,7 +99,7 @@ func (n *instance) serveConsole() error {
 		o.IsOwnEndpoint = n.isOwnEndpoint
 	}
 	own, ok := n.ownCluster(access)
-	// Without its own cluster, the console has nothing to check a password with.
+	// Without its own cluster, the console cannot verify passwords.
 	o.Locked = o.Locked || !ok && access.Mode == config.ConsoleClusterLogin && o.UsersFile == ""
 	if ok {
 		own.Connect = connect
@@ -110,24 +108,24 @@ func (n *instance) serveConsole() error {
 	n.logConsoleAccess(access, ok)
 	s, found, err := console.Listen(where, o)
 	if errors.Is(err, console.ErrListen) {
-		n.log.Warn("There is no console: its port cannot be opened ("+consoleKey+")", "err", err)
+		n.log.Warn("The console is disabled: failed to open the port ("+consoleKey+")", "err", err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	n.console = s
-	n.log.Info("The console is on " + found)
+	n.log.Info("The console is available at " + found)
 	if host, _, err := console.ParseListener(where); err == nil && strings.HasPrefix(found, "http://") &&
-		s.LoginRequired() && !onlyLocal(host) {
-		n.log.Warn("The console takes passwords in the clear, and others can reach it: " +
-			"let console.listener begin with https, or put a proxy with TLS before it")
+		s.LoginRequired() && !isLoopback(host) {
+		n.log.Warn("The console accepts passwords over unencrypted HTTP on a non-loopback address; use https in console.listener or put a " +
+			"TLS proxy in front of it")
 	}
 	return nil
 }
 
-// onlyLocal reports whether a host:port is only reachable from this machine.
-func onlyLocal(hostPort string) bool {
+// isLoopback reports whether a host:port is only reachable from this machine.
+func isLoopback(hostPort string) bool {
 	host, _, err := net.SplitHostPort(hostPort)
 	ip := net.ParseIP(host)
 	return err == nil && (host == "localhost" || ip != nil && ip.IsLoopback())
@@ -137,22 +135,23 @@ func onlyLocal(hostPort string) bool {
 func (n *instance) logConsoleAccess(access config.ConsoleAccess, showsBroker bool) {
 	switch {
 	case access.Mode == config.ConsoleLocked:
-		n.log.Warn("The console is locked, because this node is secured and no listener accepts passwords without a client certificate: " +
+		n.log.Warn("The console is locked because this node is secured and no listener accepts passwords without a client certificate; " +
 			"enable PLAIN or SCRAM on a listener, or set console.users.file or console.allow.anonymous")
 	case !showsBroker:
-		n.log.Warn("The console cannot show this broker: " +
-			"it would need a listener without client certificates, and with PLAIN or SCRAM if it has logins")
+		n.log.Warn("The console cannot connect to this broker: it needs a listener that does not require client certificates and, if the " +
+			"listener uses SASL, offers PLAIN or SCRAM")
 	case access.Mode == config.ConsoleClusterLogin && n.cfg.String("console.users.file") != "":
-		n.log.Warn("console.users.file has no effect: people log in to the console with their users of the cluster")
+		n.log.Warn("console.users.file has no effect because console users log in with their SASL credentials")
 	case access.Mode == config.ConsoleAnonymous && access.Secured:
-		n.log.Warn("The console needs no login (console.allow.anonymous): its visitors are User:ANONYMOUS on listener " + access.Listener)
+		n.log.Warn("The console does not require a login (console.allow.anonymous); visitors act as User:ANONYMOUS on " +
+			"listener " + access.Listener)
 	}
 	if access.Mode != config.ConsoleAnonymous && n.cfg.Bool("console.allow.anonymous") {
-		n.log.Warn("console.allow.anonymous has no effect: it needs a listener without authentication, and no console.users.file")
+		n.log.Warn("console.allow.anonymous has no effect: it requires a listener without authentication and no console.users.file")
 	}
 }
 
-// ownCluster returns how the console reaches this node's cluster.
+// ownCluster returns the options with which the console connects to this node's cluster.
 func (n *instance) ownCluster(access config.ConsoleAccess) (console.ClusterOptions, bool) {
 	name, mechanisms := access.Listener, access.Mechanisms
 	b := n.Image().Broker(n.cfg.NodeID())
@@ -215,7 +214,7 @@ func (n *instance) collectAs(o console.ClusterOptions, b *metadata.Broker) *cons
 	return &o
 }
 
-// visit returns how users connect to a listener in their own name and from their own address.
+// visit returns a factory for visitors, which connect to a listener with the user's own identity and address.
 func (n *instance) visit(advertised, listener string) func(auth.Principal, netip.Addr) sampler.Visitor {
 	route := brokerRoute{
 		advertised: advertised,
@@ -224,8 +223,8 @@ func (n *instance) visit(advertised, listener string) func(auth.Principal, netip
 			return n.Security().ConsoleHandshake(ctx, listener, address, nc)
 		},
 	}
-	return func(who auth.Principal, from netip.Addr) sampler.Visitor {
-		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), who: who, from: from}
+	return func(principal auth.Principal, from netip.Addr) sampler.Visitor {
+		return &visitor{route: route, image: n.Image, authorizer: n.Security().Authorizer(), principal: principal, from: from}
 	}
 }
 
@@ -233,8 +232,8 @@ func (n *instance) visit(advertised, listener string) func(auth.Principal, netip
 // reachable from here.
 func (n *instance) dialOwn(advertised, listener string) func(context.Context, string, string) (net.Conn, error) {
 	own := n.Address(listener)
-	const patience = 3 * time.Second
-	d := &net.Dialer{Timeout: patience}
+	const timeout = 3 * time.Second
+	d := &net.Dialer{Timeout: timeout}
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		to := address
 		if address == advertised {

@@ -59,8 +59,8 @@ func (b *browser) login(user string) *browser {
 	return b
 }
 
-// startWithLogins starts a node whose PLAINTEXT listener makes everybody a super user, beside a
-// listener for the user alice. It has the topic payroll.
+// startWithLogins starts a node with the topic "payroll" and two listeners: a PLAINTEXT listener on which every client
+// is a super user, and a SASL listener for the user alice.
 func startWithLogins(t *testing.T) (*running, *kgo.Client) {
 	n := start(t, t.TempDir(), withConsole, withAuthorizer, "super.users=User:ANONYMOUS",
 		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=PLAIN",
@@ -144,7 +144,7 @@ func TestConsoleUsesTheClientAddress(t *testing.T) {
 	mustEqual(t, strings.Contains(local.expect(http.StatusOK, "GET", payroll+"/messages", ""), "confidential"), true)
 	remote := newBrowser(t, n, "127.0.0.9").login("alice")
 	remote.expect(http.StatusNotFound, "GET", payroll+"/messages", "")
-	remote.http.Jar = local.http.Jar // a session does not carry the address of its login
+	remote.http.Jar = local.http.Jar // a session is not tied to the address that logged in
 	remote.expect(http.StatusNotFound, "GET", payroll+"/messages", "")
 }
 
@@ -181,7 +181,7 @@ func TestOtherBrokersAreNotUsedIfTheAddressMatters(t *testing.T) {
 	t.Parallel()
 	n, client := startWithLogins(t)
 	dial := func(from string) (net.Conn, error) {
-		v := &visitor{image: n.Image, authorizer: n.Security().Authorizer(), who: auth.User("alice"), from: netip.MustParseAddr(from)}
+		v := &visitor{image: n.Image, authorizer: n.Security().Authorizer(), principal: auth.User("alice"), from: netip.MustParseAddr(from)}
 		v.route.handshake = func(_ context.Context, _ string, nc net.Conn) (net.Conn, error) { return nc, nil }
 		nc, err := v.Dial(t.Context(), "tcp", n.address())
 		if err == nil {

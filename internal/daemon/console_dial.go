@@ -17,22 +17,22 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// visitor connects a user of the console to this node's cluster without lending the node's address.
-// This broker sees the user's own address. Other brokers see the node's, so they are used only
-// while no ACL could make that an advantage.
+// visitor connects a console user to this node's cluster without granting the privileges of the node's address. The
+// local broker sees the user's own address. Other brokers see the node's address, so they are used only while no
+// host-based ACL could give the user more access that way.
 type visitor struct {
 	route      brokerRoute
 	image      func() *metadata.Image
-	authorizer *auth.Authorizer // nil without one
-	who        auth.Principal
+	authorizer *auth.Authorizer // nil if none is configured
+	principal  auth.Principal
 	from       netip.Addr
 
 	mu     sync.Mutex
-	index  *auth.Index // from which latest was derived
+	index  *auth.Index // the index from which latest was computed
 	latest visitorACLs
 }
 
-// brokerRoute is how the console reaches the brokers of its node's cluster.
+// brokerRoute describes how the console connects to the brokers of its node's cluster.
 type brokerRoute struct {
 	advertised string // this broker's host:port
 	attach     func(from netip.Addr) (net.Conn, error)
@@ -47,7 +47,7 @@ type visitorACLs struct {
 }
 
 func (v *visitor) acls() visitorACLs {
-	if v.authorizer == nil || v.authorizer.IsSuper(v.who) {
+	if v.authorizer == nil || v.authorizer.IsSuper(v.principal) {
 		return visitorACLs{}
 	}
 	image := v.image()
@@ -57,11 +57,11 @@ func (v *visitor) acls() visitorACLs {
 		return v.latest
 	}
 	v.index, v.latest = image.ACLIndex(), visitorACLs{}
-	digest, who := sha256.New(), v.who.String()
+	digest, principal := sha256.New(), v.principal.String()
 	for record := range image.ACLs() {
 		acl := record.Entry()
-		applies := acl.Principal == who || acl.Principal == auth.UserType+":"+auth.Wildcard
-		// With allow.everyone.if.no.acl.found, an ACL for one user takes the resource from all others.
+		applies := acl.Principal == principal || acl.Principal == auth.UserType+":"+auth.Wildcard
+		// With allow.everyone.if.no.acl.found, an ACL for one user denies the resource to all others.
 		if applies || v.authorizer.Everyone {
 			fmt.Fprintln(digest, acl.String())
 		}
@@ -87,7 +87,7 @@ func (v *visitor) Permissions() [sha256.Size]byte { return v.acls().digest }
 
 // Allows implements sampler.LocalVisitor.
 func (v *visitor) Allows(op auth.Operation, resource auth.ResourceType, name string) bool {
-	request := auth.Request{Principal: v.who, Host: v.from, Operation: op, Resource: resource, Name: name}
+	request := auth.Request{Principal: v.principal, Host: v.from, Operation: op, Resource: resource, Name: name}
 	return v.authorizer == nil || v.authorizer.Decide(v.image().ACLIndex(), &request).Allowed
 }
 
@@ -116,8 +116,8 @@ func (v *visitor) checkHostACLs(op string) error {
 	if !v.acls().byHost {
 		return nil
 	}
-	return &net.OpError{Op: op, Net: "tcp", Err: failure.Forbidden("Your ACLs depend on the client's host, " +
-		"and other brokers would see the address of this node instead of yours. Use the console of the broker that has the data.")}
+	return &net.OpError{Op: op, Net: "tcp", Err: failure.Forbidden("Your ACLs depend on the client host, and other brokers would see " +
+		"this node's address instead of yours. Use the console of the broker that hosts the data.")}
 }
 
 // borrowedConn is a connection to another broker from the node's address.
@@ -126,7 +126,7 @@ type borrowedConn struct {
 	v *visitor
 }
 
-// Write fails once an ACL makes the address matter.
+// Write fails as soon as a host-based ACL applies to the user.
 func (c borrowedConn) Write(b []byte) (int, error) {
 	if err := c.v.checkHostACLs("write"); err != nil {
 		return 0, err
@@ -134,8 +134,8 @@ func (c borrowedConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// isOwnEndpoint reports whether an address may be a listener of this node's cluster. Clusters that
-// users add must not lead there, because such a listener may trust the node's address.
+// isOwnEndpoint reports whether an address may be a listener of this node's cluster. User-added clusters must not point
+// to one, because such a listener may trust the node's address.
 func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	var endpoints []metadata.Endpoint
 	image := n.Image()
@@ -162,7 +162,7 @@ func (n *instance) isOwnEndpoint(ctx context.Context, to netip.AddrPort) bool {
 	})
 }
 
-// isLocal reports whether an address belongs to this machine, or if that is unknown.
+// isLocal reports whether an address belongs to this machine. It returns true if that cannot be determined.
 func isLocal(addr netip.Addr) bool {
 	if addr = addr.Unmap(); addr.IsLoopback() || addr.IsUnspecified() {
 		return true

@@ -22,15 +22,14 @@ import (
 // consoleAddress returns the address of the console from the log.
 func consoleAddress(t *testing.T, log string) string {
 	t.Helper()
-	m := regexp.MustCompile(`The console is on (http://\S+)`).FindStringSubmatch(log)
+	m := regexp.MustCompile(`The console is available at (http://\S+)`).FindStringSubmatch(log)
 	if m == nil {
 		t.Fatalf("no console:\n%s", log)
 	}
 	return m[1]
 }
 
-// TestConsole: the node's console shows the node's cluster, whatever its advertised address
-// is.
+// TestConsole verifies that the console shows the node's own cluster, regardless of the advertised address.
 func TestConsole(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -42,7 +41,7 @@ func TestConsole(t *testing.T) {
 		{"/readyz", "ok"},
 		{"/actuator/health", `{"status":"UP"}`},
 		{"/api/v1/clusters/brolga/brokers", `"host":"kafka.example.invalid","port":9092,"online":true`},
-		// The list does not wait for a cluster that has not answered yet; the page before it did.
+		// The list does not wait for a cluster's first response, but the previous request did.
 		{"/api/v1/clusters", `"source":"builtin","bootstrapServers":["kafka.example.invalid:9092"],"status":"online"`},
 	} {
 		if text := fetchText(t, url+page.path); !strings.Contains(text, page.want) {
@@ -68,8 +67,8 @@ func fetchText(t *testing.T, url string) string {
 	return string(b)
 }
 
-// TestConsoleListener: if the port is in use, there is a warning; "none" disables the console;
-// an invalid value is an error.
+// TestConsoleListener verifies that a port in use causes a warning, "none" disables the console, and an invalid value
+// is an error.
 func TestConsoleListener(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -79,7 +78,7 @@ func TestConsoleListener(t *testing.T) {
 	defer taken.Close()
 	n := start(t, t.TempDir(), "console.listener=http://"+taken.Addr().String())
 	n.stop()
-	if !strings.Contains(n.text.String(), "WARN There is no console: its port cannot be opened") {
+	if !strings.Contains(n.text.String(), "WARN The console is disabled: failed to open the port") {
 		t.Errorf("no warning:\n%s", n.text)
 	}
 	n = start(t, t.TempDir())
@@ -93,15 +92,15 @@ func TestConsoleListener(t *testing.T) {
 			t.Errorf("%s is accepted", where)
 			continue
 		}
-		mustSay(t, err.Error(), "console.listener")
+		mustBeOneLine(t, err.Error(), "console.listener")
 	}
 	if _, err := tryStart(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.users.file=/does/not/exist"); err == nil {
 		t.Error("a users file that is not there is accepted")
 	}
 }
 
-// TestConsoleLogins: if a listener has logins, the console has them too, even if there is an open
-// listener beside it. It uses connections of the user, with TLS if the listener has it.
+// TestConsoleLogins verifies that the console requires a login if any listener uses SASL, even if another one is open.
+// The console connects as the user, with TLS if the listener uses it.
 func TestConsoleLogins(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -123,8 +122,8 @@ func TestConsoleLogins(t *testing.T) {
 	if text := fetchText(t, url+topics); !strings.Contains(text, "UNAUTHENTICATED") {
 		t.Errorf("without a login: %s", text)
 	}
-	for who, want := range map[string]string{"alice:wrong": "", "alice:pw": `"total":0`, "node:secret": `"name":"orders"`} {
-		user, password, _ := strings.Cut(who, ":")
+	for principal, want := range map[string]string{"alice:wrong": "", "alice:pw": `"total":0`, "node:secret": `"name":"orders"`} {
+		user, password, _ := strings.Cut(principal, ":")
 		resp, err := http.Post(url+"/api/v1/login", "application/json", strings.NewReader(`{"user":"`+user+`","password":"`+password+`"}`))
 		if err != nil {
 			t.Fatal(err)
@@ -136,17 +135,17 @@ func TestConsoleLogins(t *testing.T) {
 		}
 		req := must(http.NewRequestWithContext(t.Context(), http.MethodGet, url+topics, nil))(t)
 		req.AddCookie(resp.Cookies()[0])
-		answer := must(http.DefaultClient.Do(req))(t)
-		text := must(io.ReadAll(answer.Body))(t)
-		answer.Body.Close()
+		response := must(http.DefaultClient.Do(req))(t)
+		text := must(io.ReadAll(response.Body))(t)
+		response.Body.Close()
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%s sees %s", user, text)
 		}
 	}
 }
 
-// TestConsoleDeletesUsers: Kafka refuses two changes of a user in one request, and a user may have
-// passwords for both mechanisms.
+// TestConsoleDeletesUsers deletes a user with credentials for both SCRAM mechanisms. Kafka rejects two changes to the
+// same user in one request.
 func TestConsoleDeletesUsers(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "listeners=PLAINTEXT://127.0.0.1:0", "console.listener=http://127.0.0.1:0")
@@ -176,19 +175,19 @@ func TestConsoleAcceptsOnlyAllowedHosts(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.allowed.hosts=kafka.example")
 	defer n.stop()
-	mustEqual(t, askConsole(t, n, http.MethodGet, "kafka.example"), http.StatusOK)
-	mustEqual(t, askConsole(t, n, http.MethodGet, "other.example") == http.StatusOK, false)
+	mustEqual(t, requestClusters(t, n, http.MethodGet, "kafka.example"), http.StatusOK)
+	mustEqual(t, requestClusters(t, n, http.MethodGet, "other.example") == http.StatusOK, false)
 }
 
 func TestReadOnlyConsoleRejectsChanges(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.read.only=true")
 	defer n.stop()
-	mustEqual(t, askConsole(t, n, http.MethodPost, "localhost"), http.StatusForbidden)
+	mustEqual(t, requestClusters(t, n, http.MethodPost, "localhost"), http.StatusForbidden)
 }
 
-// askConsole lists the clusters or adds one, and returns the HTTP status.
-func askConsole(t *testing.T, n *running, method, host string) int {
+// requestClusters lists the clusters or adds one, and returns the HTTP status.
+func requestClusters(t *testing.T, n *running, method, host string) int {
 	t.Helper()
 	url := consoleAddress(t, n.text.String())
 	req := must(http.NewRequestWithContext(t.Context(), method, url+"/api/v1/clusters",
@@ -227,7 +226,7 @@ func TestConsoleAuthenticatesUsersFromFile(t *testing.T) {
 	}
 	n := start(t, t.TempDir(), "console.listener=http://127.0.0.1:0", "console.users.file="+path)
 	defer n.stop()
-	mustEqual(t, askConsole(t, n, http.MethodGet, "localhost"), http.StatusUnauthorized)
+	mustEqual(t, requestClusters(t, n, http.MethodGet, "localhost"), http.StatusUnauthorized)
 	for password, want := range map[string]int{"pw": http.StatusOK, "wrong": http.StatusUnauthorized} {
 		body := strings.NewReader(`{"user":"alice","password":"` + password + `"}`)
 		resp := must(http.Post(consoleAddress(t, n.text.String())+"/api/v1/login", "application/json", body))(t)

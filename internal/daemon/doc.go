@@ -1,12 +1,15 @@
-// Package daemon runs a node as a process: it is `brolga server`. It reads the command line, the configuration file
-// and the environment, sets up logging, starts the node and the web console, handles SIGTERM and SIGINT, and restarts
-// the node when that is required. Builds with the tag faults also accept fault injection commands on a Unix socket.
+// Package daemon implements `brolga server`, which runs a node as a process. It reads the command line, the
+// configuration file and the environment, sets up logging, starts the node and the web console, handles SIGTERM and
+// SIGINT, and restarts the node when required. Builds with the faults tag also accept fault injection commands on a
+// Unix socket. Package node assembles the node itself and can be used without this package.
 //
-// Invariants. A process has at most one node at a time. After a signal it exits within two seconds, even if a disk
-// hangs. A configuration error is reported on standard error without a stack trace, with exit code 1.
+// # Invariants
 //
-// Concurrency. Run blocks until the process should exit. It installs signal handlers and replaces the default logger,
-// so a process calls it once.
+// A process has at most one node at a time. After a signal it exits within two seconds, even if a disk hangs. A
+// configuration error is reported on standard error without a stack trace, with exit code 1.
 //
-// It does not assemble the components of a node: package node does that, and can be used without this package.
+// # Concurrency
+//
+// Run blocks until the process should exit. It installs signal handlers and replaces the default logger, so a process
+// must call it only once.
 package daemon

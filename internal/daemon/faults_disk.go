@@ -15,11 +15,10 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// wrongDisk injects faults into file operations. An order is "OPERATIONS HOW PART", where HOW
-// is hang, a duration by which each operation takes longer, or the name of an error that every
-// third one returns.
-type wrongDisk struct {
-	mu    sync.Mutex // held while an order is carried out
+// faultyDisk injects faults into file operations. A command has the form "OPERATIONS HOW PART", where HOW is "hang", a
+// delay to add to each operation, or the name of an error that every third operation returns.
+type faultyDisk struct {
+	mu    sync.Mutex // held while a command is executed
 	fault atomic.Pointer[diskFault]
 }
 
@@ -34,7 +33,7 @@ type diskFault struct {
 	over      chan struct{}
 }
 
-// diskOperations maps the names in orders to operations.
+// diskOperations maps the names in commands to operations.
 var diskOperations = map[string][]vfs.Op{
 	"read": {vfs.OpRead}, "write": {vfs.OpWrite, vfs.OpTruncate}, "sync": {vfs.OpSync}, "open": {vfs.OpOpen},
 	"dir": {vfs.OpOpen, vfs.OpMkdir, vfs.OpRename, vfs.OpRemove, vfs.OpReadDir, vfs.OpStat, vfs.OpSyncDir},
@@ -45,10 +44,10 @@ var diskErrors = map[string]error{
 	"ENAMETOOLONG": syscall.ENAMETOOLONG, "ENOSPC": syscall.ENOSPC,
 }
 
-func parseDiskFault(order string) (*diskFault, error) {
-	words := strings.Fields(order)
+func parseDiskFault(command string) (*diskFault, error) {
+	words := strings.Fields(command)
 	if len(words) != 3 || !slices.Contains([]string{"all", "data", "metadata"}, words[2]) {
-		return nil, fmt.Errorf("no fault of a disk: %q", order)
+		return nil, fmt.Errorf("invalid disk fault %q", command)
 	}
 	f := &diskFault{part: words[2], over: make(chan struct{})}
 	for _, name := range strings.Split(words[0], ",") {
@@ -59,7 +58,7 @@ func parseDiskFault(order string) (*diskFault, error) {
 			}
 		}
 		if ops == nil {
-			return nil, fmt.Errorf("no operation on files: %q", name)
+			return nil, fmt.Errorf("unknown file operation %q", name)
 		}
 		f.ops = append(f.ops, ops...)
 	}
@@ -73,18 +72,18 @@ func parseDiskFault(order string) (*diskFault, error) {
 	return f, nil
 }
 
-func (d *wrongDisk) spoil(order string) error {
-	f, err := parseDiskFault(order)
+func (d *faultyDisk) inject(command string) error {
+	f, err := parseDiskFault(command)
 	if err != nil {
 		return err
 	}
-	d.mend()
+	d.clear()
 	d.fault.Store(f)
 	return nil
 }
 
-// mend ends the fault and returns how many operations it affected.
-func (d *wrongDisk) mend() int64 {
+// clear clears the fault and returns the number of operations that it affected.
+func (d *faultyDisk) clear() int64 {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	f := d.fault.Swap(nil)
@@ -96,7 +95,7 @@ func (d *wrongDisk) mend() int64 {
 }
 
 // before is a vfs.Injector.
-func (d *wrongDisk) before(op vfs.Op, name string) error {
+func (d *faultyDisk) before(op vfs.Op, name string) error {
 	f := d.fault.Load()
 	if f == nil || !slices.Contains(f.ops, op) ||
 		f.part != "all" && (f.part == "metadata") != strings.Contains(name, metadata.ClusterMetadataTopic) {

@@ -4,8 +4,8 @@ package daemon
 
 import "github.com/brolga-io/brolga/internal/node"
 
-// faultsVariable is unused: only builds with the tag faults inject faults.
+// faultsVariable is unused: only builds with the faults tag inject faults.
 const faultsVariable = ""
 
-// misbehave does nothing.
-func misbehave(string, *node.Options) (func(), error) { return func() {}, nil }
+// enableFaults does nothing.
+func enableFaults(string, *node.Options) (func(), error) { return func() {}, nil }

@@ -19,26 +19,26 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// faultsVariable names a unix socket on which a process accepts orders to misbehave. Only test
-// builds have it.
+// faultsVariable is the environment variable that names the Unix socket for fault injection commands. Only test builds
+// read it.
 const faultsVariable = "BROLGA_FAULTS"
 
-// wrongClock is a system clock with an offset on its wall clock. Timers and durations stay
-// right, as on a machine whose date is changed.
-type wrongClock struct {
+// faultyClock is a system clock with an offset on its wall clock. Timers and durations are unaffected, as on a machine
+// whose date is changed.
+type faultyClock struct {
 	shard.SystemClock
 	offset atomic.Int64 // in ns
 }
 
 // WallMs implements shard.WallClock.
-func (c *wrongClock) WallMs() int64 {
+func (c *faultyClock) WallMs() int64 {
 	return time.Now().Add(time.Duration(c.offset.Load())).UnixMilli()
 }
 
-// misbehaviour accepts and executes orders.
-type misbehaviour struct {
-	clock wrongClock
-	disk  wrongDisk
+// faultServer accepts and executes fault injection commands.
+type faultServer struct {
+	clock faultyClock
+	disk  faultyDisk
 
 	listener net.Listener
 	running  sync.WaitGroup
@@ -47,14 +47,14 @@ type misbehaviour struct {
 	conns map[net.Conn]struct{}
 }
 
-// misbehave gives a node a clock and files that can be controlled through the socket; without
-// a socket they are the real ones. An order is one line, "clock-offset " with a Go duration or
-// an order for wrongDisk. The response is "ok" or an error message.
-func misbehave(socket string, o *node.Options) (func(), error) {
+// enableFaults gives a node a clock and a file system that are controlled through the socket. If socket is empty, it does
+// nothing. A command is one line: "clock-offset" with a Go duration, or a faultyDisk command. The response is "ok" or an
+// error message.
+func enableFaults(socket string, o *node.Options) (func(), error) {
 	if socket == "" {
 		return func() {}, nil
 	}
-	// A killed process has left its socket.
+	// Remove the socket that a killed process may have left behind.
 	if err := os.Remove(socket); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -62,13 +62,13 @@ func misbehave(socket string, o *node.Options) (func(), error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", faultsVariable, err)
 	}
-	m := &misbehaviour{listener: l, conns: map[net.Conn]struct{}{}}
+	m := &faultServer{listener: l, conns: map[net.Conn]struct{}{}}
 	m.running.Go(m.runAccept)
 	o.Clock, o.FS, o.Machine, o.Space = &m.clock, vfs.NewErrorFS(vfs.OS, m.disk.before), vfs.MachineOf, vfs.Space
 	return m.close, nil
 }
 
-func (m *misbehaviour) runAccept() {
+func (m *faultServer) runAccept() {
 	for {
 		nc, err := m.listener.Accept()
 		if err != nil {
@@ -77,26 +77,26 @@ func (m *misbehaviour) runAccept() {
 		m.mu.Lock()
 		m.conns[nc] = struct{}{}
 		m.mu.Unlock()
-		m.running.Go(func() { m.runOrders(nc) })
+		m.running.Go(func() { m.runCommands(nc) })
 	}
 }
 
-func (m *misbehaviour) runOrders(nc net.Conn) {
+func (m *faultServer) runCommands(nc net.Conn) {
 	defer nc.Close()
 	for lines := bufio.NewScanner(nc); lines.Scan(); {
-		answer, err := m.obey(lines.Text())
+		response, err := m.execute(lines.Text())
 		if err != nil {
-			answer = err.Error()
+			response = err.Error()
 		}
-		if _, err := fmt.Fprintln(nc, answer); err != nil {
+		if _, err := fmt.Fprintln(nc, response); err != nil {
 			return
 		}
 	}
 }
 
-func (m *misbehaviour) obey(line string) (string, error) {
-	order, rest, _ := strings.Cut(line, " ")
-	switch order {
+func (m *faultServer) execute(line string) (string, error) {
+	command, rest, _ := strings.Cut(line, " ")
+	switch command {
 	case "clock-offset":
 		d, err := time.ParseDuration(rest)
 		if err == nil {
@@ -104,18 +104,18 @@ func (m *misbehaviour) obey(line string) (string, error) {
 		}
 		return "ok", err
 	case "disk":
-		return "ok", m.disk.spoil(rest)
+		return "ok", m.disk.inject(rest)
 	case "disk-right":
-		return fmt.Sprint("ok ", m.disk.mend()), nil
+		return fmt.Sprint("ok ", m.disk.clear()), nil
 	}
-	return "", fmt.Errorf("no order: %q", line)
+	return "", fmt.Errorf("unknown command %q", line)
 }
 
-func (m *misbehaviour) close() {
-	_ = m.listener.Close() // nobody comes any more, whatever it says
+func (m *faultServer) close() {
+	_ = m.listener.Close() // nothing can be done about an error
 	m.mu.Lock()
 	for nc := range m.conns {
-		_ = nc.Close() // the same
+		_ = nc.Close() // likewise
 	}
 	m.mu.Unlock()
 	m.running.Wait()

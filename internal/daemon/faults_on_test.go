@@ -19,18 +19,18 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestFaultyClock: the wall clock jumps as requested, but timers do not.
+// TestFaultyClock verifies that the wall clock jumps as requested while timers are unaffected.
 func TestFaultyClock(t *testing.T) {
 	var none node.Options
-	if end, err := misbehave("", &none); none.Clock != nil || err != nil {
+	if end, err := enableFaults("", &none); none.Clock != nil || err != nil {
 		t.Errorf("without a socket: %v, %v", none.Clock, err)
 	} else {
 		end()
 	}
 	socket := filepath.Join(t.TempDir(), "s")
-	for range 2 { // the second one finds the socket of the first
+	for range 2 { // the second run finds the socket of the first
 		var o node.Options
-		end, err := misbehave(socket, &o)
+		end, err := enableFaults(socket, &o)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +40,7 @@ func TestFaultyClock(t *testing.T) {
 			t.Fatal(err)
 		}
 		answers := bufio.NewScanner(nc)
-		for _, order := range []struct {
+		for _, command := range []struct {
 			line   string
 			ok     bool
 			offset time.Duration
@@ -49,16 +49,16 @@ func TestFaultyClock(t *testing.T) {
 			{"clock-offset much", false, 87600 * time.Hour}, {"", false, 87600 * time.Hour}, {"clock-offset 0s", true, 0},
 		} {
 			before := clock.Now()
-			fmt.Fprintln(nc, order.line)
-			if !answers.Scan() || (answers.Text() == "ok") != order.ok {
-				t.Errorf("%q: %q", order.line, answers.Text())
+			fmt.Fprintln(nc, command.line)
+			if !answers.Scan() || (answers.Text() == "ok") != command.ok {
+				t.Errorf("%q: %q", command.line, answers.Text())
 			}
 			wall := time.UnixMilli(shard.WallMs(clock))
-			if off := time.Until(wall) - order.offset; off > time.Second || off < -10*time.Second {
-				t.Errorf("%q: the wall clock is wrong by %v", order.line, time.Until(wall))
+			if off := time.Until(wall) - command.offset; off > time.Second || off < -10*time.Second {
+				t.Errorf("%q: the wall clock is wrong by %v", command.line, time.Until(wall))
 			}
 			if d := clock.Now().Sub(before); d < 0 || d > 10*time.Second {
-				t.Errorf("%q: a duration of %v", order.line, d)
+				t.Errorf("%q: a duration of %v", command.line, d)
 			}
 		}
 		end()
@@ -66,32 +66,32 @@ func TestFaultyClock(t *testing.T) {
 	}
 }
 
-// TestWrongDisk: file operations hang, are slow and fail as requested, and then work again.
-func TestWrongDisk(t *testing.T) {
-	var d wrongDisk
+// TestFaultyDisk verifies that file operations hang, slow down and fail on command, and then recover.
+func TestFaultyDisk(t *testing.T) {
+	var d faultyDisk
 	fsys := vfs.NewErrorFS(vfs.NewMem(), d.before)
 	f, err := fsys.Open("f", os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, order := range []string{"", "write hang", "write hang here", "fly hang all", "write much all"} {
-		if err := d.spoil(order); err == nil {
-			t.Errorf("%q was obeyed", order)
+	for _, command := range []string{"", "write hang", "write hang here", "fly hang all", "write much all"} {
+		if err := d.inject(command); err == nil {
+			t.Errorf("%q was obeyed", command)
 		}
 	}
-	for order, want := range map[string]error{"sync,write ENOMEM data": syscall.ENOMEM, "write EIO metadata": nil, "all 1ms data": nil} {
-		if err := d.spoil(order); err != nil {
+	for command, want := range map[string]error{"sync,write ENOMEM data": syscall.ENOMEM, "write EIO metadata": nil, "all 1ms data": nil} {
+		if err := d.inject(command); err != nil {
 			t.Fatal(err)
 		}
 		var got error
 		for range 3 {
 			got = errors.Join(got, f.Sync())
 		}
-		if hit := d.mend(); !errors.Is(got, want) || (hit > 0) != (order != "write EIO metadata") {
-			t.Errorf("%q: %v, hit %d", order, got, hit)
+		if hit := d.clear(); !errors.Is(got, want) || (hit > 0) != (command != "write EIO metadata") {
+			t.Errorf("%q: %v, hit %d", command, got, hit)
 		}
 	}
-	if err := d.spoil("all hang all"); err != nil {
+	if err := d.inject("all hang all"); err != nil {
 		t.Fatal(err)
 	}
 	done := make(chan error)
@@ -99,7 +99,7 @@ func TestWrongDisk(t *testing.T) {
 	for d.fault.Load().hit.Load() == 0 {
 		runtime.Gosched()
 	}
-	if hit := d.mend(); hit != 1 || <-done != nil {
+	if hit := d.clear(); hit != 1 || <-done != nil {
 		t.Errorf("%d operations hung", hit)
 	}
 }

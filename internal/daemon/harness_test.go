@@ -57,8 +57,8 @@ func (r *running) stop() {
 
 func (r *running) address() string { return r.Address("PLAINTEXT") }
 
-// mustSay checks for a single line with a sentence and no stack trace.
-func mustSay(t *testing.T, text, part string) {
+// mustBeOneLine asserts that text is a single line that contains part, with no stack trace.
+func mustBeOneLine(t *testing.T, text, part string) {
 	t.Helper()
 	text = strings.TrimSpace(text)
 	if !strings.Contains(text, part) || strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {

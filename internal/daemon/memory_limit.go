@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitMemory makes the garbage collector respect the memory limit of the container or process, unless GOMEMLIMIT is set.
-// Without that, the heap grows to twice its live size whatever the limit. The rest is left to stacks, sockets and the page cache.
+// limitMemory makes the garbage collector respect the memory limit of the container or process, unless GOMEMLIMIT is
+// set. Otherwise the heap would grow to twice its live size regardless of the limit. A third of the limit is left for
+// stacks, sockets and the page cache.
 func limitMemory() {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -22,7 +23,7 @@ func limitMemory() {
 		limit = min(limit, data.Cur)
 	}
 	for _, file := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
-		text, _ := os.ReadFile(file) // no file, no limit
+		text, _ := os.ReadFile(file) // a missing file means no limit
 		if n, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
 			limit = min(limit, n)
 		}

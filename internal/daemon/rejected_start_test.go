@@ -130,8 +130,8 @@ var rejectedStarts = []struct {
 		lock := must(vfs.OS.Lock(v.path("b/.lock")))(v.T)
 		v.Cleanup(func() { lock.Close() })
 	}},
-	{"port in use", "Cannot listen", func(v *volume) { v.set("listeners=PLAINTEXT://" + v.takenPort()) }},
-	{"port in use: first start", "Cannot listen", func(v *volume) { v.set("log.dirs=$/new", "listeners=PLAINTEXT://"+v.takenPort()) }},
+	{"port in use", "Failed to listen", func(v *volume) { v.set("listeners=PLAINTEXT://" + v.takenPort()) }},
+	{"port in use: first start", "Failed to listen", func(v *volume) { v.set("log.dirs=$/new", "listeners=PLAINTEXT://"+v.takenPort()) }},
 	{"TLS", "missing.p12", func(v *volume) {
 		v.set("listeners=SSL://127.0.0.1:0", "inter.broker.listener.name=SSL", "ssl.keystore.location=$/missing.p12", "ssl.keystore.password=x")
 	}},
@@ -171,7 +171,7 @@ func TestRejectedStartChangesNoFile(t *testing.T) {
 					t.Fatal("the node started")
 				}
 			}
-			mustSay(t, err.Error(), c.want)
+			mustBeOneLine(t, err.Error(), c.want)
 			after := fileTree(t, v.root)
 			all := maps.Clone(before)
 			maps.Copy(all, after)
@@ -210,6 +210,6 @@ func TestBrokerOfAnotherClusterChangesNoFile(t *testing.T) {
 	v.write("meta.properties", "version=1\nnode.id=2\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n")
 	before := fileTree(t, v.root)
 	_, err := tryStart(t, v.root, append(quorum, "node.id=2", "process.roles=broker")...)
-	mustSay(t, fmt.Sprint(err), "another cluster")
+	mustBeOneLine(t, fmt.Sprint(err), "another cluster")
 	mustEqual(t, maps.Equal(before, fileTree(t, v.root)), true)
 }

@@ -24,23 +24,21 @@ const (
 	exitFailed = 1
 )
 
-// Run is `brolga server`: it starts a node with the arguments of kafka-server-start, runs
-// until SIGTERM or SIGINT, and returns the exit code. Mistakes of the user are reported in one
-// sentence on stderr.
+// Run is `brolga server`: it starts a node with the arguments of kafka-server-start, runs until SIGTERM or SIGINT, and
+// returns the exit code. Usage and configuration errors are reported as a single line on stderr.
 func Run(args []string, stdout, stderr io.Writer) int {
 	return RunWith(args, Options{}, stdout, stderr)
 }
 
-// Options let a caller such as the container entry point customise the server. Zero fields have defaults.
+// Options let a caller such as the container entry point customize the server. Zero fields have defaults.
 type Options struct {
-	// Listen opens a listener's address. nil is the default, server.Listen.
+	// Listen opens a listener. It defaults to server.Listen.
 	Listen func(address string) (net.Listener, error)
 	// Started is called whenever the node is ready for clients.
 	Started func()
 	// Signals may contain a signal that arrived before the server started.
 	Signals chan os.Signal
-	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" is for
-	// all others.
+	// Levels maps loggers to their levels: TRACE, DEBUG, INFO, WARN, ERROR or FATAL. "root" sets the default.
 	Levels map[string]string
 }
 
@@ -65,12 +63,12 @@ func RunWith(args []string, s Options, stdout, stderr io.Writer) int {
 	signal.Notify(s.Signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(s.Signals)
 	o := node.Options{Log: log, Listen: s.Listen, ClusterID: strings.TrimSpace(os.Getenv("CLUSTER_ID"))}
-	behave, err := misbehave(os.Getenv(faultsVariable), &o)
+	stopFaults, err := enableFaults(os.Getenv(faultsVariable), &o)
 	if err != nil {
 		fmt.Fprintln(stderr, err)
 		return exitFailed
 	}
-	defer behave()
+	defer stopFaults()
 	for {
 		err := runOnce(cfg, o, s)
 		switch {
@@ -98,27 +96,28 @@ func runOnce(cfg *config.Static, o node.Options, s Options) error {
 	case got := <-s.Signals:
 		log.Info(fmt.Sprintf("Terminating process due to signal %s", signalName(got)), logging.LoggerKey,
 			"org.apache.kafka.common.utils.LoggingSignalHandler")
-		_, err = closeWithin(stopLimit, log, n.Close)
+		_, err = closeWithin(stopTimeout, log, n.Close)
 		return err
 	case err = <-n.Failed():
 		if node.Restarts(err) {
 			log.Info("Restarting", "reason", err)
 			break
 		}
-		log.Error("Stopping: the node cannot go on", "err", err)
+		log.Error("Shutting down after a fatal error", "err", err)
 	}
-	ended, closeErr := closeWithin(failedLimit, log, n.Close)
+	ended, closeErr := closeWithin(failedStopTimeout, log, n.Close)
 	switch {
 	case node.Restarts(err) && !ended:
-		return fmt.Errorf("The node had to start again (%v), and its disk does not answer: start it when the disk is back", err)
+		return fmt.Errorf("Failed to restart the node (%v): its disk is not responding. Start the node again when the disk has "+
+			"recovered", err)
 	case closeErr != nil && !errors.Is(err, node.ErrRestart):
-		log.Warn("Not everything could be closed in order", "err", closeErr)
+		log.Warn("Failed to shut down cleanly", "err", closeErr)
 	}
 	return err
 }
 
-// startUntil starts a node. A signal cancels a start that waits for other nodes, and stays in
-// the channel. If a disk blocks the start, it is abandoned.
+// startUntil starts a node. A signal cancels a start that waits for other nodes, and is put back into the channel. If a
+// disk blocks the start, the start is abandoned.
 func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*instance, error) {
 	type start struct {
 		n   *instance
@@ -135,10 +134,10 @@ func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*in
 	case s := <-started:
 		return s.n, s.err
 	case s := <-signals:
-		signals <- s // the channel has room for it
+		signals <- s // does not block: the channel is buffered
 		cancel()
 	}
-	late := time.NewTimer(stopLimit)
+	late := time.NewTimer(stopTimeout)
 	defer late.Stop()
 	select {
 	case s := <-started:
@@ -149,18 +148,18 @@ func startUntil(cfg *config.Static, o node.Options, signals chan os.Signal) (*in
 }
 
 // help is the output of brolga server --help.
-const help = `Starts a broker. Without a file it stands alone: it listens on localhost:9092, has its web
-console on http://localhost:8080, and keeps its data in ./brolga-data. With a file it is what
-the file says, as Kafka's kafka-server-start reads it.
+const help = `Starts a broker. Without a properties file, it runs standalone: it listens on localhost:9092,
+serves the web console at http://localhost:8080, and stores its data in ./brolga-data.
+The properties file has the same format as for kafka-server-start.
 
 ` + usage + `
 
-  --override property=value   a property instead of that of the file; may be repeated
+  --override property=value   override a property of the file; may be repeated
 
   brolga server --override log.dirs=/tmp/data --override listeners=PLAINTEXT://:19092
 
-brolga config shows every property with its value; brolga doctor says what clients will be told.
-Ctrl-C or SIGTERM ends it in order.
+Run brolga config to list all properties, and brolga doctor to check the advertised addresses.
+Ctrl-C or SIGTERM shuts the broker down gracefully.
 `
 
 // usage is printed after an invalid command line.
@@ -201,12 +200,12 @@ func Load(args []string) (*config.Static, error) {
 func readProperties(file string) (config.Properties, error) {
 	f, err := os.Open(file)
 	if err != nil {
-		return nil, fmt.Errorf("Cannot read the configuration: %w", err)
+		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
 	}
 	defer f.Close()
 	props, err := config.Parse(f)
 	if err != nil {
-		return nil, fmt.Errorf("Cannot read the configuration %s: %w", file, err)
+		return nil, fmt.Errorf("Failed to read the configuration file %s: %w", file, err)
 	}
 	return props, nil
 }

@@ -10,9 +10,8 @@ import (
 	"testing"
 )
 
-// TestRunTellsOneSentence: after a user's mistake the process ends with exit code 1 and one
-// line on standard error.
-func TestRunTellsOneSentence(t *testing.T) {
+// TestRunReportsErrorsOnOneLine verifies that a user error causes exit code 1 and a single line on standard error.
+func TestRunReportsErrorsOnOneLine(t *testing.T) {
 	n := start(t, t.TempDir())
 	defer n.stop()
 	file := func(text string) string {
@@ -26,7 +25,7 @@ func TestRunTellsOneSentence(t *testing.T) {
 		args []string
 		want string
 	}{
-		"taken port":       {override(t.TempDir(), "listeners=PLAINTEXT://"+n.address()), "Cannot listen on PLAINTEXT://" + n.address()},
+		"taken port":       {override(t.TempDir(), "listeners=PLAINTEXT://"+n.address()), "Failed to listen on PLAINTEXT://" + n.address()},
 		"bad value":        {override(t.TempDir(), "num.partitions=many"), "Invalid value many for configuration num.partitions"},
 		"out of range":     {override(t.TempDir(), "num.partitions=0"), "Invalid value 0 for configuration num.partitions"},
 		"unknown protocol": {override(t.TempDir(), "listeners=FOO://127.0.0.1:0"), "No security protocol defined for listener FOO"},
@@ -36,7 +35,7 @@ func TestRunTellsOneSentence(t *testing.T) {
 		"a foreign class": {override(t.TempDir(), "authorizer.class.name=com.example.Mine", "allow.everyone.if.no.acl.found=true"),
 			"Class com.example.Mine could not be found"},
 		"not key=value": {[]string{"--override", "x"}, "Invalid command line properties: x"},
-		"no file":       {[]string{"/nonexistent/server.properties"}, "Cannot read the configuration"},
+		"no file":       {[]string{"/nonexistent/server.properties"}, "Failed to read the configuration"},
 		"no roles":      {[]string{file("broker.id=1\nlog.dirs=" + t.TempDir())}, `Missing required configuration "process.roles"`},
 		"two ids":       {override(t.TempDir(), "broker.id=2"), "`node.id` and `broker.id` must be set to the same value"},
 		"not formatted": {[]string{file("node.id=3\nprocess.roles=broker\nlisteners=PLAINTEXT://127.0.0.1:0\n" +
@@ -48,7 +47,7 @@ func TestRunTellsOneSentence(t *testing.T) {
 		if code := Run(tc.args, &stdout, &stderr); code != 1 {
 			t.Errorf("%s: code %d", what, code)
 		}
-		mustSay(t, stderr.String(), tc.want)
+		mustBeOneLine(t, stderr.String(), tc.want)
 	}
 }
 
@@ -61,7 +60,7 @@ func override(dir string, more ...string) []string {
 	return args
 }
 
-// TestLegacyNodeID: files from the time of ZooKeeper set broker.id instead of node.id.
+// TestLegacyNodeID verifies that ZooKeeper-era files, which set broker.id instead of node.id, are accepted.
 func TestLegacyNodeID(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "server.properties")
@@ -81,7 +80,7 @@ func TestLegacyNodeID(t *testing.T) {
 	}
 }
 
-// TestLogFormat: log.format=json turns every line into a JSON object. A signal ends the process with exit code 0.
+// TestLogFormat verifies that log.format=json makes every line a JSON object, and that a signal causes exit code 0.
 func TestLogFormat(t *testing.T) {
 	for format, wantJSON := range map[string]bool{"text": false, "json": true} {
 		signals, stdout, stderr := make(chan os.Signal, 2), &logText{}, &logText{}

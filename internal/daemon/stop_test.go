@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCloseWithin: a stop returns the result of Close, or that it took too long.
+// TestCloseWithin verifies that closeWithin returns the result of Close or reports a timeout.
 func TestCloseWithin(t *testing.T) {
 	failed := errors.New("closing failed")
 	for _, c := range []struct {
@@ -26,22 +26,22 @@ func TestCloseWithin(t *testing.T) {
 		want  error
 		late  bool
 	}{
-		{"in time", stopLimit - time.Millisecond, nil, false},
+		{"in time", stopTimeout - time.Millisecond, nil, false},
 		{"in time, with an error", time.Millisecond, failed, false},
-		{"late", stopLimit + time.Millisecond, nil, true},
+		{"late", stopTimeout + time.Millisecond, nil, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				text := &logText{}
 				begin := time.Now()
-				_, err := closeWithin(stopLimit, logging.New(text, logging.Options{}), func() error {
+				_, err := closeWithin(stopTimeout, logging.New(text, logging.Options{}), func() error {
 					time.Sleep(c.takes)
 					return c.want
 				})
-				if took := time.Since(begin); took != min(c.takes, stopLimit) {
+				if took := time.Since(begin); took != min(c.takes, stopTimeout) {
 					t.Errorf("it took %v", took)
 				}
-				if late := strings.Contains(text.String(), "WARN Stopping takes too long"); err != c.want || late != c.late {
+				if late := strings.Contains(text.String(), "WARN Shutdown timed out"); err != c.want || late != c.late {
 					t.Errorf("%v, and the log is %q", err, text)
 				}
 				time.Sleep(c.takes) // do not wait at the end of the test
@@ -89,11 +89,10 @@ func hangingOptions(t *testing.T) (*config.Static, *hangingFS, node.Options) {
 	return cfg, h, node.Options{Log: logging.New(&logText{}, logging.Options{}), FS: vfs.NewErrorFS(vfs.OS, h.before)}
 }
 
-// TestStopWhileTheDiskHangs: SIGTERM ends a process whose disk hangs, whether the node has
-// started or not.
+// TestStopWhileTheDiskHangs verifies that SIGTERM stops a process with a hung disk, both during and after startup.
 func TestStopWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
-	const most = stopLimit + 30*time.Second // the disk hangs for ever, so any limit shows that nothing waits for it
+	const most = stopTimeout + 30*time.Second // the disk hangs forever, so any limit proves that shutdown does not wait for it
 	t.Run("while it starts", func(t *testing.T) {
 		t.Parallel()
 		cfg, h, o := hangingOptions(t)
@@ -118,7 +117,7 @@ func TestStopWhileTheDiskHangs(t *testing.T) {
 		end := h.hang()
 		closed := make(chan struct{})
 		began := time.Now()
-		ended, err := closeWithin(stopLimit, o.Log, func() error { defer close(closed); return n.Close() })
+		ended, err := closeWithin(stopTimeout, o.Log, func() error { defer close(closed); return n.Close() })
 		if ended || err != nil || time.Since(began) > most {
 			t.Errorf("ended %v with %v after %v", ended, err, time.Since(began))
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/auth/authtest"
 )
 
-// The console and the metrics are served by https, with the node's certificate or one of their own,
-// and with a new one without a restart. Browsers need no certificate.
+// TestWebTLS verifies that the console and the metrics are served over HTTPS with the node's certificate or their own,
+// and that a new certificate is picked up without a restart. Browsers need no client certificate.
 func TestWebTLS(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -39,16 +39,16 @@ func TestWebTLS(t *testing.T) {
 			t.Errorf("%s: %s by %s", what, resp.Status, resp.TLS.PeerCertificates[0].Subject)
 		}
 	}
-	get("Metrics are on", first)
-	get("The console is on", other)
+	get("Metrics are available at", first)
+	get("The console is available at", other)
 	second := a.Store(filepath.Join(dir, "console.pem"), "console", "localhost")
 	n.Security().Reload()
-	get("The console is on", second)
+	get("The console is available at", second)
 	mustEqual(t, n.Security().CertificateExpiry()["console"], second.Leaf.NotAfter.Unix())
 
 	if _, err := tryStart(t, t.TempDir(), "console.listener=https://127.0.0.1:0"); err == nil {
 		t.Error("a console with https needs no certificate")
 	} else {
-		mustSay(t, err.Error(), "for configuration console.listener: a TLS listener requires a certificate")
+		mustBeOneLine(t, err.Error(), "for configuration console.listener: a TLS listener requires a certificate")
 	}
 }

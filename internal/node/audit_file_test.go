@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// auditEvents reads an audit file: for each event the values of some fields.
+// auditEvents reads an audit file and returns selected fields of each event.
 func auditEvents(t *testing.T, path string) []string {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -42,26 +42,28 @@ func auditEvents(t *testing.T, path string) []string {
 	return all
 }
 
-// TestAuditFile: audit.log.file has logins, refusals and changes, but no reads. Repeats are counted.
+// TestAuditFile verifies that audit.log.file records authentications, denials and changes, but not reads, and that
+// repeated events are counted.
 func TestAuditFile(t *testing.T) {
 	t.Parallel()
 	const repeatsShown = 5 // how often package logging writes the same line
 	path := filepath.Join(t.TempDir(), "audit.json")
 	n := start(t, t.TempDir(), withLogins(standardAuthorizer, "super.users=User:alice", "audit.log.file="+path)...)
-	n.raw().logsIn("bob", "wrong")
+	n.raw().authenticate("bob", "wrong")
 	bob := n.raw()
-	bob.logsIn("bob", "pw")
+	bob.authenticate("bob", "pw")
 	for range repeatsShown + 2 {
 		var refused wire.CreateTopicsResponse
-		bob.ask(createRequest(small("t")), 7, &refused)
+		bob.roundTrip(createRequest(small("t")), 7, &refused)
 		mustEqual(t, refused.Topics[0].ErrorCode, wire.TopicAuthorizationFailed)
 	}
 	alice := n.raw()
-	alice.logsIn("alice", "pw")
-	alice.ask(createRequest(small("t")), 7, &wire.CreateTopicsResponse{})
-	alice.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	alice.authenticate("alice", "pw")
+	alice.roundTrip(createRequest(small("t")), 7, &wire.CreateTopicsResponse{})
+	alice.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	n.stop()
-	events := slices.DeleteFunc(auditEvents(t, path), func(e string) bool { return strings.Contains(e, "User:node") }) // the node's own login
+	// skip the node's own authentication
+	events := slices.DeleteFunc(auditEvents(t, path), func(e string) bool { return strings.Contains(e, "User:node") })
 	want := []string{"login Refused SASL_PLAINTEXT PLAIN", "login User:bob LoggedIn SASL_PLAINTEXT PLAIN"}
 	for range repeatsShown {
 		want = append(want, "decision User:bob Denied SASL_PLAINTEXT CREATE t DefaultDeny")

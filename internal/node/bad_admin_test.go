@@ -11,7 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 83 to 88 of the list of bad inputs: metadata, configs and security.
+// This file tests invalid metadata, config and security requests (see test/lint/testdata/bad-input.md).
 
 func TestMetadataServesManyUnknownNames(t *testing.T) {
 	if testing.Short() {
@@ -30,8 +30,8 @@ func TestMetadataServesManyUnknownNames(t *testing.T) {
 			req.Topics[i].Name = &name
 		}
 		resp := &wire.MetadataResponse{}
-		// Most of it is the test's own request and the decoded response.
-		used, cpu := cost(t, func() { ask(n, req, version, resp) })
+		// Most of the allocation is the test's own request and the decoded response.
+		used, cpu := cost(t, func() { roundTrip(n, req, version, resp) })
 		slow := os.Getenv("BROLGA_TEST_FULL") == "1" && cpu > 20*time.Microsecond*time.Duration(count)
 		if perName := used / uint64(count); perName > 2048 || slow {
 			t.Errorf("version %d: %d bytes and %v for each of %d names", version, perName, cpu/time.Duration(count), count)
@@ -58,7 +58,7 @@ func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 		for i := range names {
 			req.Topics = append(req.Topics, wire.MetadataRequestTopic{Name: &names[i]})
 		}
-		resp := ask(n, req, version, &wire.MetadataResponse{})
+		resp := roundTrip(n, req, version, &wire.MetadataResponse{})
 		if len(resp.Topics) != len(names) {
 			t.Fatalf("got %d topics, want %d", len(resp.Topics), len(names))
 		}
@@ -74,8 +74,8 @@ func TestAutoCreateRejectsInvalidNames(t *testing.T) {
 	}
 }
 
-// TestAutoCreateIsLimitedPerRequest: if a request would create too many new topics, none is
-// created, and the request is still answered.
+// TestAutoCreateIsLimitedPerRequest verifies that a request that would create too many topics creates none and still
+// gets a response.
 func TestAutoCreateIsLimitedPerRequest(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t, "auto.create.topics.enable=true")
@@ -85,7 +85,7 @@ func TestAutoCreateIsLimitedPerRequest(t *testing.T) {
 		name := fmt.Sprint("auto", i)
 		req.Topics = append(req.Topics, wire.MetadataRequestTopic{Name: &name})
 	}
-	resp := ask(n, req, 9, &wire.MetadataResponse{})
+	resp := roundTrip(n, req, 9, &wire.MetadataResponse{})
 	if len(resp.Topics) != 20_000 {
 		t.Errorf("%d topics answered", len(resp.Topics))
 	}
@@ -115,12 +115,12 @@ func TestMetadataValidatesTopicNamesAndIDs(t *testing.T) {
 			if version >= 12 {
 				switch what {
 				case "an id", "an id and a name":
-					want = wire.None // the id counts
+					want = wire.None // the topic ID takes precedence
 				case "an unknown id":
 					want = wire.UnknownTopicId
 				}
 			}
-			resp := ask(n, &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{topic}}, version, &wire.MetadataResponse{})
+			resp := roundTrip(n, &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{topic}}, version, &wire.MetadataResponse{})
 			if code := resp.Topics[0].ErrorCode; code != want {
 				t.Errorf("version %d, %s: %v, want %v", version, what, code.Name(), want.Name())
 			}
@@ -149,8 +149,8 @@ func closedByNullName(n *running, version int16) {
 	c.mustBeClosed(fmt.Sprint("a null name, version ", version))
 }
 
-// TestPasswordConfigsAreNeverReturnedOrLogged: passwords are never returned or logged, whether they are valid,
-// rejected, or belong to an unknown key.
+// TestPasswordConfigsAreNeverReturnedOrLogged covers passwords that are valid, rejected, or stored under an unknown
+// key.
 func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 	t.Parallel()
 	const secret, dynamic = "hunter2hunter2", "correct-horse"
@@ -183,7 +183,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 		n.everyVersion(wire.APIKeyDescribeConfigs, func(version int16) {
 			req := &wire.DescribeConfigsRequest{IncludeSynonyms: true, IncludeDocumentation: true}
 			req.Resources = []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 4, ResourceName: broker}}
-			told(fmt.Sprintf("broker %q, version %d", broker, version), ask(n, req, version, &wire.DescribeConfigsResponse{}))
+			told(fmt.Sprintf("broker %q, version %d", broker, version), roundTrip(n, req, version, &wire.DescribeConfigsResponse{}))
 		})
 	}
 	describe("1")
@@ -196,7 +196,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 				ResourceType: 4, ResourceName: "1",
 				Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
 			}}}
-			resp := ask(n, req, version, &wire.IncrementalAlterConfigsResponse{})
+			resp := roundTrip(n, req, version, &wire.IncrementalAlterConfigsResponse{})
 			if m := resp.Responses[0].ErrorMessage; m != nil && strings.Contains(*m, dynamic) {
 				t.Errorf("%s: the refusal repeats the value: %s", key, *m)
 			}
@@ -206,7 +206,7 @@ func TestPasswordConfigsAreNeverReturnedOrLogged(t *testing.T) {
 				ResourceType: 4, ResourceName: "1",
 				Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
 			}}}
-			resp := ask(n, req, version, &wire.AlterConfigsResponse{})
+			resp := roundTrip(n, req, version, &wire.AlterConfigsResponse{})
 			if m := resp.Responses[0].ErrorMessage; m != nil && strings.Contains(*m, dynamic) {
 				t.Errorf("%s: the refusal repeats the value: %s", key, *m)
 			}
@@ -242,21 +242,22 @@ func TestInvalidScramCredentialsAreRejected(t *testing.T) {
 		} {
 			u := good
 			tc.change(&u)
-			resp := ask(n, &wire.AlterUserScramCredentialsRequest{Upsertions: []upsertion{u}}, version, &wire.AlterUserScramCredentialsResponse{})
+			resp := roundTrip(n, &wire.AlterUserScramCredentialsRequest{Upsertions: []upsertion{u}}, version,
+				&wire.AlterUserScramCredentialsResponse{})
 			if code := resp.Results[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
 			n.mustWork("86 " + tc.what)
 		}
-		described := ask(n, &wire.DescribeUserScramCredentialsRequest{}, 0, &wire.DescribeUserScramCredentialsResponse{})
+		described := roundTrip(n, &wire.DescribeUserScramCredentialsRequest{}, 0, &wire.DescribeUserScramCredentialsResponse{})
 		if len(described.Results) != 1 || described.Results[0].User != "u" {
 			t.Errorf("stored: %+v", described.Results)
 		}
 	})
 }
 
-// TestACLRequestsFailWithoutAuthorizer: without an authorizer, no ACL can be stored.
-// (api.TestUnknownACLEnumValueClosesConnection covers enum values that do not exist.)
+// TestACLRequestsFailWithoutAuthorizer verifies that no ACL can be stored without an authorizer.
+// api.TestUnknownACLEnumValueClosesConnection covers invalid enum values.
 func TestACLRequestsFailWithoutAuthorizer(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
@@ -273,7 +274,7 @@ func TestACLRequestsFailWithoutAuthorizer(t *testing.T) {
 		} {
 			a := good
 			change(&a)
-			resp := ask(n, &wire.CreateAclsRequest{Creations: []acl{a}}, version, &wire.CreateAclsResponse{})
+			resp := roundTrip(n, &wire.CreateAclsRequest{Creations: []acl{a}}, version, &wire.CreateAclsResponse{})
 			if code := resp.Results[0].ErrorCode; code != wire.SecurityDisabled {
 				t.Errorf("%s, version %d: %v", what, version, code.Name())
 			}
@@ -282,8 +283,8 @@ func TestACLRequestsFailWithoutAuthorizer(t *testing.T) {
 	})
 }
 
-// TestClientsCannotSendInterBrokerRequests: requests between brokers and controllers are rejected for clients, and
-// a request for the end of an epoch that claims to come from a replica has no side effect.
+// TestClientsCannotSendInterBrokerRequests verifies that inter-node requests from clients are rejected, and that an
+// OffsetForLeaderEpoch request that claims to come from a replica has no side effects.
 func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
@@ -296,7 +297,7 @@ func TestClientsCannotSendInterBrokerRequests(t *testing.T) {
 		req.Topics = []wire.OffsetForLeaderEpochRequestOffsetForLeaderTopic{
 			{Topic: worksTopic, Partitions: []wire.OffsetForLeaderEpochRequestOffsetForLeaderPartition{{CurrentLeaderEpoch: -1, LeaderEpoch: 0}}},
 		}
-		resp := ask(n, req, version, &wire.OffsetForLeaderEpochResponse{})
+		resp := roundTrip(n, req, version, &wire.OffsetForLeaderEpochResponse{})
 		if got := resp.Topics[0].Partitions[0]; got.ErrorCode != wire.None || got.EndOffset != end {
 			t.Errorf("version %d: %+v, want the end at %d", version, got, end)
 		}

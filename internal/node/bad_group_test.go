@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 90 to 98 of the list of bad inputs: joining and syncing of classic groups.
+// This file tests invalid JoinGroup and SyncGroup requests (see test/lint/testdata/bad-input.md).
 
 func joinRequest(group string) *wire.JoinGroupRequest {
 	return &wire.JoinGroupRequest{
@@ -22,11 +22,11 @@ func joinRequest(group string) *wire.JoinGroupRequest {
 // join makes a client join a group. From version 4 on this takes two requests.
 func (r *running) join(version int16, req *wire.JoinGroupRequest) *wire.JoinGroupResponse {
 	r.t.Helper()
-	resp := ask(r, req, version, &wire.JoinGroupResponse{})
+	resp := roundTrip(r, req, version, &wire.JoinGroupResponse{})
 	if resp.ErrorCode == wire.MemberIdRequired {
 		again := *req
 		again.MemberId = resp.MemberId
-		resp = ask(r, &again, version, &wire.JoinGroupResponse{})
+		resp = roundTrip(r, &again, version, &wire.JoinGroupResponse{})
 	}
 	return resp
 }
@@ -39,7 +39,7 @@ func (r *running) member(group string) *wire.JoinGroupResponse {
 		r.t.Fatalf("joining %q: %v", group, joined.ErrorCode.Name())
 	}
 	protocolType, protocol := "consumer", "range"
-	sync := ask(r, &wire.SyncGroupRequest{
+	sync := roundTrip(r, &wire.SyncGroupRequest{
 		GroupId: group, MemberId: joined.MemberId, GenerationId: joined.GenerationId, ProtocolType: &protocolType, ProtocolName: &protocol,
 		Assignments: []wire.SyncGroupRequestAssignment{{MemberId: joined.MemberId, Assignment: []byte("a")}},
 	}, 5, &wire.SyncGroupResponse{})
@@ -61,10 +61,10 @@ func startForGroups(t *testing.T, more ...string) *running {
 func (r *running) awaitGroups() {
 	r.t.Helper()
 	ready := func() wire.ErrorCode {
-		if code := ask(r, &wire.FindCoordinatorRequest{Key: "g"}, 3, &wire.FindCoordinatorResponse{}).ErrorCode; code != wire.None {
+		if code := roundTrip(r, &wire.FindCoordinatorRequest{Key: "g"}, 3, &wire.FindCoordinatorResponse{}).ErrorCode; code != wire.None {
 			return code
 		}
-		return ask(r, &wire.DescribeGroupsRequest{Groups: []string{"g"}}, 5, &wire.DescribeGroupsResponse{}).Groups[0].ErrorCode
+		return roundTrip(r, &wire.DescribeGroupsRequest{Groups: []string{"g"}}, 5, &wire.DescribeGroupsResponse{}).Groups[0].ErrorCode
 	}
 	for begin := time.Now(); ; {
 		code := ready()
@@ -89,22 +89,22 @@ func TestEmptyGroupIDIsOnlyValidForOffsets(t *testing.T) {
 		n.mustWork("90 " + what)
 	}
 	n.everyVersion(wire.APIKeyJoinGroup, func(v int16) {
-		check("JoinGroup", v, ask(n, joinRequest(""), v, &wire.JoinGroupResponse{}).ErrorCode, wire.InvalidGroupId)
+		check("JoinGroup", v, roundTrip(n, joinRequest(""), v, &wire.JoinGroupResponse{}).ErrorCode, wire.InvalidGroupId)
 	})
 	text := "x"
 	n.everyVersion(wire.APIKeySyncGroup, func(v int16) {
 		req := &wire.SyncGroupRequest{MemberId: "m", ProtocolType: &text, ProtocolName: &text}
-		check("SyncGroup", v, ask(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.InvalidGroupId)
+		check("SyncGroup", v, roundTrip(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.InvalidGroupId)
 	})
 	n.everyVersion(wire.APIKeyHeartbeat, func(v int16) {
-		check("Heartbeat", v, ask(n, &wire.HeartbeatRequest{MemberId: "m"}, v, &wire.HeartbeatResponse{}).ErrorCode, wire.InvalidGroupId)
+		check("Heartbeat", v, roundTrip(n, &wire.HeartbeatRequest{MemberId: "m"}, v, &wire.HeartbeatResponse{}).ErrorCode, wire.InvalidGroupId)
 	})
 	n.everyVersion(wire.APIKeyLeaveGroup, func(v int16) {
 		req := &wire.LeaveGroupRequest{MemberId: "m", Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: "m"}}}
-		check("LeaveGroup", v, ask(n, req, v, &wire.LeaveGroupResponse{}).ErrorCode, wire.InvalidGroupId)
+		check("LeaveGroup", v, roundTrip(n, req, v, &wire.LeaveGroupResponse{}).ErrorCode, wire.InvalidGroupId)
 	})
 	n.everyVersion(wire.APIKeyConsumerGroupDescribe, func(v int16) {
-		resp := ask(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{""}}, v, &wire.ConsumerGroupDescribeResponse{})
+		resp := roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{""}}, v, &wire.ConsumerGroupDescribeResponse{})
 		check("ConsumerGroupDescribe", v, resp.Groups[0].ErrorCode, wire.InvalidGroupId)
 	})
 	// Old consumers that only store their offsets may have no group name.
@@ -128,10 +128,10 @@ func (r *running) commit(version int16, group string, offset int64) wire.ErrorCo
 		Name: worksTopic, TopicId: r.publisher.Image().TopicByName(worksTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: offset, CommittedLeaderEpoch: -1}},
 	}}
-	return ask(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
+	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
 }
 
-// fetchOffset fetches this offset again.
+// fetchOffset fetches the offset that commit stored.
 func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCode) {
 	r.t.Helper()
 	req := &wire.OffsetFetchRequest{}
@@ -144,7 +144,7 @@ func (r *running) fetchOffset(version int16, group string) (int64, wire.ErrorCod
 	g.GroupId = group
 	g.Topics = []wire.OffsetFetchRequestTopics{{Name: worksTopic, TopicId: id, PartitionIndexes: []int32{0}}}
 	req.Groups = []wire.OffsetFetchRequestGroup{g}
-	resp := ask(r, req, version, &wire.OffsetFetchResponse{})
+	resp := roundTrip(r, req, version, &wire.OffsetFetchResponse{})
 	if version >= 8 {
 		p := resp.Groups[0].Topics[0].Partitions[0]
 		return p.CommittedOffset, p.ErrorCode
@@ -171,8 +171,8 @@ func TestUnusualGroupIDsAreTreatedAsData(t *testing.T) {
 				t.Errorf("version %d, %.20q: %v", version, id, joined.ErrorCode.Name())
 				continue
 			}
-			ask(n, &wire.LeaveGroupRequest{GroupId: id, MemberId: joined.MemberId}, 2, &wire.LeaveGroupResponse{})
-			described := ask(n, &wire.DescribeGroupsRequest{Groups: []string{id}}, 5, &wire.DescribeGroupsResponse{})
+			roundTrip(n, &wire.LeaveGroupRequest{GroupId: id, MemberId: joined.MemberId}, 2, &wire.LeaveGroupResponse{})
+			described := roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{id}}, 5, &wire.DescribeGroupsResponse{})
 			if got := described.Groups[0]; got.GroupId != id || got.ErrorCode != wire.None {
 				t.Errorf("version %d: described as %.20q, %v", version, got.GroupId, got.ErrorCode.Name())
 			}
@@ -214,7 +214,7 @@ func TestJoinRejectsSessionTimeoutOutOfBounds(t *testing.T) {
 		for _, ms := range []int32{-1, 0, 5999, 1_800_001, 1<<31 - 1, -1 << 31} {
 			req := joinRequest("g92")
 			req.SessionTimeoutMs = ms
-			if code := ask(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InvalidSessionTimeout {
+			if code := roundTrip(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InvalidSessionTimeout {
 				t.Errorf("version %d, %d ms: %v", version, ms, code.Name())
 			}
 		}
@@ -235,7 +235,7 @@ func TestJoinRejectsNegativeRebalanceTimeout(t *testing.T) {
 	defer n.stop()
 	n.everyVersion(wire.APIKeyJoinGroup, func(version int16) {
 		if version == 0 {
-			return // has no such field
+			return // this version has no rebalance timeout
 		}
 		for ms, want := range map[int32]wire.ErrorCode{
 			-1: wire.InvalidRequest, -1 << 31: wire.InvalidRequest, 0: wire.None, 1<<31 - 1: wire.None,
@@ -267,7 +267,7 @@ func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 		} {
 			req := joinRequest(group)
 			change(req)
-			if code := ask(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InconsistentGroupProtocol {
+			if code := roundTrip(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InconsistentGroupProtocol {
 				t.Errorf("%s, version %d: %v", what, version, code.Name())
 			}
 		}
@@ -278,7 +278,7 @@ func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 		} {
 			req := joinRequest(group)
 			change(req)
-			if code := ask(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InconsistentGroupProtocol {
+			if code := roundTrip(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InconsistentGroupProtocol {
 				t.Errorf("%s, version %d: %v", what, version, code.Name())
 			}
 		}
@@ -292,7 +292,7 @@ func TestJoinRejectsInconsistentProtocols(t *testing.T) {
 func (r *running) mustBeMember(group string, m *wire.JoinGroupResponse) {
 	r.t.Helper()
 	beat := &wire.HeartbeatRequest{GroupId: group, MemberId: m.MemberId, GenerationId: m.GenerationId}
-	if code := ask(r, beat, 4, &wire.HeartbeatResponse{}).ErrorCode; code != wire.None {
+	if code := roundTrip(r, beat, 4, &wire.HeartbeatResponse{}).ErrorCode; code != wire.None {
 		r.t.Errorf("the member of %s: %v", group, code.Name())
 	}
 }
@@ -310,7 +310,7 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 		req := joinRequest(group)
 		req.Protocols[0].Metadata = huge
 		used, _ := cost(t, func() {
-			if code := ask(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InvalidRequest {
+			if code := roundTrip(n, req, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.InvalidRequest {
 				t.Errorf("JoinGroup %d: %v", version, code.Name())
 			}
 		})
@@ -328,11 +328,11 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 			GroupId: group, MemberId: joined.MemberId, GenerationId: joined.GenerationId, ProtocolType: &text, ProtocolName: &protocol,
 		}
 		req.Assignments = []wire.SyncGroupRequestAssignment{{MemberId: joined.MemberId, Assignment: huge}}
-		if code := ask(n, req, version, &wire.SyncGroupResponse{}).ErrorCode; code != wire.InvalidRequest {
+		if code := roundTrip(n, req, version, &wire.SyncGroupResponse{}).ErrorCode; code != wire.InvalidRequest {
 			t.Errorf("SyncGroup %d: %v", version, code.Name())
 		}
 		req.Assignments[0].Assignment = []byte("small")
-		if code := ask(n, req, version, &wire.SyncGroupResponse{}).ErrorCode; code != wire.None {
+		if code := roundTrip(n, req, version, &wire.SyncGroupResponse{}).ErrorCode; code != wire.None {
 			t.Errorf("SyncGroup %d afterwards: %v", version, code.Name())
 		}
 		n.mustBeMember(group, joined)
@@ -340,7 +340,8 @@ func TestOversizedMemberMetadataAndAssignmentsAreRejected(t *testing.T) {
 	})
 }
 
-// TestEmbeddedProtocolIsPassedThroughUnchanged: the broker does not interpret the data that members exchange.
+// TestEmbeddedProtocolIsPassedThroughUnchanged verifies that the broker does not interpret the data that members
+// exchange.
 func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
@@ -352,8 +353,8 @@ func TestEmbeddedProtocolIsPassedThroughUnchanged(t *testing.T) {
 			if code := n.join(version, req).ErrorCode; code != wire.None {
 				t.Errorf("version %d, %x: %v", version, metadata, code.Name())
 			}
-			ask(n, &wire.DescribeGroupsRequest{Groups: []string{req.GroupId}}, 5, &wire.DescribeGroupsResponse{})
-			del := ask(n, &wire.OffsetDeleteRequest{
+			roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{req.GroupId}}, 5, &wire.DescribeGroupsResponse{})
+			del := roundTrip(n, &wire.OffsetDeleteRequest{
 				GroupId: req.GroupId, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: []wire.OffsetDeleteRequestPartition{{}}}},
 			}, 0, &wire.OffsetDeleteResponse{})
 			if del.ErrorCode != wire.None {

@@ -40,43 +40,43 @@ func TestInvalidConsumerGroupHeartbeatsAreRejected(t *testing.T) {
 	for name, tt := range tests {
 		n.everyVersion(wire.APIKeyConsumerGroupHeartbeat, func(v int16) {
 			if v == 0 && name == "bad expression" {
-				return // there are none in version 0
+				return // version 0 has no regular expressions
 			}
 			req := consumerHeartbeat("g99", "m")
 			tt.spoil(req)
-			if got := ask(n, req, v, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode; got != tt.want {
+			if got := roundTrip(n, req, v, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode; got != tt.want {
 				t.Errorf("%s, version %d: %v, want %v", name, v, got.Name(), tt.want.Name())
 			}
 			n.mustWork("99 " + name)
 		})
 	}
-	// An expression that takes others forever is nothing special for RE2.
+	// RE2 matches this in linear time, although it makes backtracking engines hang.
 	slow := strings.Repeat("(a*)*", 20) + "b"
 	req := consumerHeartbeat("g99", "slow")
 	req.SubscribedTopicNames, req.SubscribedTopicRegex = []string{}, &slow
-	mustEqual(t, ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
 }
 
 func TestWrongMemberEpochIsRejected(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
 	defer n.stop()
-	joined := ask(n, consumerHeartbeat("g100", "m"), 1, &wire.ConsumerGroupHeartbeatResponse{})
+	joined := roundTrip(n, consumerHeartbeat("g100", "m"), 1, &wire.ConsumerGroupHeartbeatResponse{})
 	mustEqual(t, joined.ErrorCode, wire.None)
 	for _, off := range []int32{3, 1000} {
 		req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g100", MemberId: "m", MemberEpoch: joined.MemberEpoch + off, RebalanceTimeoutMs: -1}
-		if got := ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode; got != wire.FencedMemberEpoch {
+		if got := roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode; got != wire.FencedMemberEpoch {
 			t.Errorf("heartbeat %d epochs ahead: %v", off, got.Name())
 		}
 		commit := &wire.OffsetCommitRequest{GroupId: "g100", MemberId: "m", GenerationIdOrMemberEpoch: joined.MemberEpoch + off}
 		commit.Topics = []wire.OffsetCommitRequestTopic{
 			{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedLeaderEpoch: -1}}},
 		}
-		if got := ask(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; got != wire.StaleMemberEpoch {
+		if got := roundTrip(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; got != wire.StaleMemberEpoch {
 			t.Errorf("commit %d epochs ahead: %v", off, got.Name())
 		}
 	}
 	req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g100", MemberId: "stranger", MemberEpoch: 1, RebalanceTimeoutMs: -1}
-	mustEqual(t, ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnknownMemberId)
+	mustEqual(t, roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnknownMemberId)
 	n.mustWork("100")
 }

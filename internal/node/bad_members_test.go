@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 97, 98 and 101 to 105 of the list of bad inputs: members, commits and
-// groups that are not what the request says.
+// This file tests requests with invalid members, commits and groups (see test/lint/testdata/bad-input.md).
 
 func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	t.Parallel()
@@ -27,10 +26,10 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 	n.everyVersion(wire.APIKeyJoinGroup, func(v int16) {
 		req := joinRequest("g97")
 		req.MemberId = "nobody"
-		check("JoinGroup as nobody", v, ask(n, req, v, &wire.JoinGroupResponse{}).ErrorCode, wire.UnknownMemberId)
+		check("JoinGroup as nobody", v, roundTrip(n, req, v, &wire.JoinGroupResponse{}).ErrorCode, wire.UnknownMemberId)
 		if v >= 4 {
 			fresh := joinRequest(fmt.Sprint("g97-new-", v))
-			resp := ask(n, fresh, v, &wire.JoinGroupResponse{})
+			resp := roundTrip(n, fresh, v, &wire.JoinGroupResponse{})
 			check("JoinGroup without an id", v, resp.ErrorCode, wire.MemberIdRequired)
 			if resp.MemberId == "" {
 				t.Errorf("version %d: no member id was given", v)
@@ -43,19 +42,19 @@ func TestUnknownAndStaleMembersAreRejected(t *testing.T) {
 		req := &wire.SyncGroupRequest{
 			GroupId: "g97", MemberId: "nobody", GenerationId: member.GenerationId, ProtocolType: &text, ProtocolName: &protocol,
 		}
-		check("SyncGroup as nobody", v, ask(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.UnknownMemberId)
+		check("SyncGroup as nobody", v, roundTrip(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.UnknownMemberId)
 		req.MemberId, req.GenerationId = member.MemberId, stale
-		check("SyncGroup of another generation", v, ask(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.IllegalGeneration)
+		check("SyncGroup of another generation", v, roundTrip(n, req, v, &wire.SyncGroupResponse{}).ErrorCode, wire.IllegalGeneration)
 	})
 	n.everyVersion(wire.APIKeyHeartbeat, func(v int16) {
 		req := &wire.HeartbeatRequest{GroupId: "g97", MemberId: "nobody", GenerationId: member.GenerationId}
-		check("Heartbeat as nobody", v, ask(n, req, v, &wire.HeartbeatResponse{}).ErrorCode, wire.UnknownMemberId)
+		check("Heartbeat as nobody", v, roundTrip(n, req, v, &wire.HeartbeatResponse{}).ErrorCode, wire.UnknownMemberId)
 		req.MemberId, req.GenerationId = member.MemberId, stale
-		check("Heartbeat of another generation", v, ask(n, req, v, &wire.HeartbeatResponse{}).ErrorCode, wire.IllegalGeneration)
+		check("Heartbeat of another generation", v, roundTrip(n, req, v, &wire.HeartbeatResponse{}).ErrorCode, wire.IllegalGeneration)
 	})
 	n.everyVersion(wire.APIKeyLeaveGroup, func(v int16) {
 		req := &wire.LeaveGroupRequest{GroupId: "g97", MemberId: "nobody", Members: []wire.LeaveGroupRequestMemberIdentity{{MemberId: "nobody"}}}
-		resp := ask(n, req, v, &wire.LeaveGroupResponse{})
+		resp := roundTrip(n, req, v, &wire.LeaveGroupResponse{})
 		code := resp.ErrorCode
 		if v >= 3 {
 			code = resp.Members[0].ErrorCode
@@ -79,11 +78,10 @@ func (r *running) commitAs(version int16, group, member string, generation int32
 		Name: worksTopic, TopicId: r.publisher.Image().TopicByName(worksTopic).ID,
 		Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 1, CommittedLeaderEpoch: -1}},
 	}}
-	return ask(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
+	return roundTrip(r, req, version, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode
 }
 
-// TestDuplicateStaticMemberFencesTheOlderOne: if two processes claim to be the same static member, the older
-// one is fenced.
+// TestDuplicateStaticMemberFencesTheOlderOne runs two processes that claim to be the same static member.
 func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
@@ -102,7 +100,7 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 		}
 		old := joinRequest(group)
 		old.GroupInstanceId, old.MemberId = &instance, first.MemberId
-		if code := ask(n, old, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.FencedInstanceId {
+		if code := roundTrip(n, old, version, &wire.JoinGroupResponse{}).ErrorCode; code != wire.FencedInstanceId {
 			t.Errorf("version %d, JoinGroup of the older one: %v", version, code.Name())
 		}
 		n.everyVersion(wire.APIKeyHeartbeat, func(v int16) {
@@ -110,7 +108,7 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 				return
 			}
 			beat := &wire.HeartbeatRequest{GroupId: group, MemberId: first.MemberId, GenerationId: second.GenerationId, GroupInstanceId: &instance}
-			if code := ask(n, beat, v, &wire.HeartbeatResponse{}).ErrorCode; code != wire.FencedInstanceId {
+			if code := roundTrip(n, beat, v, &wire.HeartbeatResponse{}).ErrorCode; code != wire.FencedInstanceId {
 				t.Errorf("version %d, Heartbeat %d of the older one: %v", version, v, code.Name())
 			}
 		})
@@ -118,8 +116,8 @@ func TestDuplicateStaticMemberFencesTheOlderOne(t *testing.T) {
 	})
 }
 
-// TestAbandonedJoinsAddNoMembers: clients that start to join and never come back only leave a
-// member id. group.TestPendingMemberIsForgotten checks that it expires.
+// TestAbandonedJoinsAddNoMembers verifies that a client that abandons its join leaves only a pending member ID.
+// group.TestPendingMemberIsForgotten verifies that the ID expires.
 func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 	n := startForGroups(t, "group.max.size=3")
 	defer n.stop()
@@ -133,7 +131,7 @@ func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 		used, _ := cost(t, func() {
 			for range joins {
 				resp := &wire.JoinGroupResponse{}
-				if c.ask(req, version, resp); resp.ErrorCode != wire.MemberIdRequired && resp.ErrorCode != wire.GroupMaxSizeReached {
+				if c.roundTrip(req, version, resp); resp.ErrorCode != wire.MemberIdRequired && resp.ErrorCode != wire.GroupMaxSizeReached {
 					t.Fatalf("version %d: %v", version, resp.ErrorCode.Name())
 				}
 			}
@@ -143,7 +141,7 @@ func TestAbandonedJoinsAddNoMembers(t *testing.T) {
 		}
 		n.mustWork("98")
 	})
-	described := ask(n, &wire.DescribeGroupsRequest{Groups: []string{"g98"}}, 5, &wire.DescribeGroupsResponse{})
+	described := roundTrip(n, &wire.DescribeGroupsRequest{Groups: []string{"g98"}}, 5, &wire.DescribeGroupsResponse{})
 	if got := described.Groups[0]; len(got.Members) != 0 {
 		t.Errorf("%d members", len(got.Members))
 	}
@@ -199,7 +197,7 @@ func TestOffsetCommitRejectsUnknownPartitions(t *testing.T) {
 			req.Topics = []wire.OffsetCommitRequestTopic{{Name: tc.topic, TopicId: tc.id, Partitions: []wire.OffsetCommitRequestPartition{{
 				PartitionIndex: tc.partition, CommittedOffset: tc.offset, CommittedLeaderEpoch: -1,
 			}}}}
-			resp := ask(n, req, version, &wire.OffsetCommitResponse{})
+			resp := roundTrip(n, req, version, &wire.OffsetCommitResponse{})
 			if code := resp.Topics[0].Partitions[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
@@ -224,7 +222,7 @@ func TestOffsetCommitRejectsOversizedMetadata(t *testing.T) {
 				Name: worksTopic, TopicId: n.publisher.Image().TopicByName(worksTopic).ID,
 				Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: int64(length), CommittedLeaderEpoch: -1, CommittedMetadata: &text}},
 			}}
-			resp := ask(n, req, version, &wire.OffsetCommitResponse{})
+			resp := roundTrip(n, req, version, &wire.OffsetCommitResponse{})
 			if code := resp.Topics[0].Partitions[0].ErrorCode; code != want {
 				t.Errorf("version %d, %d characters: %v, want %v", version, length, code.Name(), want.Name())
 			}
@@ -243,7 +241,8 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 	n.member("g103")
 	n.everyVersion(wire.APIKeyDeleteGroups, func(version int16) {
 		want := map[string]wire.ErrorCode{"g103": wire.NonEmptyGroup, "nobody": wire.GroupIdNotFound, "": wire.GroupIdNotFound}
-		resp := ask(n, &wire.DeleteGroupsRequest{GroupsNames: []string{"g103", "nobody", "", "nobody"}}, version, &wire.DeleteGroupsResponse{})
+		resp := roundTrip(n, &wire.DeleteGroupsRequest{GroupsNames: []string{"g103", "nobody", "", "nobody"}}, version,
+			&wire.DeleteGroupsResponse{})
 		if len(resp.Results) != len(want) {
 			t.Errorf("version %d: %+v", version, resp.Results)
 		}
@@ -254,7 +253,7 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 		}
 		n.mustWork("103")
 	})
-	// The offsets of topics that a member says it consumes are kept.
+	// Offsets of topics that a member subscribes to cannot be deleted.
 	subscribed := joinRequest("g103s")
 	subscribed.Protocols[0].Metadata = wire.AppendSubscription(nil, &wire.ConsumerProtocolSubscription{Topics: []string{worksTopic}}, 0)
 	if code := n.join(9, subscribed).ErrorCode; code != wire.None {
@@ -264,7 +263,7 @@ func TestGroupsAndOffsetsInUseCannotBeDeleted(t *testing.T) {
 		partitions := []wire.OffsetDeleteRequestPartition{{}, {PartitionIndex: 9}}
 		for group, want := range map[string]wire.ErrorCode{"g103s": wire.None, "nobody": wire.GroupIdNotFound, "": wire.InvalidGroupId} {
 			req := &wire.OffsetDeleteRequest{GroupId: group, Topics: []wire.OffsetDeleteRequestTopic{{Name: worksTopic, Partitions: partitions}}}
-			resp := ask(n, req, version, &wire.OffsetDeleteResponse{})
+			resp := roundTrip(n, req, version, &wire.OffsetDeleteResponse{})
 			if resp.ErrorCode != want {
 				t.Errorf("version %d, %q: %v, want %v", version, group, resp.ErrorCode.Name(), want.Name())
 			}
@@ -285,11 +284,11 @@ func TestFindCoordinatorRejectsUnknownKeyType(t *testing.T) {
 	defer n.stop()
 	n.everyVersion(wire.APIKeyFindCoordinator, func(version int16) {
 		if version == 0 {
-			return // groups only
+			return // this version supports only group keys
 		}
 		for _, keyType := range []int8{9, -1, 127, -128} {
 			req := &wire.FindCoordinatorRequest{Key: "k", CoordinatorKeys: []string{"k"}, KeyType: keyType}
-			resp := ask(n, req, version, &wire.FindCoordinatorResponse{})
+			resp := roundTrip(n, req, version, &wire.FindCoordinatorResponse{})
 			code := resp.ErrorCode
 			if version >= 4 {
 				code = resp.Coordinators[0].ErrorCode
@@ -302,8 +301,7 @@ func TestFindCoordinatorRejectsUnknownKeyType(t *testing.T) {
 	})
 }
 
-// TestConsumerGroupDescribeRejectsClassicGroup: a group of one type is described with the
-// API for another type.
+// TestConsumerGroupDescribeRejectsClassicGroup describes a group with the API of a different group type.
 func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t)
@@ -311,7 +309,7 @@ func TestConsumerGroupDescribeRejectsClassicGroup(t *testing.T) {
 	member := n.member("g105")
 	n.everyVersion(wire.APIKeyConsumerGroupDescribe, func(version int16) {
 		for group, want := range map[string]string{"g105": "Group g105 is not a consumer group.", "nobody": "Group nobody not found."} {
-			resp := ask(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{group}}, version, &wire.ConsumerGroupDescribeResponse{})
+			resp := roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{group}}, version, &wire.ConsumerGroupDescribeResponse{})
 			got := resp.Groups[0]
 			if got.ErrorCode != wire.GroupIdNotFound || got.ErrorMessage == nil || *got.ErrorMessage != want {
 				t.Errorf("version %d: %+v, want %q", version, got, want)

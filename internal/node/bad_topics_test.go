@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Rows 74 to 79 of the list of bad inputs: topics that cannot be created.
+// This file tests invalid topic requests (see test/lint/testdata/bad-input.md).
 
 type (
 	newTopic      = wire.CreateTopicsRequestCreatableTopic
@@ -43,14 +43,14 @@ func TestCreateTopicsRejectsInvalidNames(t *testing.T) {
 	before := entries(t, n.dir)
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 		for _, name := range hostileNames() {
-			resp := ask(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
+			resp := roundTrip(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
 			if code := resp.Topics[0].ErrorCode; code != wire.InvalidTopicException {
 				t.Errorf("version %d, %.40q: %v", version, name, code.Name())
 			}
 		}
 		// The longest valid name.
 		long := fmt.Sprintf("%0249d", version)
-		if code := ask(n, createRequest(small(long)), version, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode; code != wire.None {
+		if code := roundTrip(n, createRequest(small(long)), version, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode; code != wire.None {
 			t.Errorf("version %d, 249 characters: %v", version, code.Name())
 		}
 		n.mustWork("74")
@@ -76,11 +76,11 @@ func TestCreateTopicsRejectsCollidingNames(t *testing.T) {
 	n := startForBadInput(t)
 	defer n.stop()
 	for _, name := range []string{"a_b", "c.d.e"} {
-		ask(n, createRequest(small(name)), 7, &wire.CreateTopicsResponse{})
+		roundTrip(n, createRequest(small(name)), 7, &wire.CreateTopicsResponse{})
 	}
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 		for _, name := range []string{"a.b", "c_d_e", "c.d_e", "c_d.e"} {
-			resp := ask(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
+			resp := roundTrip(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
 			if code := resp.Topics[0].ErrorCode; code != wire.InvalidTopicException {
 				t.Errorf("version %d, %s: %v", version, name, code.Name())
 			}
@@ -96,7 +96,7 @@ func TestTopicNamesMayDifferOnlyInCase(t *testing.T) {
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 		for _, name := range []string{"case", "Case", "CASE", "con", "NUL", "aux", "com1"} {
 			name = fmt.Sprint(name, version)
-			resp := ask(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
+			resp := roundTrip(n, createRequest(small(name)), version, &wire.CreateTopicsResponse{})
 			if code := resp.Topics[0].ErrorCode; code != wire.None {
 				t.Errorf("%s: %v", name, code.Name())
 			}
@@ -143,7 +143,7 @@ func TestCreateTopicsRejectsInvalidPartitionsAndReplicas(t *testing.T) {
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 		for _, tc := range cases {
 			used, _ := cost(t, func() {
-				resp := ask(n, createRequest(tc.topic), version, &wire.CreateTopicsResponse{})
+				resp := roundTrip(n, createRequest(tc.topic), version, &wire.CreateTopicsResponse{})
 				if code := resp.Topics[0].ErrorCode; code != tc.want {
 					t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 				}
@@ -178,7 +178,7 @@ func TestCreatePartitionsRejectsInvalidRequests(t *testing.T) {
 		} {
 			req := &wire.CreatePartitionsRequest{TimeoutMs: 5000}
 			req.Topics = []wire.CreatePartitionsRequestCreatePartitionsTopic{{Name: worksTopic, Count: tc.count, Assignments: tc.on}}
-			resp := ask(n, req, version, &wire.CreatePartitionsResponse{})
+			resp := roundTrip(n, req, version, &wire.CreatePartitionsResponse{})
 			if code := resp.Results[0].ErrorCode; code != tc.want {
 				t.Errorf("%s, version %d: %v, want %v", tc.what, version, code.Name(), tc.want.Name())
 			}
@@ -194,7 +194,7 @@ func TestCreateTopicsRejectsDuplicatesAndMetadataTopic(t *testing.T) {
 	n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 		good := fmt.Sprint("good", version)
 		req := createRequest(small("twice"), small(good), small("twice"), small("__cluster_metadata"))
-		resp := ask(n, req, version, &wire.CreateTopicsResponse{})
+		resp := roundTrip(n, req, version, &wire.CreateTopicsResponse{})
 		got := map[string]wire.ErrorCode{}
 		for _, r := range resp.Topics {
 			got[r.Name] = r.ErrorCode
@@ -233,7 +233,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 		n.everyVersion(wire.APIKeyCreateTopics, func(version int16) {
 			topic := small("t")
 			topic.Configs = []newConfig{{Name: kv[0], Value: &kv[1]}}
-			resp := ask(n, createRequest(topic), version, &wire.CreateTopicsResponse{})
+			resp := roundTrip(n, createRequest(topic), version, &wire.CreateTopicsResponse{})
 			if code := resp.Topics[0].ErrorCode; code != wire.InvalidConfig {
 				t.Errorf("%s, CreateTopics %d: %v", what, version, code.Name())
 			}
@@ -243,7 +243,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 				ResourceType: 2, ResourceName: worksTopic,
 				Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
-			if code := ask(n, req, version, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
+			if code := roundTrip(n, req, version, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
 				t.Errorf("%s, AlterConfigs %d: %v", what, version, code.Name())
 			}
 		})
@@ -252,7 +252,7 @@ func TestInvalidTopicConfigsAreRejected(t *testing.T) {
 				ResourceType: 2, ResourceName: worksTopic,
 				Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: kv[0], Value: &kv[1]}},
 			}}}
-			if code := ask(n, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
+			if code := roundTrip(n, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode; code != wire.InvalidConfig {
 				t.Errorf("%s, IncrementalAlterConfigs %d: %v", what, version, code.Name())
 			}
 		})
@@ -274,10 +274,11 @@ func TestCaseInsensitiveFileSystemIsReported(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
-	if n.warnOfCase(vfs.OS); strings.Contains(n.text.String(), "ignores case") {
+	if n.warnIfCaseInsensitive(vfs.OS); strings.Contains(n.text.String(), "case-insensitive") {
 		t.Error("warned of a file system that does not ignore case")
 	}
-	if n.warnOfCase(foldingFS{vfs.OS}); !strings.Contains(n.text.String(), "WARN The file system of a data directory ignores case") {
+	n.warnIfCaseInsensitive(foldingFS{vfs.OS})
+	if !strings.Contains(n.text.String(), "WARN Data directory is on a case-insensitive file system") {
 		t.Errorf("no warning:\n%s", n.text)
 	}
 }
@@ -290,7 +291,8 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 	id := n.publisher.Image().TopicByName(name).ID
 	n.everyVersion(wire.APIKeyDeleteTopics, func(version int16) {
 		if version < 6 {
-			resp := ask(n, &wire.DeleteTopicsRequest{TopicNames: []string{unknown, ""}, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
+			resp := roundTrip(n, &wire.DeleteTopicsRequest{TopicNames: []string{unknown, ""}, TimeoutMs: 1000}, version,
+				&wire.DeleteTopicsResponse{})
 			if len(resp.Responses) != 2 {
 				t.Fatalf("got %d results, want 2", len(resp.Responses))
 			}
@@ -315,7 +317,7 @@ func TestDeleteTopicsRejectsInvalidRequests(t *testing.T) {
 			"an id twice":     {[]state{{TopicId: id}, {TopicId: id}}, wire.InvalidRequest},
 			"by both ways":    {[]state{{Name: &name}, {TopicId: id}}, wire.InvalidRequest},
 		} {
-			resp := ask(n, &wire.DeleteTopicsRequest{Topics: tc.topics, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
+			resp := roundTrip(n, &wire.DeleteTopicsRequest{Topics: tc.topics, TimeoutMs: 1000}, version, &wire.DeleteTopicsResponse{})
 			if len(resp.Responses) == 0 {
 				t.Fatal("got no results, want at least one")
 			}

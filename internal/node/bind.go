@@ -16,20 +16,20 @@ type bound struct {
 	socket net.Listener
 }
 
-// bindAll opens every listener, or none.
+// bindAll opens all listeners. If one fails, it closes the others.
 func (n *Node) bindAll(listeners []config.Listener) ([]bound, error) {
 	all := make([]bound, 0, len(listeners))
 	for _, l := range listeners {
 		s, err := n.o.Listen(net.JoinHostPort(l.Host, strconv.Itoa(l.Port)))
 		if err != nil {
 			closeAll(all)
-			return nil, fmt.Errorf("Cannot listen on %s: %w", l, err)
+			return nil, fmt.Errorf("Failed to listen on %s: %w", l, err)
 		}
 		all = append(all, bound{l, s})
 		if n.cfg.IsSet("socket.listen.backlog.size") {
 			if err := setBacklog(s, n.cfg.Int("socket.listen.backlog.size")); err != nil {
 				closeAll(all)
-				return nil, fmt.Errorf("Cannot listen on %s: %w", l, err)
+				return nil, fmt.Errorf("Failed to listen on %s: %w", l, err)
 			}
 		}
 	}
@@ -42,18 +42,18 @@ func closeAll(all []bound) {
 	}
 }
 
-// port returns the actual port.
+// port returns the port that the listener is bound to.
 func (b bound) port() int {
 	_, text, err := net.SplitHostPort(b.socket.Addr().String())
 	port, err2 := strconv.Atoi(text)
 	if err != nil || err2 != nil {
-		panic("BUG: a listener without a port: " + b.socket.Addr().String())
+		panic("BUG: listener address has no port: " + b.socket.Addr().String())
 	}
 	return port
 }
 
-// advertise fills in what advertised listeners leave open: the actual port for port 0, and the
-// machine's own name for an empty host.
+// advertise completes the advertised listeners: it replaces port 0 with the bound port, and an empty host with the
+// machine's host name.
 func advertise(advertised []config.Listener, all []bound) ([]metadata.Endpoint, error) {
 	endpoints := make([]metadata.Endpoint, 0, len(advertised))
 	for _, l := range advertised {
@@ -65,7 +65,7 @@ func advertise(advertised []config.Listener, all []bound) ([]metadata.Endpoint, 
 		if l.Host == "" {
 			name, err := os.Hostname()
 			if err != nil {
-				return nil, fmt.Errorf("the listener %s needs a host name to advertise: %w", l.Name, err)
+				return nil, fmt.Errorf("failed to determine the host name to advertise for listener %s: %w", l.Name, err)
 			}
 			l.Host = name
 		}

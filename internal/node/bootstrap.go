@@ -14,7 +14,7 @@ import (
 func (n *Node) bootstrapOptions() bootstrap.Options {
 	conn := n.peerOptions("join", time.Second)
 	conn.Negotiate = false
-	// There is no metadata yet, so only the credentials of the nodes themselves are valid.
+	// There is no metadata yet, so only the nodes' own credentials are valid.
 	logins := &api.Logins{Of: n.security.Logins, Image: metadata.Empty}
 	return bootstrap.Options{
 		Config: n.cfg, FS: n.o.FS, Log: n.log, ClusterID: n.o.ClusterID, Peer: conn,

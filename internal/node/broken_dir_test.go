@@ -23,7 +23,7 @@ import (
 type brokenDir struct {
 	*running
 	good, bad string
-	topics    []string // some in each directory, with one record each
+	topics    []string // spread across both directories, with one record each
 	inBad     map[string]bool
 }
 
@@ -77,9 +77,9 @@ func (b *brokenDir) ends() map[string]int64 {
 	return ends
 }
 
-// TestDirectoryBrokenAtStart: the node starts without the directory. Its partitions are
-// offline and are not created again in the other directory. After the repair they are back
-// with all their data (Kafka's LogManager and KIP-858).
+// TestDirectoryBrokenAtStart verifies that a node starts without a broken directory. Its partitions are offline and are
+// not created again in the other directory. After the repair they come back online with all their data (Kafka's
+// LogManager and KIP-858).
 func TestDirectoryBrokenAtStart(t *testing.T) {
 	t.Parallel()
 	meta := func(b *brokenDir) string { return filepath.Join(b.bad, "meta.properties") }
@@ -172,9 +172,9 @@ func TestDirectoryBrokenAtStart(t *testing.T) {
 	}
 }
 
-// TestDirectoryNobodyCanDoWithout: the directory with the metadata log must work. An empty
-// directory next to others with data is an error too, because its disk may not be mounted.
-func TestDirectoryNobodyCanDoWithout(t *testing.T) {
+// TestRequiredDirectoryFailureAbortsStart verifies that startup fails if the metadata log directory is broken. It also fails if
+// one directory is empty while others have data, because its disk may not be mounted.
+func TestRequiredDirectoryFailureAbortsStart(t *testing.T) {
 	t.Parallel()
 	for what, c := range map[string]struct {
 		metadata string
@@ -203,14 +203,14 @@ func TestDirectoryNobodyCanDoWithout(t *testing.T) {
 			if err == nil {
 				t.Fatal("it starts")
 			}
-			mustSay(t, err.Error(), c.want)
+			mustBeOneLine(t, err.Error(), c.want)
 		})
 	}
 }
 
-// TestStartThatWasCutShort: the first process ended before it had formatted all directories,
-// and the next one continues.
-func TestStartThatWasCutShort(t *testing.T) {
+// TestInterruptedFormatIsResumed verifies that a node finishes formatting its directories if the previous process exited
+// partway through.
+func TestInterruptedFormatIsResumed(t *testing.T) {
 	t.Parallel()
 	a, b := t.TempDir(), t.TempDir()
 	n := start(t, a+","+b)

@@ -11,7 +11,7 @@ import (
 // brokerConns are connections to other brokers.
 type brokerConns struct{ pool *peer.Pool }
 
-// newBrokerConns returns connections whose requests have that timeout.
+// newBrokerConns returns a connection pool with the given request timeout.
 func newBrokerConns(n *Node, timeout time.Duration) *brokerConns {
 	return &brokerConns{peer.NewPool(func(broker int32, purpose string) *peer.Conn {
 		o := n.peerOptions(purpose, timeout)
@@ -20,10 +20,11 @@ func newBrokerConns(n *Node, timeout time.Duration) *brokerConns {
 	})}
 }
 
-// ask sends a request to a broker and decodes the response. It waits only for requests with the same purpose and key.
-func (s *brokerConns) ask(broker int32, purpose, key string, req wire.Request, resp wire.Message) error {
+// send sends a request to a broker and decodes the response. Only requests with the same purpose and key queue behind
+// each other.
+func (s *brokerConns) send(broker int32, purpose, key string, req wire.Request, resp wire.Message) error {
 	return s.pool.RoundTrip(broker, purpose, key, req, membership.NewestVersion(req), resp)
 }
 
-// close interrupts running requests.
+// close aborts in-flight requests.
 func (s *brokerConns) close() { s.pool.Close() }

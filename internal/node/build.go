@@ -17,7 +17,7 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// build creates the rooms and connects them; nothing runs yet.
+// build creates the node's components and wires them together, without starting them.
 func (n *Node) build() error {
 	n.runtime = shard.NewRuntime(n.o.Clock)
 	n.probes = membership.NewProbes(n.o.Dial, n.cfg.InterBrokerListener(), func(id int32, epoch int64) {
@@ -42,8 +42,7 @@ func (n *Node) build() error {
 	return nil
 }
 
-// buildBroker creates the rooms of the broker role. A process with only the controller role
-// has them too, and they stay empty.
+// buildBroker creates the components of the broker role. A controller-only node also has them, but they stay empty.
 func (n *Node) buildBroker() {
 	o := replica.Options{
 		BrokerID: n.cfg.NodeID(), Logs: replicaLogs{n.dirs}, Rebuilder: n.dirs, Settings: n.topicSettings, RandomInt32: rand.Int32,
@@ -54,7 +53,7 @@ func (n *Node) buildBroker() {
 	if !n.cfg.Alone() {
 		o.Connect, o.AlterPartition, o.BrokerEpoch = n.connectLeader, n.channel.AlterPartition, n.brokerEpoch
 		o.Alive, o.Replication = n.alive, replicationConfig(n.cfg)
-		o.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // as alive uses it
+		o.Replication.SessionTimeout = n.durationOr("broker.session.timeout.ms", defaultSessionMs) // the same timeout as in alive
 		o.ThrottledRates = n.throttled.both
 	}
 	n.replicas = replica.NewSet(o)
@@ -75,9 +74,8 @@ func (n *Node) buildBroker() {
 	n.buildTransactions()
 }
 
-// buildServers creates the servers for requests. Controllers have one of their own: it runs
-// before the broker serves clients and after it has stopped, and limits for clients do not
-// affect it.
+// buildServers creates the request servers. The controller listeners have a separate server, which starts before and
+// stops after the client-facing one and is not subject to client limits.
 func (n *Node) buildServers() {
 	o := api.Options{
 		BrokerID: n.cfg.NodeID(), ClusterID: n.clusterID, Image: n.publisher.Image, Replicas: n.replicas,
@@ -118,16 +116,16 @@ func (n *Node) buildServers() {
 	n.server = server.New(cfg, n.api)
 }
 
-// awaitMetadata waits until every room has applied everything committed so far, which may take as
-// long as creating a partition's directory.
+// awaitMetadata waits until every component has applied all metadata committed so far. This may include creating
+// partition directories.
 func (n *Node) awaitMetadata() { n.await(n.metadataLog.HighWatermark()) }
 
-// await does the same for metadata that another node has committed. While a disk hangs, no new
-// metadata arrives, and nobody has to wait.
+// await waits up to two seconds until the metadata before endOffset is applied. It returns immediately while a disk is
+// hung, because no new metadata can arrive.
 func (n *Node) await(endOffset int64) {
 	if n.hanging != nil && n.hanging.Hangs.Load() {
 		return
 	}
-	const most = 2 * time.Second
-	n.publisher.Await(most, func(image *metadata.Image) bool { return image.EndOffset() >= endOffset })
+	const timeout = 2 * time.Second
+	n.publisher.Await(timeout, func(image *metadata.Image) bool { return image.EndOffset() >= endOffset })
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestCancelAbortsAWaitingStart: the controllers never respond. Cancelling the context ends the start at each point
-// where it waits for them, and releases its ports, directories and goroutines.
-func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel: it looks at all goroutines
+// TestCancelAbortsAWaitingStart uses controllers that never respond. At each point where Start waits for them,
+// cancelling the context must abort it and release its ports, directories and goroutines.
+func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel, because it inspects all goroutines
 	const voters = "controller.quorum.voters=2@127.0.0.1:2,3@127.0.0.1:3"
 	broker := []string{"process.roles=broker", voters}
 	voter := []string{"listeners=PLAINTEXT://127.0.0.1:0,C://127.0.0.1:0", voters + ",1@127.0.0.1:1"}
@@ -25,7 +25,7 @@ func TestCancelAbortsAWaitingStart(t *testing.T) { // not parallel: it looks at 
 	for name, c := range map[string]struct {
 		settings  []string
 		clusterID string
-		sockets   int // opened by the preflight, and while it waits
+		sockets   int // sockets opened by the preflight and while waiting
 	}{
 		"a broker asks for the cluster id": {broker, "", 1 + 0},
 		"a voter waits for the others":     {voter, "", 2 + 1},

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 )
 
-// cleanerConfig returns the log.cleaner.* settings in e. Values were checked when they were
-// set; log.cleaner.enable is fixed at start.
+// cleanerConfig returns the log.cleaner.* settings in e. The values are already validated. log.cleaner.enable is read
+// only at startup.
 func cleanerConfig(static *config.Static, e *config.Effective) logdir.CleanerConfig {
 	number := func(name string) float64 {
 		text, ok := e.Lookup(name)
@@ -18,7 +18,7 @@ func cleanerConfig(static *config.Static, e *config.Effective) logdir.CleanerCon
 		}
 		v, err := strconv.ParseFloat(text, 64)
 		if err != nil {
-			panic("BUG: " + name + " is no number: " + text)
+			panic("BUG: " + name + " is not a number: " + text)
 		}
 		return v
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// newChannel makes the way to the active controller; nothing is dialled yet.
+// newChannel creates the channel to the active controller. It connects lazily.
 func (n *Node) newChannel() *membership.Channel {
 	c := &membership.Channel{Self: n.cfg.NodeID(), Local: n.controller, Leader: n.ActiveController}
 	c.Address = func() (string, bool) {
@@ -26,13 +26,13 @@ func (n *Node) newChannel() *membership.Channel {
 
 // becameActive is called when this node has become the active controller.
 func (n *Node) becameActive() {
-	n.heartbeatNow() // its own broker may be waiting for a controller to register with
+	n.heartbeatNow() // the local broker may be waiting for a controller to register with
 	n.probes.BeginAll(n.publisher.Image(), n.cfg.NodeID(), func(brokerID int32, brokerEpoch int64) {
 		n.controller.BrokerConnectionLost(brokerID, brokerEpoch)
 	})
 }
 
-// newVoter returns nil for a broker and for a standalone node.
+// newVoter returns nil for a broker-only or standalone node.
 func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) *membership.Voter {
 	if !n.isController() || n.cfg.Alone() {
 		return nil
@@ -44,7 +44,7 @@ func (n *Node) newVoter(listeners []wire.ControllerRegistrationRequestListener) 
 		Candidates: n.controllerCandidates, Connection: n.peerOptions("voter", membership.ForwardTimeout), Removed: n.leave,
 	}
 	for _, m := range bootstrap.ConfiguredVoters(n.cfg) {
-		if m.NodeID == o.Self { // the configuration says that this node is a voter, and where the others reach it
+		if m.NodeID == o.Self { // a configured voter uses its configured endpoints
 			o.Replace, o.Endpoints = true, m.Endpoints
 			return membership.NewVoter(o)
 		}

@@ -15,19 +15,18 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// metadataLog is this node's source of committed metadata: its own part in the quorum, or an
-// observer's copy.
+// metadataLog is this node's source of committed metadata: its quorum replica, or an observer's copy of the log.
 type metadataLog interface {
 	Start()
 	Members() []quorum.Member
-	// MemberSince tells an observer that it is one of them, by the log up to an offset.
+	// MemberSince reports whether the log up to endOffset makes this observer a member of the quorum.
 	MemberSince(endOffset int64) bool
-	// Observe feeds an observer from an offset on.
+	// Observe delivers committed batches to o, starting at offset from.
 	Observe(from int64, o quorum.Observer) (stop func())
 	ReplayStored(o quorum.Observer) error
 	HighWatermark() int64
 	LogBytesSinceSnapshot() int64
-	// FetchedBytes grows while this node catches up with others.
+	// FetchedBytes increases while this node is catching up with the quorum.
 	FetchedBytes() int64
 	WriteSnapshot(endOffset int64, epoch int32, write func(add func(value []byte) error) error) error
 	Status() quorum.Status
@@ -48,7 +47,7 @@ func (r *role) Lead(epoch int32) { r.controller.Lead(epoch) }
 // Resign implements quorum.Role.
 func (r *role) Resign() { r.controller.Resign() }
 
-// quorumOptions are those that a controller and an observer share.
+// quorumOptions returns the options that controllers and observers have in common.
 func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	o := quorumOptions(n.cfg)
 	o.FS, o.Dir = n.metadataFS(), n.metadata.LogPath()
@@ -57,7 +56,7 @@ func (n *Node) quorumOptions(log *slog.Logger) quorum.Options {
 	return o
 }
 
-// openController opens this node's part in the quorum, and the controller.
+// openController opens this node's quorum replica and creates the controller.
 func (n *Node) openController(plan bootstrap.Plan) (err error) {
 	relay := &role{}
 	o := n.quorumOptions(n.logger(logging.Quorum))
@@ -119,7 +118,7 @@ func (n *Node) controllerCandidates() []string {
 	return all
 }
 
-// newNetwork connects this controller with the others.
+// newNetwork creates the transport to the other controllers.
 func (n *Node) newNetwork() *quorum.Network {
 	return quorum.NewNetwork(quorum.NetworkOptions{
 		Peer: n.peerOptions("raft", n.durationOr("controller.quorum.request.timeout.ms", 2000)), ClusterID: n.clusterID,
@@ -134,7 +133,7 @@ func (n *Node) newNetwork() *quorum.Network {
 	})
 }
 
-// peerOptions are those of connections to controllers.
+// peerOptions returns the options for connections to controllers.
 func (n *Node) peerOptions(purpose string, requestTimeout time.Duration) peer.Options {
 	return peer.Options{
 		ClientID: fmt.Sprintf("node-%d-%s", n.cfg.NodeID(), purpose), Dial: n.security.DialController(n.o.Dial),

@@ -16,7 +16,7 @@ func TestDeadLetterTopicRequiresWrite(t *testing.T) {
 	}
 	allowed := denied
 	allowed.Operation, allowed.PermissionType = 2, 3 // allow ALL, so that only WRITE is missing
-	ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied, allowed}}, 3, &wire.CreateAclsResponse{})
+	roundTrip(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied, allowed}}, 3, &wire.CreateAclsResponse{})
 	const key, group = "errors.deadletterqueue.topic.name", 32
 	for topic, want := range map[string]wire.ErrorCode{
 		"dlq.own": wire.None, "dlq.other": wire.TopicAuthorizationFailed, " dlq.other ": wire.TopicAuthorizationFailed,
@@ -24,11 +24,11 @@ func TestDeadLetterTopicRequiresWrite(t *testing.T) {
 		incremental := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
 			ResourceType: group, ResourceName: "g", Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &topic}},
 		}}}
-		mustEqual(t, ask(n, incremental, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, want)
+		mustEqual(t, roundTrip(n, incremental, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, want)
 		legacy := &wire.AlterConfigsRequest{Resources: []wire.AlterConfigsRequestAlterConfigsResource{{
 			ResourceType: group, ResourceName: "g", Configs: []wire.AlterConfigsRequestAlterableConfig{{Name: key, Value: &topic}},
 		}}}
-		got := ask(n, legacy, 2, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode
+		got := roundTrip(n, legacy, 2, &wire.AlterConfigsResponse{}).Responses[0].ErrorCode
 		mustEqual(t, got == wire.TopicAuthorizationFailed, want != wire.None)
 	}
 }
@@ -43,7 +43,7 @@ func TestAllowEveryoneIsDescribedOnlyByName(t *testing.T) {
 			ResourceType: 4, ResourceName: "1", ConfigurationKeys: keys,
 		}}}
 		shown := false
-		for _, row := range ask(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0].Configs {
+		for _, row := range roundTrip(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0].Configs {
 			shown = shown || row.Name == key && row.Value != nil && *row.Value == "true"
 		}
 		mustEqual(t, shown, keys != nil)

@@ -8,23 +8,23 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// deadLetters implements share.DeadLetterWriter (KIP-1191). It writes as this broker, to whichever
-// broker leads a partition of the topic.
+// deadLetters implements share.DeadLetterWriter (KIP-1191). It produces to the leaders of the dead-letter topic with
+// this broker's identity.
 type deadLetters struct{ n *Node }
 
-// deadLettersKey is the topic config without which a topic takes no dead letters.
+// deadLettersKey is the topic config that must be true for a topic to accept dead-letter records.
 const deadLettersKey = "errors.deadletterqueue.group.enable"
 
-// errNoDeadLetters is the reason why a topic never takes dead letters.
+// errNoDeadLetters returns the non-retriable error for a topic that cannot accept dead-letter records.
 func errNoDeadLetters(topic, why string) error {
-	return fmt.Errorf("dead letters cannot be written to topic %s: %s", topic, why)
+	return fmt.Errorf("cannot write to dead-letter topic %s: %s", topic, why)
 }
 
 // WriteDeadLetters implements share.DeadLetterWriter.
 func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) error {
 	n := d.n
 	if prefix, _ := n.effective.Load().Lookup("errors.deadletterqueue.topic.name.prefix"); !strings.HasPrefix(topic, prefix) {
-		return errNoDeadLetters(topic, "its name does not begin with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
+		return errNoDeadLetters(topic, "its name does not start with "+prefix+" (errors.deadletterqueue.topic.name.prefix)")
 	}
 	t := n.publisher.Image().TopicByName(topic)
 	if t == nil {
@@ -33,7 +33,7 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 	if n.publisher.Image().Config(metadata.TopicResource, topic)[deadLettersKey] != "true" {
 		return errNoDeadLetters(topic, "it does not have "+deadLettersKey+"=true")
 	}
-	number := source % int32(t.PartitionCount()) // like Kafka, so that the letters of a partition keep their order
+	number := source % int32(t.PartitionCount()) // as in Kafka, this preserves the order within a source partition
 	leader := t.Partition(number).Leader
 	if leader == metadata.NoLeader {
 		return wire.LeaderNotAvailable
@@ -43,8 +43,8 @@ func (d deadLetters) WriteDeadLetters(topic string, source int32, batch []byte) 
 			Name: topic, TopicId: t.ID, PartitionData: []wire.ProduceRequestPartitionProduceData{{Index: number, Records: batch}},
 		}}}
 	resp := new(wire.ProduceResponse)
-	if err := n.shareSender.ask(leader, "dead letters", fmt.Sprint(topic, "-", number), req, resp); err != nil {
-		return wire.NetworkException // perhaps written, and written again
+	if err := n.shareSender.send(leader, "dead letters", fmt.Sprint(topic, "-", number), req, resp); err != nil {
+		return wire.NetworkException // the write may have succeeded, so a retry can duplicate it
 	}
 	if len(resp.Responses) != 1 || len(resp.Responses[0].PartitionResponses) != 1 {
 		return wire.UnknownServerError
@@ -67,7 +67,7 @@ func (d deadLetters) create(topic string) error {
 		Configs: []wire.CreateTopicsRequestCreatableTopicConfig{{Name: deadLettersKey, Value: &yes}},
 	}}}
 	resp := new(wire.CreateTopicsResponse)
-	if err := n.shareSender.ask(n.cfg.NodeID(), "dead letters", topic, req, resp); err != nil {
+	if err := n.shareSender.send(n.cfg.NodeID(), "dead letters", topic, req, resp); err != nil {
 		return wire.NetworkException
 	}
 	for _, t := range resp.Topics {
@@ -75,5 +75,5 @@ func (d deadLetters) create(topic string) error {
 			return errNoDeadLetters(topic, t.ErrorCode.Error())
 		}
 	}
-	return wire.LeaderNotAvailable // it will have one soon
+	return wire.LeaderNotAvailable // the new topic will have a leader shortly
 }

@@ -7,26 +7,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// descriptors divides the process's file descriptors (ulimit -n; Go has already raised the
-// soft limit to the hard one). Connections get what the others leave, so they never keep the
-// logs from opening a file.
+// descriptors is the budget of the process's file descriptors (ulimit -n; Go has already raised the soft limit to the
+// hard limit). Client connections get the remainder, so they never prevent the logs from opening a file.
 type descriptors struct {
 	files       int // log segments that stay open
 	clients     int // connections to the listeners
 	controllers int // connections to the controller listeners
-	web         int // connections to the console, and as many to the metrics
+	web         int // connections to the console, and the same number to the metrics listener
 }
 
-// spareDescriptors are for everything else: sockets to other nodes, directories and files that
-// are open briefly, and files in use beyond the logs' share.
+// spareDescriptors is the reserve for sockets to other nodes, short-lived files and directories, and log files in use
+// beyond their budget.
 const spareDescriptors = 64
 
-// shareDescriptors divides limit.
-func shareDescriptors(limit int, controller bool) descriptors {
-	const mostFiles, mostControllers, mostWeb = 4096, 1024, 256
-	d := descriptors{files: min(limit/4, mostFiles), web: min(limit/32, mostWeb)}
+// budgetDescriptors divides limit among the users of file descriptors.
+func budgetDescriptors(limit int, controller bool) descriptors {
+	const maxFiles, maxControllers, maxWeb = 4096, 1024, 256
+	d := descriptors{files: min(limit/4, maxFiles), web: min(limit/32, maxWeb)}
 	if controller {
-		d.controllers = min(limit/8, mostControllers)
+		d.controllers = min(limit/8, maxControllers)
 	}
 	d.clients = max(1, limit-d.files-d.controllers-2*d.web-min(spareDescriptors, limit/4))
 	return d
@@ -41,17 +40,16 @@ func descriptorLimit() int {
 	return int(l.Cur)
 }
 
-// storageLogInterval is the minimum time between two log lines about storage that waits for the
-// operating system.
+// storageLogInterval is the minimum time between warnings from logStorageRetry.
 const storageLogInterval = 10 * time.Second
 
-// storageWaits is called when storage waits for descriptors or memory.
-func (n *Node) storageWaits(name string, err error) {
+// logStorageRetry is called when a file operation is retried because the system is out of descriptors or memory.
+func (n *Node) logStorageRetry(name string, err error) {
 	now := time.Now().UnixNano()
 	if last := n.storageLoggedNs.Load(); now-last > int64(storageLogInterval) && n.storageLoggedNs.CompareAndSwap(last, now) {
-		n.log.Warn("A file operation waits until the system can do it: the disk is not to blame", "file", name, "err", err)
+		n.log.Warn("File operation failed due to insufficient system resources; retrying", "file", name, "err", err)
 	}
 }
 
-// MaxWebConns returns how many file descriptors the node leaves for connections to a console in the same process.
+// MaxWebConns returns the number of file descriptors reserved for connections to a console in the same process.
 func (n *Node) MaxWebConns() int { return n.descriptors.web }

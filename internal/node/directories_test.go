@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestDirectoriesAreAssigned: with several data directories the controller is told where each
-// replica is. After a restart there is nothing to report.
+// TestDirectoriesAreAssigned verifies that a broker with several data directories reports each replica's directory to
+// the controller, and has nothing to report after a restart.
 func TestDirectoriesAreAssigned(t *testing.T) {
 	t.Parallel()
 	dirs := t.TempDir() + "," + t.TempDir()
@@ -51,10 +51,10 @@ func TestDirectoriesAreAssigned(t *testing.T) {
 	}
 }
 
-// TestExchangedDirectoryIsAssigned: a broker whose only data directory was lost and formatted
-// again reports this to the controller. Otherwise its replicas would permanently count as
-// being on a failed disk, and could never lead.
-func TestExchangedDirectoryIsAssigned(t *testing.T) {
+// TestReplacedDirectoryIsAssigned verifies that a broker whose only data directory was lost and reformatted reports
+// this to the controller. Otherwise its replicas would permanently be considered to be on a failed disk, and could
+// never lead.
+func TestReplacedDirectoryIsAssigned(t *testing.T) {
 	t.Parallel()
 	dir, meta := t.TempDir(), "metadata.log.dir="+t.TempDir()
 	n := start(t, dir, meta)

@@ -16,24 +16,23 @@ import (
 const (
 	durabilityKey = "log.durability"
 	durableFsync  = "fsync"
-	// recordPause is the pause between two attempts to record the setting.
-	recordPause = time.Second
+	// recordBackoff is the backoff between attempts to record the setting.
+	recordBackoff = time.Second
 )
 
-// durability is the current log.durability. It is recorded once for the whole cluster, because
-// an acknowledgement also depends on the followers' disks. Until then each node uses its own
-// configuration.
+// durability tracks the effective log.durability. The setting is recorded once for the whole cluster, because an
+// acknowledgement also depends on the followers' disks. Until it is recorded, each node uses its own configuration.
 type durability struct {
 	logged bool          // the current setting was logged
-	record chan struct{} // capacity 1: nothing is recorded yet, and this node's file has a value
+	record chan struct{} // capacity 1; signaled if the setting is in this node's file but not yet recorded
 	stop   chan struct{}
 	done   chan struct{}
 
-	inForce atomic.Bool // fsync is on; for readers that must not wait for the directories
+	effective atomic.Bool // mirrors fsync for readers that must not block on mu
 
 	mu    sync.Mutex // held while the directories are updated
 	fsync bool
-	epoch int64 // of this process, once known
+	epoch int64 // this process's broker epoch, once known
 }
 
 func newDurability() *durability {
@@ -47,35 +46,34 @@ func (n *Node) fsyncs() bool {
 	return n.durability.fsync
 }
 
-// syncBeforeRegistration syncs what earlier processes wrote. With fsync, everything in the logs may
-// be acknowledged from then on; and if the previous process was killed, nothing that it
-// acknowledged can be missing any more. A single node does not need the latter, because nobody
-// can replace it.
+// syncBeforeRegistration syncs the data that earlier processes wrote. With fsync, everything in the logs can then be
+// acknowledged. It also guarantees that records acknowledged by a killed predecessor can no longer be lost; a
+// standalone node skips that case, because no other broker can replace it.
 func (n *Node) syncBeforeRegistration() error {
 	if n.cfg.Alone() && n.cfg.String(durabilityKey) != durableFsync {
 		return nil
 	}
 	if err := n.dirs.SyncAll(); err != nil {
-		return fmt.Errorf("make the logs durable: %w", err)
+		return fmt.Errorf("failed to sync the logs: %w", err)
 	}
 	return nil
 }
 
-// incarnation returns the incarnation id with which this process registers. If a directory
-// fails, it is offline.
+// incarnation returns the incarnation ID with which this process registers. A directory that cannot store it goes
+// offline.
 func (n *Node) incarnation() wire.UUID {
 	if n.cfg.Alone() {
 		return bootstrap.NewUUID()
 	}
 	id, err := n.dirs.Registering(newID())
 	if err != nil {
-		n.log.Error("It could not be written to every data directory that the broker registers", "broker", n.cfg.NodeID(), "err", err)
+		n.log.Error("Failed to record the broker registration in every data directory", "broker", n.cfg.NodeID(), "err", err)
 	}
 	return wire.UUID(id)
 }
 
-// applyDurability applies the setting in an image. It runs before the replicas see the image,
-// so that a recorded setting is in force before anything is led.
+// applyDurability applies the log.durability of an image. It runs before the replicas see the image, so that the
+// setting takes effect before the broker leads any partition.
 func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	value, source, _ := e.Get(durabilityKey)
 	recorded := source == config.SourceDynamicDefaultBroker
@@ -84,7 +82,7 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	switch set := n.cfg.IsSet(durabilityKey); {
 	case d.logged || !n.isBroker():
 	case recorded && set && own != value:
-		n.log.Warn(fmt.Sprintf("%s=%s in this node's configuration does not count: the cluster has %s. To change it for all nodes: "+
+		n.log.Warn(fmt.Sprintf("Ignoring %s=%s in this node's configuration because the cluster uses %s. To change it for all nodes, run: "+
 			"kafka-configs --alter --entity-type brokers --entity-default --add-config %s=%s", durabilityKey, own, value, durabilityKey, own))
 	case !recorded && set:
 		select {
@@ -98,29 +96,28 @@ func (n *Node) applyDurability(image *metadata.Image, e *config.Effective) {
 	}
 }
 
-// switchDurability turns fsync on or off. The directories must never claim too much: that
-// everything acknowledged is synced is recorded only after it has become true, and removed
-// before it ends.
+// switchDurability turns fsync on or off. The marker in the directories that says all acknowledged records are synced
+// must never be wrong, so it is written only after that is true and removed before fsync is turned off.
 func (n *Node) switchDurability(fsync bool, image *metadata.Image) {
 	first := n.publisher.Applied().EndOffset() == 0
-	n.log.Info("Records count as written "+map[bool]string{true: "when the disks have them", false: "when the system has them"}[fsync],
+	n.log.Info("Writes are acknowledged "+map[bool]string{true: "after fsync", false: "from the page cache"}[fsync],
 		durabilityKey,
 		map[bool]string{true: durableFsync, false: "os"}[fsync])
-	if fsync && first && n.cfg.Alone() { // otherwise another process has done it already
+	if fsync && first && n.cfg.Alone() { // in a cluster, syncBeforeRegistration has already synced
 		if err := n.dirs.SyncAll(); err != nil {
-			n.log.Error("The logs could not be made durable", "err", err) // the directory is offline
+			n.log.Error("Failed to sync the logs", "err", err) // the directory is offline
 		}
 	}
 	d := n.durability
-	d.inForce.Store(fsync)
+	d.effective.Store(fsync)
 	d.mu.Lock()
 	d.fsync = fsync
 	if b := image.Broker(n.cfg.NodeID()); b != nil {
 		d.epoch = b.Epoch
 	}
-	// If it is turned on later, the directories claim it only from the next start on.
+	// If fsync is enabled at run time, the marker is not written until the next start.
 	if err := n.claimLocked(fsync && first); err != nil {
-		n.log.Error("The broker's epoch could not be written to every data directory", "err", err)
+		n.log.Error("Failed to write the broker epoch to every data directory", "err", err)
 	}
 	d.mu.Unlock()
 	if fsync {
@@ -140,8 +137,8 @@ func (n *Node) noteRegistration(epoch int64) error {
 	return n.claimLocked(d.fsync)
 }
 
-// claimLocked saves the epoch, and whether everything acknowledged in it is synced. The caller
-// holds durability.mu.
+// claimLocked stores the broker epoch and whether all records acknowledged in that epoch are synced. The caller must
+// hold durability.mu.
 func (n *Node) claimLocked(fsync bool) error {
 	if n.cfg.Alone() {
 		n.dirs.SetBrokerEpoch(n.durability.epoch)
@@ -150,7 +147,7 @@ func (n *Node) claimLocked(fsync bool) error {
 	return n.dirs.Registered(n.durability.epoch, fsync)
 }
 
-// runRecordDurability records this node's setting for the cluster if there is none.
+// runRecordDurability stores this node's log.durability as the cluster default, unless one exists.
 func (n *Node) runRecordDurability() {
 	d := n.durability
 	defer close(d.done)
@@ -162,13 +159,13 @@ func (n *Node) runRecordDurability() {
 	own := n.cfg.String(durabilityKey)
 	for {
 		if value, recorded := n.publisher.Image().Config(metadata.BrokerResource, "")[durabilityKey]; recorded {
-			n.log.Info("The cluster has recorded when records count as written", durabilityKey, value)
+			n.log.Info("Cluster-wide durability setting recorded", durabilityKey, value)
 			return
 		}
 		if err := n.recordDurability(own); err != nil {
-			n.log.Debug("The controller did not record log.durability", "err", err)
+			n.log.Debug("Failed to record log.durability; retrying", "err", err)
 		}
-		t := time.NewTimer(recordPause)
+		t := time.NewTimer(recordBackoff)
 		select {
 		case <-d.stop:
 			t.Stop()

@@ -14,9 +14,9 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// TestFsyncAcknowledgesWhatTheDiskHas: with log.durability=fsync, records are acknowledged
-// after they are synced, even in a log that was written by a process without this setting.
-func TestFsyncAcknowledgesWhatTheDiskHas(t *testing.T) {
+// TestFsyncAcknowledgesOnlySyncedRecords verifies that with log.durability=fsync, records are acknowledged after they are
+// synced, even in a log that was written by a process without this setting.
+func TestFsyncAcknowledgesOnlySyncedRecords(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
 	tp := commitlog.TopicPartition{Topic: "t"}
@@ -59,10 +59,9 @@ func TestFsyncAcknowledgesWhatTheDiskHas(t *testing.T) {
 	send(n)
 }
 
-// TestDurabilityIsTheClusters: the first setting in the file of any node is recorded for the
-// cluster. It is shown by kafka-configs and overrides different settings in other files. It
-// can be changed for all nodes at run time.
-func TestDurabilityIsTheClusters(t *testing.T) {
+// TestDurabilityIsClusterWide verifies that the first log.durability in any node's file becomes the cluster setting.
+// kafka-configs shows it, it overrides other nodes' files, and it can be changed for all nodes at run time.
+func TestDurabilityIsClusterWide(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir)
@@ -91,7 +90,7 @@ func TestDurabilityIsTheClusters(t *testing.T) {
 
 	n = start(t, dir, "log.durability=os")
 	recorded("fsync")
-	if !strings.Contains(n.text.String(), "log.durability=os in this node's configuration does not count: the cluster has fsync.") {
+	if !strings.Contains(n.text.String(), "log.durability=os in this node's configuration because the cluster uses fsync.") {
 		t.Errorf("nobody was told that the file does not count:\n%s", n.text)
 	}
 	alter := func(op kadm.IncrementalOp, value *string, broker ...int32) error {
@@ -114,7 +113,7 @@ func TestDurabilityIsTheClusters(t *testing.T) {
 	recorded("os")
 	n.stop()
 
-	n = start(t, t.TempDir(), "log.durability=fsync") // a new cluster has it in its first records
+	n = start(t, t.TempDir(), "log.durability=fsync") // a new cluster stores it in its bootstrap records
 	defer n.stop()
 	recorded("fsync")
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestDynamicConfigsReachTheLogs: a topic's config overrides the broker's, which overrides the
-// cluster's and the file. Changes take effect immediately.
+// TestDynamicConfigsReachTheLogs verifies that a topic's config overrides the broker's, which overrides the cluster's
+// and the file. Changes take effect immediately.
 func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.ms=1000")
@@ -20,7 +20,7 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	ctx := limit(t)
 	admin := n.client()
 	must(admin.CreateTopic(ctx, 1, 1, nil, "t"))(t)
-	inForce := func() *commitlog.Config {
+	effective := func() *commitlog.Config {
 		t.Helper()
 		p, err := n.replicas.Find(n.publisher.Image(), "t", 0)
 		if err != nil {
@@ -41,7 +41,7 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	}
 	mustBe := func(what string, want int64) {
 		t.Helper()
-		if got := inForce().RetentionMs; got != want {
+		if got := effective().RetentionMs; got != want {
 			t.Errorf("%s: retention %d ms, want %d", what, got, want)
 		}
 	}
@@ -58,14 +58,14 @@ func TestDynamicConfigsReachTheLogs(t *testing.T) {
 	mustAlter(admin.AlterBrokerConfigs(ctx, set(kadm.SetConfig, "log.flush.interval.messages", "7")))
 	mustAlter(admin.AlterBrokerConfigs(ctx, set(kadm.SetConfig, "message.max.bytes", "5000")))
 	mustAlter(admin.AlterTopicConfigs(ctx, set(kadm.SetConfig, "segment.bytes", "1048576"), "t"))
-	if c := inForce(); c.FlushMessages != 7 || c.MaxMessageBytes != 5000 || c.SegmentBytes != 1<<20 {
+	if c := effective(); c.FlushMessages != 7 || c.MaxMessageBytes != 5000 || c.SegmentBytes != 1<<20 {
 		t.Errorf("in force: %+v", *c)
 	}
 }
 
-// TestStoredConfigsThatBreakARule: an earlier release has stored log.retention.ms=0 for all
-// brokers. This must not delete anything, and the log reports it.
-func TestStoredConfigsThatBreakARule(t *testing.T) {
+// TestInvalidStoredConfigsAreIgnored starts with a cluster-wide log.retention.ms=0 that an earlier release stored. The
+// value must be ignored and logged, and must not delete any data.
+func TestInvalidStoredConfigsAreIgnored(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.ms=5000")
 	defer n.stop()
@@ -91,17 +91,18 @@ func TestStoredConfigsThatBreakARule(t *testing.T) {
 	if threads := cleanerConfig(n.cfg, n.effective.Load()).Threads; threads != 1 {
 		t.Errorf("%d cleaner threads", threads)
 	}
-	const told = "The dynamic config log.retention.ms=0 is stored and not followed: " +
+	const told = "Ignoring stored dynamic config log.retention.ms=0: " +
 		"log.retention.ms must be unlimited (-1) or, greater than or equal to 1. " +
-		"It stays at 5000. To remove it: kafka-configs --alter --entity-type brokers --entity-default --delete-config log.retention.ms"
+		"The effective value is 5000. To remove it, run: " +
+		"kafka-configs --alter --entity-type brokers --entity-default --delete-config log.retention.ms"
 	if !strings.Contains(n.text.String(), told) {
 		t.Errorf("the log does not say %q:\n%s", told, n.text)
 	}
 }
 
-// TestTopicRulesCountBrokerDefaults: rules that involve several keys use the brokers' values
-// for keys that the topic does not set.
-func TestTopicRulesCountBrokerDefaults(t *testing.T) {
+// TestTopicValidationUsesBrokerDefaults verifies that constraints between keys use the broker's values for keys that the
+// topic does not set.
+func TestTopicValidationUsesBrokerDefaults(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// groupConfig is the coordinator's part of the configuration.
+// groupConfig returns the configuration of the group coordinator.
 func groupConfig(cfg *config.Static) group.Config {
 	return group.Config{
 		InitialRebalanceDelayMs:         cfg.Long("group.initial.rebalance.delay.ms"),
@@ -37,16 +37,16 @@ func groupConfig(cfg *config.Static) group.Config {
 func consumerAssignors(cfg *config.Static) []string {
 	var names []string
 	for _, text := range cfg.List("group.consumer.assignors") {
-		name, _ := config.ConsumerAssignor(text) // checked with the configuration
+		name, _ := config.ConsumerAssignor(text) // already validated
 		names = append(names, name)
 	}
 	return names
 }
 
-// migrates reports whether groups may change their protocol that way while they have members.
-func migrates(cfg *config.Static, way string) bool {
+// migrates reports whether non-empty groups may migrate between protocols in the given direction.
+func migrates(cfg *config.Static, direction string) bool {
 	policy := cfg.String("group.consumer.migration.policy")
-	return strings.EqualFold(policy, way) || strings.EqualFold(policy, "BIDIRECTIONAL")
+	return strings.EqualFold(policy, direction) || strings.EqualFold(policy, "BIDIRECTIONAL")
 }
 
 // consumerGroupConfig returns the settings of a group with the consumer protocol.
@@ -59,8 +59,8 @@ func (n *Node) shareGroupConfig(id string) group.ConsumerGroupConfig {
 	return n.modernGroupConfig("share", id)
 }
 
-// modernGroupConfig returns the settings of a group. Every heartbeat asks for them, and few groups
-// have their own.
+// modernGroupConfig returns the settings of a consumer or share group. It caches the defaults, because it is called for
+// every heartbeat and few groups have overrides.
 func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
 	configs, effective := n.publisher.Image().Config(metadata.GroupResource, id), n.effective.Load()
 	if len(configs) > 0 {
@@ -79,7 +79,7 @@ func (n *Node) modernGroupConfig(kind, id string) group.ConsumerGroupConfig {
 	return d.consumer
 }
 
-// groupDefaults are the settings of groups without their own under one configuration of the broker.
+// groupDefaults caches the settings of groups without overrides for one effective broker configuration.
 type groupDefaults struct {
 	of              *config.Effective
 	consumer, share group.ConsumerGroupConfig
@@ -90,7 +90,7 @@ func resolveGroupConfig(effective *config.Effective, kind string, configs map[st
 		text, _, _ := effective.GroupValue(name, configs)
 		ms, err := strconv.ParseInt(text, 10, 32)
 		if err != nil {
-			panic("BUG: " + name + " is no number: " + text)
+			panic("BUG: " + name + " is not a number: " + text)
 		}
 		return int32(ms)
 	}
@@ -100,8 +100,8 @@ func resolveGroupConfig(effective *config.Effective, kind string, configs map[st
 	}
 }
 
-// offsetsCodec returns the codec for offsets and groups; batches use the same numbers as the
-// config.
+// offsetsCodec returns the compression codec of __consumer_offsets. The config uses the same codec IDs as record
+// batches.
 func offsetsCodec(cfg *config.Static) batch.Codec {
 	return batch.Codec(cfg.Int("offsets.topic.compression.codec"))
 }
@@ -120,7 +120,7 @@ type coordinator interface {
 	Resigned(number int32)
 }
 
-// coordinatorOf returns the coordinator that uses a topic, nil for most topics.
+// coordinatorOf returns the coordinator that stores its state in topic, or nil.
 func (n *Node) coordinatorOf(topic string) coordinator {
 	switch topic {
 	case metadata.OffsetsTopic:
@@ -133,8 +133,8 @@ func (n *Node) coordinatorOf(topic string) coordinator {
 	return nil
 }
 
-// coordinate notifies the coordinators which partitions of their topics this broker leads, and
-// which topics were deleted. It is a publisher's step after that of the replicas.
+// coordinate notifies the coordinators of leadership changes in their topics and of deleted topics. It is a publisher
+// step that runs after the replicas are updated.
 func (n *Node) coordinate(image *metadata.Image, delta *metadata.Delta) {
 	for _, t := range delta.DeletedTopics {
 		if c := n.coordinatorOf(t.Name); c != nil {
@@ -173,15 +173,15 @@ func (n *Node) coordinatePartition(c coordinator, image *metadata.Image, t *meta
 		return
 	}
 	o := shardLogOptions(n.cfg, t.Name)
-	kept := &n.keptBuffer
+	kept := &n.cachedBufferBytes
 	if t.Name == metadata.ShareStateTopic {
-		kept = &n.keptShareBuffer
+		kept = &n.cachedShareBufferBytes
 	}
 	o.NowMs, o.KeptBytes = n.nowMs, func() int { return int(kept.Load()) }
 	c.Elected(number, epoch, partition.ShardLog(o))
 }
 
-// shardLogOptions are how a coordinator reads and writes its topic.
+// shardLogOptions returns the options with which a coordinator reads and writes its topic.
 func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
 	var o replica.ShardLogOptions
 	load := "transaction.state.log.load.buffer.size"
@@ -197,24 +197,24 @@ func shardLogOptions(cfg *config.Static, topic string) replica.ShardLogOptions {
 	return o
 }
 
-// keptBuffer is the largest buffer that a coordinator keeps, by the name of its key.
-func keptBuffer(e *config.Effective, name string) int64 {
+// cachedBufferBytes returns the value of a coordinator's cached.buffer.max.bytes key.
+func cachedBufferBytes(e *config.Effective, name string) int64 {
 	text, _ := e.Lookup(name)
 	bytes, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		panic("BUG: " + name + " is no number: " + text)
+		panic("BUG: " + name + " is not a number: " + text)
 	}
 	return bytes
 }
 
-// The keys of keptBuffer.
+// The keys that cachedBufferBytes reads.
 const (
 	groupBufferKey = "group.coordinator.cached.buffer.max.bytes"
 	shareBufferKey = "share.coordinator.cached.buffer.max.bytes"
 )
 
-// resignOffline stops coordinating for partitions that went offline, because another broker
-// may acknowledge commits for them before this one knows.
+// resignOffline stops coordinating for partitions that went offline, because another broker may acknowledge commits for
+// them before this one learns of the leader change.
 func (n *Node) resignOffline(partitions []commitlog.TopicPartition) {
 	if n.groups == nil {
 		return // still starting

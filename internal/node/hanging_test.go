@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/internal/directories"
 )
 
-// TestNobodyWaitsForAHangingDisk: a client gets the response to a metadata change that another
-// node has committed, although this node cannot apply it yet.
-func TestNobodyWaitsForAHangingDisk(t *testing.T) {
+// TestResponsesDoNotWaitForHungDisk verifies that a client gets the response to a metadata change that another node has
+// committed, although this node cannot apply it yet.
+func TestResponsesDoNotWaitForHungDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &Node{publisher: newPublisher(slog.New(slog.DiscardHandler)), hanging: &directories.HangingDisk{}}
 		began := time.Now()

@@ -94,15 +94,15 @@ func (r *running) client(opts ...kgo.Opt) *kadm.Client {
 	return kadm.NewClient(c)
 }
 
-// limit is the timeout for everything that a test waits for.
+// limit returns a context with the timeout for everything that a test waits for.
 func limit(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-// mustSay checks for a single line with a sentence and no stack trace.
-func mustSay(t *testing.T, text, part string) {
+// mustBeOneLine asserts that text is a single line that contains part, with no stack trace.
+func mustBeOneLine(t *testing.T, text, part string) {
 	t.Helper()
 	text = strings.TrimSpace(text)
 	if !strings.Contains(text, part) || strings.Contains(text, "\n") || strings.Contains(text, "goroutine") {

@@ -14,17 +14,16 @@ import (
 )
 
 const (
-	// defaultHeartbeatMs and defaultSessionMs apply unless the file sets others. With Kafka's
-	// defaults of 2 and 9 seconds a dead broker would count as alive three times as long.
+	// defaultHeartbeatMs and defaultSessionMs apply unless they are configured. With Kafka's defaults of 2 and 9
+	// seconds, detecting a dead broker would take three times as long.
 	defaultHeartbeatMs = 500
 	defaultSessionMs   = 3000
-	// loneHeartbeatMs is for a broker in the only controller's process, whose death nobody has to
-	// notice.
-	loneHeartbeatMs = 5000
+	// standaloneHeartbeatMs is the heartbeat interval of a standalone node, which needs no failure detection.
+	standaloneHeartbeatMs = 5000
 )
 
-// join starts the quorum, registers this broker, and waits until its own image shows it as
-// unfenced. By then everything that leads is ready.
+// join starts the quorum, registers this broker, and waits until its own image shows it as unfenced. At that point the
+// partitions that it leads are ready.
 func (n *Node) join(ctx context.Context) error {
 	n.trimmer = newTrimmer()
 	n.publisher.steps = []func(*metadata.Image, *metadata.Delta){
@@ -84,11 +83,11 @@ func (n *Node) join(ctx context.Context) error {
 	return nil
 }
 
-// prepareRegistration creates the registrar, which does not run yet.
+// prepareRegistration creates the registrar without starting it.
 func (n *Node) prepareRegistration() error {
 	heartbeatMs, sessionMs := int64(defaultHeartbeatMs), int64(defaultSessionMs)
 	if n.cfg.Alone() {
-		heartbeatMs, sessionMs = loneHeartbeatMs, 3*loneHeartbeatMs
+		heartbeatMs, sessionMs = standaloneHeartbeatMs, 3*standaloneHeartbeatMs
 	}
 	n.registrar = membership.NewRegistrar(membership.RegistrarOptions{
 		Log: n.log, Channel: n.channel, Image: n.publisher.Image, Request: n.registration(), OfflineDirs: n.offlineDirs,
@@ -113,12 +112,12 @@ func (n *Node) prepareRegistration() error {
 	return nil
 }
 
-// awaitUnfenced registers the broker and waits until it may lead.
+// awaitUnfenced registers the broker and waits until it is unfenced.
 func (n *Node) awaitUnfenced(ctx context.Context) error {
 	go n.registrar.Run(n.publisher, n.fail)
 	go n.assigner.Run()
 	go n.runRecordDurability()
-	late := time.NewTimer(startLimit(n.cfg))
+	late := time.NewTimer(startupTimeout(n.cfg))
 	defer late.Stop()
 	var fetched int64
 	for {
@@ -135,25 +134,25 @@ func (n *Node) awaitUnfenced(ctx context.Context) error {
 			return ctx.Err()
 		case <-late.C:
 			if now := n.metadataLog.FetchedBytes(); now > fetched {
-				fetched = now // over a slow link it may take any time
-				late.Reset(startLimit(n.cfg))
+				fetched = now // still catching up, which has no time limit on a slow link
+				late.Reset(startupTimeout(n.cfg))
 				continue
 			}
-			return fmt.Errorf("The broker could not join its cluster within %s. %s", startLimit(n.cfg), n.registrar.Advice())
+			return fmt.Errorf("The broker failed to join the cluster within %s. %s", startupTimeout(n.cfg), n.registrar.Advice())
 		}
 	}
 }
 
-// durationOr returns a configured number of milliseconds, or our own default.
-func (n *Node) durationOr(key string, otherwiseMs int64) time.Duration {
-	ms := otherwiseMs
+// durationOr returns the value of a key in milliseconds if it is set, and defaultMs if not.
+func (n *Node) durationOr(key string, defaultMs int64) time.Duration {
+	ms := defaultMs
 	if n.cfg.IsSet(key) {
 		ms = n.cfg.Long(key)
 	}
 	return time.Duration(ms) * time.Millisecond
 }
 
-// logReplicaChanges is a publisher's step; see replica.LogChanges.
+// logReplicaChanges is a publisher step; see replica.LogChanges.
 func (n *Node) logReplicaChanges(image *metadata.Image, d *metadata.Delta) {
 	if len(d.ChangedTopics) > 0 {
 		replica.LogChanges(n.logger(logging.Replica), image, d, n.cfg.NodeID(), n.ActiveController() == n.cfg.NodeID())

@@ -14,7 +14,7 @@ func (r *running) joinConsumerGroup(member, topic string) (epoch int32) {
 	req := consumerHeartbeat("g", member)
 	req.SubscribedTopicNames = []string{topic}
 	eventually(r.t, "an assignment", func() bool {
-		resp := ask(r, req, 1, &wire.ConsumerGroupHeartbeatResponse{})
+		resp := roundTrip(r, req, 1, &wire.ConsumerGroupHeartbeatResponse{})
 		epoch = resp.MemberEpoch
 		return resp.Assignment != nil && len(resp.Assignment.TopicPartitions) > 0
 	})
@@ -32,15 +32,15 @@ func TestGroupResponsesMatchKafka(t *testing.T) {
 	t.Run("TxnOffsetCommit", func(t *testing.T) {
 		id := "x"
 		mustEqual(t, n.initProducerID(id), wire.None)
-		p := ask(n, &wire.InitProducerIdRequest{TransactionalId: &id, TransactionTimeoutMs: 600_000, ProducerId: -1, ProducerEpoch: -1},
+		p := roundTrip(n, &wire.InitProducerIdRequest{TransactionalId: &id, TransactionTimeoutMs: 600_000, ProducerId: -1, ProducerEpoch: -1},
 			4, &wire.InitProducerIdResponse{})
 		add := &wire.AddOffsetsToTxnRequest{TransactionalId: id, ProducerId: p.ProducerId, ProducerEpoch: p.ProducerEpoch, GroupId: "g"}
-		mustEqual(t, ask(n, add, 3, &wire.AddOffsetsToTxnResponse{}).ErrorCode, wire.None)
+		mustEqual(t, roundTrip(n, add, 3, &wire.AddOffsetsToTxnResponse{}).ErrorCode, wire.None)
 		for group, newest := range map[string]wire.ErrorCode{"g": wire.StaleMemberEpoch, "missing": wire.GroupIdNotFound} {
 			for version, want := range map[int16]wire.ErrorCode{
 				3: wire.IllegalGeneration, 4: wire.IllegalGeneration, 5: wire.IllegalGeneration, 6: newest,
 			} {
-				resp := ask(n, &wire.TxnOffsetCommitRequest{
+				resp := roundTrip(n, &wire.TxnOffsetCommitRequest{
 					TransactionalId: id, ProducerId: p.ProducerId, ProducerEpoch: p.ProducerEpoch, GroupId: group, MemberId: "a",
 					GenerationIdOrMemberEpoch: epoch - 1, Topics: []wire.TxnOffsetCommitRequestTopic{{
 						Name: "t", TopicId: topicID, Partitions: []wire.TxnOffsetCommitRequestPartition{{CommittedOffset: 1}},
@@ -57,24 +57,24 @@ func TestGroupResponsesMatchKafka(t *testing.T) {
 		for _, member := range []*string{nil, new("")} {
 			for memberEpoch, want := range map[int32]wire.ErrorCode{epoch: wire.UnknownMemberId, -1: wire.None} {
 				req := &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{{GroupId: "g", MemberId: member, MemberEpoch: memberEpoch}}}
-				mustEqual(t, ask(n, req, 9, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode, want)
+				mustEqual(t, roundTrip(n, req, 9, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode, want)
 			}
 		}
 		for version := int16(2); version <= 7; version++ {
-			mustEqual(t, ask(n, &wire.OffsetFetchRequest{GroupId: "g"}, version, &wire.OffsetFetchResponse{}).ErrorCode, wire.None)
+			mustEqual(t, roundTrip(n, &wire.OffsetFetchRequest{GroupId: "g"}, version, &wire.OffsetFetchResponse{}).ErrorCode, wire.None)
 		}
 	})
 
 	t.Run("ConsumerGroupDescribe during a revocation", func(t *testing.T) {
 		join := consumerHeartbeat("g", "b")
 		join.SubscribedTopicNames = []string{"t"}
-		mustEqual(t, ask(n, join, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
+		mustEqual(t, roundTrip(n, join, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
 		eventually(t, "a revocation", func() bool {
 			req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "a", MemberEpoch: epoch, RebalanceTimeoutMs: -1}
-			a := ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).Assignment
+			a := roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).Assignment
 			return a != nil && len(a.TopicPartitions[0].Partitions) == 1
 		})
-		resp := ask(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}, 0, &wire.ConsumerGroupDescribeResponse{})
+		resp := roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{"g"}}, 0, &wire.ConsumerGroupDescribeResponse{})
 		mustEqual(t, len(resp.Groups[0].Members[0].Assignment.TopicPartitions[0].Partitions), 2)
 	})
 
@@ -83,7 +83,7 @@ func TestGroupResponsesMatchKafka(t *testing.T) {
 			Topics: []wire.ShareFetchRequestFetchTopic{{
 				TopicId: topicID, Partitions: []wire.ShareFetchRequestFetchPartition{{}, {PartitionIndex: 1}},
 			}}}
-		resp := ask(n, req, 1, &wire.ShareFetchResponse{})
+		resp := roundTrip(n, req, 1, &wire.ShareFetchResponse{})
 		if len(resp.Responses) != 1 || len(resp.Responses[0].Partitions) != 2 {
 			t.Errorf("response = %+v, want one topic with two partitions", resp)
 		}
@@ -97,7 +97,7 @@ func TestRelativeLogDirsHaveAbsolutePathsInRequests(t *testing.T) {
 	defer n.stop()
 	n.create("t")
 	for _, path := range paths {
-		resp := ask(n, &wire.AlterReplicaLogDirsRequest{Dirs: []wire.AlterReplicaLogDirsRequestAlterReplicaLogDir{{
+		resp := roundTrip(n, &wire.AlterReplicaLogDirsRequest{Dirs: []wire.AlterReplicaLogDirsRequestAlterReplicaLogDir{{
 			Path: path, Topics: []wire.AlterReplicaLogDirsRequestAlterReplicaLogDirTopic{{Name: "t", Partitions: []int32{0}}},
 		}}}, 2, &wire.AlterReplicaLogDirsResponse{})
 		mustEqual(t, resp.Results[0].Partitions[0].ErrorCode, wire.None)

@@ -21,7 +21,7 @@ import (
 
 // clusterKeys are the keys for replication, membership and the metadata quorum.
 var clusterKeys = []keyCheck{
-	// Replication.
+	// Replication keys.
 	{"num.replica.fetchers", passes("2", "replicas.o.Replication.Fetchers", "2", singleVoter...)},
 	{"replica.fetch.backoff.ms", passes("7", "replicas.o.Replication.BackoffMax", "7ms", singleVoter...)},
 	{"replica.fetch.max.bytes", passes("7", "replicas.o.Replication.FetchMaxBytes", "7", singleVoter...)},
@@ -39,7 +39,7 @@ var clusterKeys = []keyCheck{
 	{"leader.replication.throttled.rate", passes("7", "throttled.leader.v", "7")},
 	{"follower.replication.throttled.rate", passes("7", "throttled.follower.v", "7")},
 
-	// The cluster.
+	// Cluster membership and quorum keys.
 	{"broker.heartbeat.interval.ms", passes("700", "registrar.Interval", "700ms", singleVoter...)},
 	{"broker.session.timeout.ms", passes("7000", "registrar.Session", "7s", singleVoter...)},
 	{"broker.session.timeout.ms", passes("7000", "replicas.o.Replication.SessionTimeout", "7s", singleVoter...)},
@@ -98,7 +98,8 @@ func startIsolated(ctx context.Context, t *testing.T, clusterID string, dialed f
 	return n, err
 }
 
-// dialsController checks where a broker asks for its cluster id, and where for metadata if it has one.
+// dialsController checks which address a broker dials to discover its cluster ID and, once it has one, to fetch
+// metadata.
 func dialsController(value string) check {
 	return func(t *testing.T, key string) {
 		for _, clusterID := range []string{"", someClusterID} {
@@ -112,7 +113,7 @@ func dialsController(value string) check {
 
 func limitsStartup(t *testing.T, key string) {
 	_, err := startIsolated(limit(t), t, someClusterID, func(string) {}, "controller.quorum.voters=2@127.0.0.1:2", key+"=70")
-	if want := "could not join its cluster within 70ms"; err == nil || !strings.Contains(err.Error(), want) {
+	if want := "failed to join the cluster within 70ms"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("Start() = %v, want %q", err, want)
 	}
 }
@@ -125,7 +126,7 @@ func passesAutoJoin(t *testing.T, key string) {
 	}
 }
 
-// controlsShutdown checks whether a stopping broker asks the controller to take it out of the cluster.
+// controlsShutdown checks whether a stopping broker requests a controlled shutdown.
 func controlsShutdown(t *testing.T, key string) {
 	for _, want := range []bool{false, true} {
 		n := start(t, t.TempDir(), slices.Concat(singleVoter, []string{fmt.Sprint(key, "=", want)})...)

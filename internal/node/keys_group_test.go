@@ -33,7 +33,7 @@ var groupKeys = []keyCheck{
 	{"offsets.commit.timeout.ms", passes("7", "groups.opts.Config.OffsetCommitTimeoutMs", "7")},
 	{"offsets.commit.timeout.ms", passes("7", "transactions.o.Config.CommitTimeoutMs", "7")},
 	{"offsets.load.buffer.size", shardLogHas("7", metadata.OffsetsTopic, "LoadBytes")},
-	{"group.coordinator.cached.buffer.max.bytes", passes("700000", "keptBuffer.v", "700000")},
+	{"group.coordinator.cached.buffer.max.bytes", passes("700000", "cachedBufferBytes.v", "700000")},
 	{"offsets.retention.check.interval.ms", passes("7000", "groups.opts.Config.OffsetsRetentionCheckIntervalMs", "7000")},
 	{"offsets.retention.minutes", passes("7", "groups.opts.Config.OffsetsRetentionMs", "420000")},
 	{"group.max.size", withNode("1", joinIs(wire.GroupMaxSizeReached, withOneMember))},
@@ -44,7 +44,7 @@ var groupKeys = []keyCheck{
 	// Groups with the consumer protocol.
 	{"group.coordinator.rebalance.protocols", withNode("classic", func(t *testing.T, n *running) {
 		req := &wire.ConsumerGroupHeartbeatRequest{GroupId: "g", MemberId: "m"}
-		mustEqual(t, ask(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnsupportedVersion)
+		mustEqual(t, roundTrip(n, req, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.UnsupportedVersion)
 	})},
 	{"group.consumer.max.size", passes("7", "groups.opts.Config.ConsumerMaxSize", "7")},
 	{"group.consumer.assignors", passes("range", "groups.opts.Config.ConsumerAssignors", "[range]")},
@@ -75,7 +75,7 @@ var groupKeys = []keyCheck{
 
 	// Share groups.
 	{"group.share.assignors", rejects("com.vendor.Assignor", "Class cannot be found")},
-	{"share.coordinator.cached.buffer.max.bytes", passes("700000", "keptShareBuffer.v", "700000")},
+	{"share.coordinator.cached.buffer.max.bytes", passes("700000", "cachedShareBufferBytes.v", "700000")},
 	{"group.share.max.size", passes("7", "groups.opts.Config.ShareMaxSize", "7")},
 	{"group.share.initialize.retry.interval.ms", passes("7", "groups.opts.Config.ShareInitializeRetryMs", "7")},
 	{"group.share.session.timeout.ms", withNode("50000", func(t *testing.T, n *running) {
@@ -106,7 +106,7 @@ var groupKeys = []keyCheck{
 	{"share.coordinator.state.topic.prune.interval.ms", passes("70", "shareStates.o.Config.PruneIntervalMs", "70")},
 	{"share.coordinator.write.timeout.ms", passes("70", "shareStates.o.Config.WriteTimeoutMs", "70")},
 
-	// Records of share groups.
+	// Record delivery in share groups.
 	{"group.share.record.lock.duration.ms", withNode("31000", func(t *testing.T, n *running) {
 		mustEqual(t, n.sharedRecordsConfig("g").LockMs, 31000)
 	})},
@@ -183,7 +183,7 @@ func createsDeadLetterTopic(t *testing.T, n *running) {
 }
 
 func requiresDeadLetterPrefix(t *testing.T, n *running) {
-	if err := n.writeDeadLetter("dlq.t"); err == nil || !strings.Contains(err.Error(), "does not begin with dead.") {
+	if err := n.writeDeadLetter("dlq.t"); err == nil || !strings.Contains(err.Error(), "does not start with dead.") {
 		t.Fatalf("writing to a topic with the default prefix: got %v, want an error about the prefix", err)
 	}
 	n.create("dead.t", deadLettersKey, "true")
@@ -208,7 +208,7 @@ func unverifiedProduceIs(want wire.ErrorCode) func(*testing.T, *running) {
 		req := &wire.ProduceRequest{TransactionalId: &id, Acks: -1, TimeoutMs: 30_000, TopicData: []wire.ProduceRequestTopicProduceData{{
 			Name: "t", PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
 		}}}
-		mustEqual(t, ask(n, req, 9, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0].ErrorCode, want)
+		mustEqual(t, roundTrip(n, req, 9, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0].ErrorCode, want)
 	}
 }
 
@@ -246,7 +246,7 @@ func rejectsMetadata(t *testing.T, n *running) {
 	req.Topics = []wire.OffsetCommitRequestTopic{{Name: "t", Partitions: []wire.OffsetCommitRequestPartition{
 		{CommittedLeaderEpoch: -1, CommittedMetadata: &text},
 	}}}
-	mustEqual(t, ask(n, req, 8, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode, wire.OffsetMetadataTooLarge)
+	mustEqual(t, roundTrip(n, req, 8, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode, wire.OffsetMetadataTooLarge)
 }
 
 // offsetsCodecs counts the batches in __consumer_offsets by codec.
@@ -269,11 +269,11 @@ func (r *running) initProducerID(id string) wire.ErrorCode {
 	r.t.Helper()
 	code := wire.None
 	eventually(r.t, "a coordinator of transactions", func() bool {
-		ask(r, &wire.FindCoordinatorRequest{Key: id, KeyType: 1}, 3, &wire.FindCoordinatorResponse{})
+		roundTrip(r, &wire.FindCoordinatorRequest{Key: id, KeyType: 1}, 3, &wire.FindCoordinatorResponse{})
 		req := &wire.InitProducerIdRequest{}
 		req.SetDefaults()
 		req.TransactionalId, req.TransactionTimeoutMs = &id, 10_000
-		code = ask(r, req, 4, &wire.InitProducerIdResponse{}).ErrorCode
+		code = roundTrip(r, req, 4, &wire.InitProducerIdResponse{}).ErrorCode
 		return code != wire.NotCoordinator && code != wire.CoordinatorNotAvailable && code != wire.CoordinatorLoadInProgress
 	})
 	return code
@@ -287,7 +287,7 @@ func rejectsTimeout(t *testing.T, n *running) {
 func expiresTransactionalID(t *testing.T, n *running) {
 	mustEqual(t, n.initProducerID("x"), wire.None)
 	eventually(t, "the transactional id expires", func() bool {
-		resp := ask(n, &wire.ListTransactionsRequest{DurationFilter: -1}, 1, &wire.ListTransactionsResponse{})
+		resp := roundTrip(n, &wire.ListTransactionsRequest{DurationFilter: -1}, 1, &wire.ListTransactionsResponse{})
 		return resp.ErrorCode == wire.None && len(resp.TransactionStates) == 0
 	})
 }

@@ -33,7 +33,7 @@ var logKeys = []keyCheck{
 		n.create("t")
 		got := n.produceRaw("t", recordsAt(batch.None, 1, n.nowMs()))
 		mustEqual(t, got.ErrorCode, wire.KafkaStorageError)
-		mustSay(t, *got.ErrorMessage, "disk is full")
+		mustBeOneLine(t, *got.ErrorMessage, "disk is full")
 		name := `brolga_log_dir_full{logDirectory="` + n.dir + `"} 1`
 		_, body := n.get("/metrics")
 		mustEqual(t, strings.Contains(body, name) && strings.Contains(body, "brolga_log_dir_usable_bytes{"), true)
@@ -56,7 +56,7 @@ var logKeys = []keyCheck{
 		req := &wire.DescribeTopicPartitionsRequest{
 			Topics: []wire.DescribeTopicPartitionsRequestTopicRequest{{Name: "t"}}, ResponsePartitionLimit: 100,
 		}
-		resp := ask(n, req, 0, &wire.DescribeTopicPartitionsResponse{})
+		resp := roundTrip(n, req, 0, &wire.DescribeTopicPartitionsResponse{})
 		mustEqual(t, len(resp.Topics[0].Partitions), 1)
 	})},
 	{"offsets.topic.num.partitions", withNode("7", createsInternalTopic(metadata.OffsetsTopic, 0, "7 "))},
@@ -154,7 +154,7 @@ func internalTopicHas(value, topic, setting string) check {
 func createsInternalTopic(topic string, kind int8, want string) func(*testing.T, *running) {
 	return func(t *testing.T, n *running) {
 		eventually(t, topic+" is created", func() bool {
-			ask(n, &wire.FindCoordinatorRequest{Key: "x", KeyType: kind}, 3, &wire.FindCoordinatorResponse{})
+			roundTrip(n, &wire.FindCoordinatorRequest{Key: "x", KeyType: kind}, 3, &wire.FindCoordinatorResponse{})
 			return n.Image().TopicByName(topic) != nil
 		})
 		got := fmt.Sprint(n.Image().TopicByName(topic).PartitionCount(), n.Image().Config(metadata.TopicResource, topic))
@@ -182,7 +182,7 @@ func (r *running) make(t *testing.T, name string) *metadata.Topic {
 
 func rejectsTopic(want wire.ErrorCode) func(*testing.T, *running) {
 	return func(t *testing.T, n *running) {
-		resp := ask(n, createRequest(newTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}), 7, &wire.CreateTopicsResponse{})
+		resp := roundTrip(n, createRequest(newTopic{Name: "t", NumPartitions: -1, ReplicationFactor: -1}), 7, &wire.CreateTopicsResponse{})
 		mustEqual(t, resp.Topics[0].ErrorCode, want)
 	}
 }
@@ -190,7 +190,7 @@ func rejectsTopic(want wire.ErrorCode) func(*testing.T, *running) {
 func createsNothing(t *testing.T, n *running) {
 	name := "t"
 	req := &wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}, AllowAutoTopicCreation: true}
-	resp := ask(n, req, 9, &wire.MetadataResponse{})
+	resp := roundTrip(n, req, 9, &wire.MetadataResponse{})
 	mustEqual(t, resp.Topics[0].ErrorCode, wire.UnknownTopicOrPartition)
 	mustEqual(t, n.Image().TopicByName("t") == nil, true)
 }
@@ -213,7 +213,7 @@ func expiresProducerID(t *testing.T, n *running) {
 	mustEqual(t, n.produceRaw("t", b.Build(nil)).ErrorCode, wire.None)
 	eventually(t, "the producer id expires", func() bool {
 		topics := []wire.DescribeProducersRequestTopicRequest{{Name: "t", PartitionIndexes: []int32{0}}}
-		resp := ask(n, &wire.DescribeProducersRequest{Topics: topics}, 0, &wire.DescribeProducersResponse{})
+		resp := roundTrip(n, &wire.DescribeProducersRequest{Topics: topics}, 0, &wire.DescribeProducersResponse{})
 		p := resp.Topics[0].Partitions[0]
 		return p.ErrorCode == wire.None && len(p.ActiveProducers) == 0
 	})
@@ -227,7 +227,8 @@ func deletesSoonAfterStart(t *testing.T, key string) {
 	n.create("t", "retention.ms", "1000", "message.timestamp.before.max.ms", "9223372036854775807")
 	mustEqual(t, n.produceRaw("t", recordsAt(batch.None, 10, 1)).ErrorCode, wire.None)
 	n.stop()
-	// The delay lets the partition get its leader first: without one nothing is deleted, and the next check is far away.
+	// The delay lets the partition elect a leader first. Without a leader nothing is deleted, and the next check is
+	// much later.
 	n = start(t, dir, key+"=2000", "log.flush.offset.checkpoint.interval.ms=20")
 	defer n.stop()
 	eventually(t, "the record is deleted", func() bool {

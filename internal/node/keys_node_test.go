@@ -68,7 +68,7 @@ var nodeKeys = []keyCheck{
 	{"fetch.max.bytes", withNode("2000", fetchesAtMost(2000))},
 	{"fetch.max.bytes", passes("2000", "shares.o.MaxBytes", "2000")},
 	{"max.incremental.fetch.session.cache.slots", withNode("0", func(t *testing.T, n *running) {
-		resp := ask(n, &wire.FetchRequest{ReplicaId: -1, MaxBytes: 1, SessionEpoch: 0}, 12, &wire.FetchResponse{})
+		resp := roundTrip(n, &wire.FetchRequest{ReplicaId: -1, MaxBytes: 1, SessionEpoch: 0}, 12, &wire.FetchResponse{})
 		mustEqual(t, resp.SessionId, 0)
 	})},
 	{"max.incremental.fetch.session.cache.slots", passes("7", "replicas.o.MaxSessions", "7")},
@@ -83,7 +83,7 @@ var nodeKeys = []keyCheck{
 
 func nodeIs(id int32) func(*testing.T, *running) {
 	return func(t *testing.T, n *running) {
-		mustEqual(t, ask(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0].NodeId, id)
+		mustEqual(t, roundTrip(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0].NodeId, id)
 	}
 }
 
@@ -96,7 +96,7 @@ func listenerIs(name string) func(*testing.T, *running) {
 
 func advertises(address string) func(*testing.T, *running) {
 	return func(t *testing.T, n *running) {
-		b := ask(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0]
+		b := roundTrip(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Brokers[0]
 		mustEqual(t, fmt.Sprintf("%s:%d", b.Host, b.Port), address)
 	}
 }
@@ -120,18 +120,19 @@ func forListener(c check) check {
 }
 
 func closesSecondConnection(t *testing.T, n *running) {
-	n.raw().ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	n.raw().roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	closesNewConnection(t, n)
 }
 
 func closesNewConnection(_ *testing.T, n *running) {
-	// ApiVersions, because a silent connection is closed in any case. The write fails if this one is closed already.
+	// Send ApiVersions, because a silent connection is closed in any case. The write fails if the connection is already
+	// closed.
 	c := n.raw()
 	_, _ = c.c.Write([]byte("\x00\x00\x00\x0a\x00\x12\x00\x00\x00\x00\x00\x01\xff\xff"))
 	c.mustBeClosed("a connection above the limit")
 }
 
-// fetchesAtMost checks the size of the response to a fetch that asks for more.
+// fetchesAtMost checks the size of the response to a fetch that requests more than bytes.
 func fetchesAtMost(bytes int) func(*testing.T, *running) {
 	return func(t *testing.T, n *running) {
 		n.create("t")
@@ -147,7 +148,7 @@ func fetchesAtMost(bytes int) func(*testing.T, *running) {
 // closesIdle checks that the server closes an idle connection long before the test's timeout.
 func closesIdle(t *testing.T, n *running) {
 	c := n.raw()
-	c.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	c.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	if _, err := c.c.Read(make([]byte, 1)); err == nil || isTimeout(err) {
 		t.Errorf("reading an idle connection: %v", err)
 	}
@@ -156,7 +157,7 @@ func closesIdle(t *testing.T, n *running) {
 func closesLarge(_ *testing.T, n *running) {
 	name := strings.Repeat("t", 100)
 	c := n.raw()
-	c.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	c.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	c.send(&wire.MetadataRequest{Topics: []wire.MetadataRequestTopic{{Name: &name}}}, 9)
 	c.mustBeClosed("a request that is too large")
 }

@@ -20,7 +20,7 @@ var securityKeys = []keyCheck{
 	{"connection.failed.authentication.delay.ms", withNode("400", delaysFailedAuthentication, withLogins()...)},
 	{"sasl.client.callback.handler.class", rejects("com.vendor.Handler", "Class com.vendor.Handler could not be found.")},
 	{"sasl.enabled.mechanisms", withNode("SCRAM-SHA-256", func(t *testing.T, n *running) {
-		resp := ask(n, handshake("PLAIN"), 1, &wire.SaslHandshakeResponse{})
+		resp := roundTrip(n, handshake("PLAIN"), 1, &wire.SaslHandshakeResponse{})
 		mustEqual(t, resp.ErrorCode, wire.UnsupportedSaslMechanism)
 		mustEqual(t, strings.Join(resp.Mechanisms, ","), "SCRAM-SHA-256")
 	}, withLogins()...)},
@@ -57,7 +57,7 @@ var securityKeys = []keyCheck{
 func delaysFailedAuthentication(t *testing.T, n *running) {
 	c := n.raw()
 	begin := time.Now()
-	mustEqual(t, c.logsIn("alice", "wrong").ErrorCode, wire.SaslAuthenticationFailed)
+	mustEqual(t, c.authenticate("alice", "wrong").ErrorCode, wire.SaslAuthenticationFailed)
 	if took := time.Since(begin); took < 400*time.Millisecond {
 		t.Errorf("the response took %v, want at least 400ms", took)
 	}

@@ -18,8 +18,8 @@ import (
 // keyTable lists the keys whose tests are not subtests of TestEveryKey. test/mutation reads it too.
 const keyTable = "testdata/key_tests.txt"
 
-// TestEveryKey requires that each broker configuration key either has a test that fails when the
-// key is ignored, or is declared to have no effect. make mutants-keys verifies that they do fail.
+// TestEveryKey requires that each broker configuration key either has a test that fails when the key is ignored, or is
+// declared to have no effect. "make mutants-keys" verifies that these tests fail.
 func TestEveryKey(t *testing.T) {
 	t.Parallel()
 	checks := map[string][]check{}
@@ -96,7 +96,7 @@ func TestKeysWithoutEffectAreLogged(t *testing.T) {
 	defer n.stop()
 	var logged []string
 	for line := range strings.Lines(n.text.String()) {
-		if _, names, ok := strings.Cut(line, "keys without effect, because "); ok {
+		if _, names, ok := strings.Cut(line, "keys that have no effect because "); ok {
 			_, names, _ = strings.Cut(names, ": ")
 			names, _, _ = strings.Cut(names, " (brolga)")
 			logged = append(logged, strings.Split(strings.TrimSpace(names), ", ")...)
@@ -171,7 +171,7 @@ func withDynamic(value string, observe func(*testing.T, *running), more ...strin
 	}
 }
 
-// withStaticAndDynamic is withNode and withDynamic, as far as the key allows each of them.
+// withStaticAndDynamic runs both withNode and withDynamic, where the key supports them.
 func withStaticAndDynamic(value string, observe func(*testing.T, *running), more ...string) check {
 	return func(t *testing.T, key string) {
 		_, _, base := config.SplitListenerPrefix(key)
@@ -238,7 +238,7 @@ func (r *running) alterConfig(kind int8, name, key, value string) wire.Increment
 	req := &wire.IncrementalAlterConfigsRequest{Resources: []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{
 		ResourceType: kind, ResourceName: name, Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: key, Value: &value}},
 	}}}
-	return ask(r, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
+	return roundTrip(r, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
 }
 
 func mustEqual[T comparable](t *testing.T, got, want T) {

@@ -56,11 +56,11 @@ func ignoresCase(fsys vfs.FS, dir string) bool {
 	return err == nil
 }
 
-// warnOfCase logs a warning at start if topic names must not differ only in case.
-func (n *Node) warnOfCase(fsys vfs.FS) {
+// warnIfCaseInsensitive logs a warning for each data directory on a case-insensitive file system.
+func (n *Node) warnIfCaseInsensitive(fsys vfs.FS) {
 	for _, d := range n.dirs.Dirs() {
 		if !d.Offline && ignoresCase(fsys, d.Path) {
-			n.log.Warn("The file system of a data directory ignores case: topics whose names differ only in case cannot both be kept there",
+			n.log.Warn("Data directory is on a case-insensitive file system; it cannot hold topics whose names differ only in case",
 				"dir", d.Path)
 		}
 	}

@@ -17,7 +17,7 @@ func (r *running) alterLoggers(version int16, broker string, validate bool, ops 
 	r.t.Helper()
 	req := &wire.IncrementalAlterConfigsRequest{ValidateOnly: validate}
 	req.Resources = []wire.IncrementalAlterConfigsRequestAlterConfigsResource{{ResourceType: 8, ResourceName: broker, Configs: ops}}
-	row := ask(r, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
+	row := roundTrip(r, req, version, &wire.IncrementalAlterConfigsResponse{}).Responses[0]
 	if row.ErrorMessage == nil {
 		return row.ErrorCode, ""
 	}
@@ -29,7 +29,7 @@ func (r *running) loggerLevels(version int16, keys ...string) map[string]string 
 	r.t.Helper()
 	req := &wire.DescribeConfigsRequest{IncludeSynonyms: true}
 	req.Resources = []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: "1", ConfigurationKeys: keys}}
-	row := ask(r, req, version, &wire.DescribeConfigsResponse{}).Results[0]
+	row := roundTrip(r, req, version, &wire.DescribeConfigsResponse{}).Results[0]
 	if row.ErrorCode != wire.None {
 		r.t.Fatal(row.ErrorCode.Name())
 	}
@@ -76,13 +76,13 @@ func TestBrokerLoggers(t *testing.T) {
 		!strings.Contains(log, "WARN Unset the log level of "+logging.API) {
 		t.Errorf("log:\n%s", log)
 	}
-	listed := ask(n, &wire.ListConfigResourcesRequest{ResourceTypes: []int8{8}}, 1, &wire.ListConfigResourcesResponse{})
+	listed := roundTrip(n, &wire.ListConfigResourcesRequest{ResourceTypes: []int8{8}}, 1, &wire.ListConfigResourcesResponse{})
 	if len(listed.ConfigResources) != 1 || listed.ConfigResources[0].ResourceName != "1" || listed.ConfigResources[0].ResourceType != 8 {
 		t.Errorf("listed: %+v", listed)
 	}
 }
 
-func TestBrokerLoggersAreRefused(t *testing.T) {
+func TestInvalidBrokerLoggerChangesAreRejected(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
@@ -133,16 +133,16 @@ func TestBrokerLoggersAreRefused(t *testing.T) {
 		req := &wire.DescribeConfigsRequest{
 			Resources: []wire.DescribeConfigsRequestDescribeConfigsResource{{ResourceType: 8, ResourceName: broker}},
 		}
-		row := ask(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0]
+		row := roundTrip(n, req, 4, &wire.DescribeConfigsResponse{}).Results[0]
 		if row.ErrorCode != wire.InvalidRequest || row.ErrorMessage == nil || *row.ErrorMessage != want {
 			t.Errorf("%q: %+v", broker, row)
 		}
 	}
 }
 
-// TestBrokerLoggersBesideTopics: a request contains a logger, a topic, and the same resource
-// twice. Each gets its own result, in order.
-func TestBrokerLoggersBesideTopics(t *testing.T) {
+// TestBrokerLoggersMixedWithTopics sends a request with a logger, a topic and a duplicate resource, and expects one result
+// for each, in order.
+func TestBrokerLoggersMixedWithTopics(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()
@@ -153,7 +153,7 @@ func TestBrokerLoggersBesideTopics(t *testing.T) {
 	unknown := resource{ResourceType: 2, ResourceName: "nope", Configs: topic.Configs}
 	other := resource{ResourceType: 8, ResourceName: "9", Configs: logger.Configs}
 	req := &wire.IncrementalAlterConfigsRequest{Resources: []resource{unknown, logger, topic, other, other}}
-	resp := ask(n, req, 1, &wire.IncrementalAlterConfigsResponse{})
+	resp := roundTrip(n, req, 1, &wire.IncrementalAlterConfigsResponse{})
 	got := ""
 	for _, r := range resp.Responses {
 		got += fmt.Sprintf("%d %s %s; ", r.ResourceType, r.ResourceName, r.ErrorCode.Name())

@@ -13,8 +13,8 @@ type replicaLogs struct {
 	*logdir.Dirs
 }
 
-// Create implements replica.Logs. A directory that belongs to another topic of the same name
-// is renamed, never deleted: the metadata decides which id is right.
+// Create implements replica.Logs. A directory that belongs to another topic of the same name is renamed, never deleted:
+// the metadata determines which topic ID is current.
 func (r replicaLogs) Create(
 	tp commitlog.TopicPartition, topicID [16]byte, home logdir.Home, cfg *commitlog.Config,
 ) (*commitlog.Log, error) {
@@ -36,7 +36,7 @@ func (r replicaLogs) Create(
 func (r replicaLogs) Delete(tp commitlog.TopicPartition, topicID [16]byte) error {
 	err := r.Dirs.Delete(tp, topicID)
 	if errors.Is(err, logdir.ErrUnknownPartition) || errors.Is(err, logdir.ErrWrongTopicID) {
-		return nil // it is gone, or belongs to a newer topic
+		return nil // already deleted, or replaced by a newer topic
 	}
 	return err
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// ErrRestart ends a node that has to start again with another role in the quorum, or without
-// its copy of the metadata log.
-var ErrRestart = errors.New("the node starts again")
+// ErrRestart stops a node that must restart with a different role in the quorum, or without its copy of the metadata
+// log.
+var ErrRestart = errors.New("the node is restarting")
 
-// openMetadata opens the source of committed metadata: this node's part in the quorum if it
-// has one, else a copy that it fetches.
+// openMetadata opens the source of committed metadata: this node's quorum replica if it is a member, and otherwise an
+// observer's copy.
 func (n *Node) openMetadata() error {
 	switch {
 	case !n.plan.Observer:
@@ -39,12 +39,12 @@ func (n *Node) leaveQuorum(*metadata.Image) {
 	}
 }
 
-// leave is called when this controller knows that it was removed.
+// leave restarts this controller after it was removed from the quorum.
 func (n *Node) leave() {
 	if n.removed.Swap(true) {
 		return
 	}
-	n.log.Info("The quorum has removed this controller")
+	n.log.Info("Controller removed from the quorum")
 	n.fail(fmt.Errorf("%w as an observer of the quorum", ErrRestart))
 }
 
@@ -65,7 +65,8 @@ func (n *Node) openJoined() error {
 	me := quorum.JoinedRaftID(n.metadata.ID)
 	known := n.metadataLog.Members()
 	if !n.metadataLog.MemberSince(n.metadataLog.HighWatermark()) {
-		n.log.Info("This controller is not in the quorum: it observes until it is added (kafka-metadata-quorum add-controller)",
+		n.log.Info("This controller is not a member of the quorum; it runs as an observer until it is added with kafka-metadata-quorum "+
+			"add-controller",
 			"directoryId", n.metadata.ID.String())
 		return nil
 	}
@@ -76,10 +77,9 @@ func (n *Node) openJoined() error {
 	return n.openController(bootstrap.Plan{RaftID: me, Voters: known})
 }
 
-// joinQuorum is called with every image on an observing controller. When it has become a
-// member, it restarts as one. It starts from a snapshot of the image, which tells it the
-// members at that point. The log may be ahead of the image, and the image older than the
-// membership.
+// joinQuorum is called with every image on an observing controller. Once the controller has been added to the quorum,
+// joinQuorum writes a snapshot of the image and restarts it as a member; the snapshot provides the membership at that
+// offset. Membership is checked at the image's offset, because the log may be ahead of the image.
 func (n *Node) joinQuorum(image *metadata.Image) {
 	if !n.metadataLog.MemberSince(image.EndOffset()) || n.joined.Swap(true) {
 		return
@@ -88,11 +88,11 @@ func (n *Node) joinQuorum(image *metadata.Image) {
 		n.fail(err)
 		return
 	}
-	n.log.Info("The quorum has taken this controller in", "directoryId", n.metadata.ID.String())
+	n.log.Info("Controller added to the quorum", "directoryId", n.metadata.ID.String())
 	n.fail(fmt.Errorf("%w as a member of the quorum", ErrRestart))
 }
 
-// quorumFailed ends the node after its part in the quorum has ended, with advice for the operator.
+// quorumFailed stops the node after a fatal quorum error, and adds advice for the operator.
 func (n *Node) quorumFailed(err error) {
 	if errors.Is(err, quorum.ErrNotMember) {
 		n.leave()

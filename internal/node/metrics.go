@@ -23,7 +23,7 @@ type metricsServer struct {
 
 const metricsKey = "metrics.listener"
 
-// metricsAddress returns the host:port of metrics.listener, or "" if it is turned off.
+// metricsAddress returns the host:port of metrics.listener, or "" if it is disabled.
 func (n *Node) metricsAddress() (string, error) {
 	where := n.cfg.String(metricsKey)
 	if where == "none" {
@@ -31,13 +31,13 @@ func (n *Node) metricsAddress() (string, error) {
 	}
 	u, err := url.Parse(where)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.Path != "" && u.Path != "/" {
-		return "", fmt.Errorf("Invalid value %s for configuration %s: it must be http://host:port, https://host:port or none", where, metricsKey)
+		return "", fmt.Errorf("Invalid value %s for configuration %s: expected http://host:port, https://host:port or "+
+			"none", where, metricsKey)
 	}
 	return u.Host, nil
 }
 
-// serveMetrics opens metrics.listener. If the port is taken, it logs a warning and the node
-// works without it.
+// serveMetrics opens metrics.listener. If the port is in use, it logs a warning and the node runs without it.
 func (n *Node) serveMetrics() error {
 	address, err := n.metricsAddress()
 	if address == "" {
@@ -45,25 +45,25 @@ func (n *Node) serveMetrics() error {
 	}
 	socket, err := net.Listen("tcp", address)
 	if err != nil {
-		n.log.Warn("There are no metrics and no health checks: their port cannot be opened ("+metricsKey+")", "err", err)
+		n.log.Warn("Metrics and health checks are disabled: failed to open the port ("+metricsKey+")", "err", err)
 		return nil
 	}
 	m := &metricsServer{conns: server.LimitConns(socket, n.descriptors.web), done: make(chan struct{})}
 	if current := n.security.WebTLS(security.Metrics); current != nil {
 		m.conns = server.Secure(m.conns, current)
 	}
-	const patience = 10 * time.Second
-	m.http = &http.Server{Handler: n.metricsHandler(), ReadTimeout: patience, WriteTimeout: 3 * patience, MaxHeaderBytes: 16 << 10,
+	const timeout = 10 * time.Second
+	m.http = &http.Server{Handler: n.metricsHandler(), ReadTimeout: timeout, WriteTimeout: 3 * timeout, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug)}
 	n.metricsHTTP = m
 	go m.run()
-	n.log.Info("Metrics are on " + server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics"))
+	n.log.Info("Metrics are available at " + server.URL(n.cfg.String(metricsKey), socket.Addr(), "/metrics"))
 	return nil
 }
 
 func (m *metricsServer) run() {
 	defer close(m.done)
-	_ = m.http.Serve(m.conns) // always an error, because the server was closed
+	_ = m.http.Serve(m.conns) // always returns an error after Close
 }
 
 func (m *metricsServer) close() {
@@ -87,13 +87,13 @@ func (n *Node) metricsHandler() http.Handler {
 		}
 		promhttp.HandlerFor(gatherer, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	})
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unhealthy()) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { answerHealth(w, n.Unready()) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unhealthy()) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeHealth(w, n.Unready()) })
 	return mux
 }
 
-// answerHealth responds with 200 if there is no reason, else with 503.
-func answerHealth(w http.ResponseWriter, reason string) {
+// writeHealth responds with 200 if reason is empty, and with 503 otherwise.
+func writeHealth(w http.ResponseWriter, reason string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	if reason != "" {
 		w.WriteHeader(http.StatusServiceUnavailable)
@@ -103,15 +103,15 @@ func answerHealth(w http.ResponseWriter, reason string) {
 	fmt.Fprintln(w, "ok")
 }
 
-// Unhealthy returns why the process should be replaced, or "".
+// Unhealthy returns the reason why the process should be restarted, or "" if it is healthy.
 func (n *Node) Unhealthy() string {
 	if len(n.failed) > 0 {
-		return "the node cannot go on and is stopping"
+		return "the node is shutting down after a fatal error"
 	}
 	return ""
 }
 
-// Unready returns why no clients should be sent here now, or "".
+// Unready returns the reason why the node cannot serve clients, or "" if it is ready.
 func (n *Node) Unready() string {
 	b := n.publisher.Image().Broker(n.cfg.NodeID())
 	switch {

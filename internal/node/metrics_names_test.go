@@ -115,7 +115,7 @@ func TestDashboardNames(t *testing.T) {
 	for got := 0; got < 2 && ctx.Err() == nil; {
 		got += c.PollFetches(ctx).NumRecords()
 	}
-	// A request is only counted after its response was sent, which the client does not notice.
+	// Poll, because a request is counted only after its response has been sent.
 	for {
 		_, text := n.get("/metrics")
 		text = "\n" + text
@@ -134,8 +134,8 @@ func TestDashboardNames(t *testing.T) {
 	}
 }
 
-// TestWaitingFetchesAreSeen: a waiting fetch is counted in the purgatory of Fetch.
-func TestWaitingFetchesAreSeen(t *testing.T) {
+// TestWaitingFetchesAreCounted verifies that a waiting fetch is counted in the Fetch purgatory size.
+func TestWaitingFetchesAreCounted(t *testing.T) {
 	t.Parallel()
 	n := startForBadInput(t)
 	defer n.stop()

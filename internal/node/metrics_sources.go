@@ -9,8 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// connectMetrics installs the functions that a scrape calls, for numbers that follow from the
-// image and the logs.
+// connectMetrics installs the callbacks that compute metrics from the image and the logs at scrape time.
 func (n *Node) connectMetrics() {
 	n.metrics.Controller.Counts.Set(n.controllerCounts)
 	n.metrics.Quorum.Counts.Set(n.quorumCounts)
@@ -141,7 +140,7 @@ func countLed(c *metrics.ReplicaCounts, p *metadata.Partition, minISR int) {
 	}
 }
 
-// countElections is a publisher's step.
+// countElections is a publisher step that updates the leader election metrics.
 func (n *Node) countElections(_ *metadata.Image, d *metadata.Delta) {
 	for _, c := range d.ChangedTopics {
 		for _, number := range c.Partitions {

@@ -29,7 +29,7 @@ func (r *running) get(path string) (code int, body string) {
 	return resp.StatusCode, string(b)
 }
 
-// TestMetrics: the values that Kafka dashboards use change with the traffic.
+// TestMetrics verifies that the metrics used by Kafka dashboards reflect the traffic.
 func TestMetrics(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
@@ -79,7 +79,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestMetricsByName: who asks for some metrics gets these alone, and the same text as among all.
+// TestMetricsByName verifies that a scrape filtered by name returns only those metrics, with the same text as a full
+// scrape.
 func TestMetricsByName(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "metrics.listener=http://127.0.0.1:0")
@@ -129,7 +130,7 @@ func TestHealth(t *testing.T) {
 	}
 	n.fail(io.ErrUnexpectedEOF)
 	for _, path := range []string{"/healthz", "/readyz"} {
-		if code, body := n.get(path); code != http.StatusServiceUnavailable || !strings.Contains(body, "cannot go on") {
+		if code, body := n.get(path); code != http.StatusServiceUnavailable || !strings.Contains(body, "fatal error") {
 			t.Errorf("%s of a failed node: %d %q", path, code, body)
 		}
 	}
@@ -141,8 +142,8 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// TestMetricsListener: if the port is in use, there is a warning; "none" disables the metrics;
-// an invalid value is an error.
+// TestMetricsListener verifies that a port in use causes a warning, "none" disables the listener, and an invalid value
+// is an error.
 func TestMetricsListener(t *testing.T) {
 	t.Parallel()
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
@@ -152,12 +153,12 @@ func TestMetricsListener(t *testing.T) {
 	defer taken.Close()
 	n := start(t, t.TempDir(), "metrics.listener=http://"+taken.Addr().String())
 	n.stop()
-	if !strings.Contains(n.text.String(), "WARN There are no metrics and no health checks") {
+	if !strings.Contains(n.text.String(), "WARN Metrics and health checks are disabled") {
 		t.Errorf("no warning:\n%s", n.text)
 	}
 	n = start(t, t.TempDir())
 	n.stop()
-	if strings.Contains(n.text.String(), "Metrics are on") || strings.Contains(n.text.String(), "no metrics") {
+	if strings.Contains(n.text.String(), "Metrics are available at") || strings.Contains(n.text.String(), "checks are disabled") {
 		t.Errorf("none is not silent:\n%s", n.text)
 	}
 	for _, where := range []string{"nonsense", "https://localhost:1", "http://localhost:1/path", "http://"} {
@@ -166,11 +167,11 @@ func TestMetricsListener(t *testing.T) {
 			t.Errorf("%s is accepted", where)
 			continue
 		}
-		mustSay(t, err.Error(), "metrics.listener")
+		mustBeOneLine(t, err.Error(), "metrics.listener")
 	}
 }
 
-// TestConnectionLimitsAreDynamic: a changed limit applies to the next connection.
+// TestConnectionLimitsAreDynamic verifies that a changed limit applies to the next connection.
 func TestConnectionLimitsAreDynamic(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
@@ -199,7 +200,7 @@ func TestConnectionLimitsAreDynamic(t *testing.T) {
 	if refused() {
 		t.Error("a connection is refused without a limit")
 	}
-	set("1") // the client already has at least one
+	set("1") // the client already has at least one connection
 	if !refused() {
 		t.Error("a connection beyond the limit is served")
 	}

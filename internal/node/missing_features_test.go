@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestSettingsOfMissingFeaturesAreLogged: settings for tiered storage, client quotas and streams groups that are
-// accepted are named in the log as having no effect.
+// TestSettingsOfMissingFeaturesAreLogged verifies that settings for tiered storage, client quotas and streams groups
+// are accepted and logged as having no effect.
 func TestSettingsOfMissingFeaturesAreLogged(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "remote.log.storage.system.enable=true", "quota.window.num=5",
@@ -21,7 +21,7 @@ func TestSettingsOfMissingFeaturesAreLogged(t *testing.T) {
 		ResourceType: metadata.GroupResource, ResourceName: "g",
 		Configs: []wire.IncrementalAlterConfigsRequestAlterableConfig{{Name: "streams.num.standby.replicas", Value: &replicas}},
 	}}}
-	mustEqual(t, ask(n, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, req, 1, &wire.IncrementalAlterConfigsResponse{}).Responses[0].ErrorCode, wire.None)
 	for _, want := range []string{
 		"does not support tiered storage: remote.log.storage.system.enable (",
 		"does not support client quotas: quota.window.num (",

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// moveLimits returns how many replicas may be moved between data directories at once (0 means
-// one per directory), and how long unused bandwidth can be saved up.
+// moveLimits returns the number of concurrent moves between data directories (0 means one per directory) and the quota
+// window of their throttle.
 func moveLimits(cfg *config.Static) (threads int, window time.Duration) {
 	if key := "num.replica.alter.log.dirs.threads"; cfg.IsSet(key) {
 		threads = max(cfg.Int(key), 1)
@@ -19,8 +19,7 @@ func moveLimits(cfg *config.Static) (threads int, window time.Duration) {
 	return threads, quotaWindow(cfg, "alter.log.dirs.replication.quota.window")
 }
 
-// moveReplica starts to move a replica to another data directory. Its errors are those of
-// AlterReplicaLogDirs.
+// moveReplica starts moving a replica to another data directory. It returns AlterReplicaLogDirs error codes.
 func (n *Node) moveReplica(topic string, partition int32, dir string) error {
 	tp := commitlog.TopicPartition{Topic: topic, Partition: partition}
 	err := n.dirs.MoveTo(tp, dir)
@@ -36,14 +35,14 @@ func (n *Node) moveReplica(topic string, partition int32, dir string) error {
 	case errors.Is(err, logdir.ErrNameTooLong):
 		return wire.InvalidTopicException
 	}
-	n.log.Warn("Moving a replica to another data directory was refused", "topic", topic, "partition", partition, "dir", dir, "err", err)
+	n.log.Warn("Failed to move a replica to another data directory", "topic", topic, "partition", partition, "dir", dir, "err", err)
 	return wire.KafkaStorageError
 }
 
 // replicaMoved reports a replica's new directory to the controller (KIP-858).
 func (n *Node) replicaMoved(tp commitlog.TopicPartition) {
 	if n.assigner == nil {
-		return // not a broker, or not started yet: then the first image is compared
+		return // not a broker, or still starting; the first image checks all assignments
 	}
 	if t := n.publisher.Image().TopicByName(tp.Topic); t != nil {
 		n.assigner.Check(t, tp.Partition)

@@ -13,8 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// TestReplicaMovesToAnotherDirectory under load. The future replica is listed by
-// DescribeLogDirs, and the controller is told the new directory.
+// TestReplicaMovesToAnotherDirectory moves a replica under load. DescribeLogDirs must list the future replica, and the
+// controller must learn the new directory.
 func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 	t.Parallel()
 	paths := []string{t.TempDir(), t.TempDir()}
@@ -48,11 +48,11 @@ func TestReplicaMovesToAnotherDirectory(t *testing.T) {
 		req := kmsg.NewPtrAlterReplicaLogDirsRequest()
 		req.Dirs = []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir,
 			Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: topic, Partitions: []int32{0}}}}}
-		answer, err := client.Broker(1).RetriableRequest(ctx, req)
+		leaderResp, err := client.Broker(1).RetriableRequest(ctx, req)
 		if err != nil {
 			t.Fatal(err)
 		}
-		resp := answer.(*kmsg.AlterReplicaLogDirsResponse)
+		resp := leaderResp.(*kmsg.AlterReplicaLogDirsResponse)
 		return wire.ErrorCode(resp.Topics[0].Partitions[0].ErrorCode)
 	}
 	for _, tc := range []struct {

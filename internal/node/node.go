@@ -35,7 +35,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Node is a running process: a broker, a controller, or both.
+// Node is a running broker, controller or combined node.
 type Node struct {
 	cfg       *config.Static
 	o         Options
@@ -43,11 +43,11 @@ type Node struct {
 	clusterID string
 	identity  bootstrap.Identity
 	plan      bootstrap.Plan
-	failed    chan error // capacity 1: the first error that ends the node
+	failed    chan error // capacity 1; holds the first fatal error
 	effective atomic.Pointer[config.Effective]
-	// groupDefaults belongs to effective.
+	// groupDefaults is derived from effective.
 	groupDefaults atomic.Pointer[groupDefaults]
-	// brokerConfigs are the newest ones that were requested.
+	// brokerConfigs caches the most recently resolved dynamic configs.
 	brokerConfigs atomic.Pointer[brokerConfigs]
 
 	listeners, controllerListeners []bound
@@ -59,17 +59,16 @@ type Node struct {
 	metadata bootstrap.MetadataDir
 	runtime  *shard.Runtime
 
-	// For the controller role; nil without it. network is also nil if there is no other
-	// controller.
+	// These fields are nil without the controller role. network is also nil on a standalone node.
 	network    *quorum.Network
 	quorum     *quorum.Quorum
 	controller *controller.Controller
 	probes     *membership.Probes
-	// ControllerRegistrar is nil without controller listeners.
+	// controllerRegistrar is nil without controller listeners.
 	controllerRegistrar *membership.ControllerRegistrar
 	voter               *membership.Voter // nil if the quorum cannot change
 
-	source      *quorum.NetworkSource // of an observer
+	source      *quorum.NetworkSource // set only on an observer
 	metadataLog metadataLog
 	publisher   *publisher
 	snapshots   *snapshots
@@ -79,18 +78,18 @@ type Node struct {
 	channel   *membership.Channel
 	forwarder *membership.Forwarder // nil without other nodes
 	registrar *membership.Registrar
-	// heartbeatWanted, of capacity 1, sends the next heartbeat at once.
+	// heartbeatWanted has capacity 1. A send triggers an immediate heartbeat.
 	heartbeatWanted chan struct{}
 	logEnds         *membership.LogEndReporter
 	assigner        *directories.Assigner
-	hanging         *directories.HangingDisk // nil for a broker that nobody can replace
+	hanging         *directories.HangingDisk // nil on a standalone or controller-only node
 	durability      *durability
 	replicas        *replica.Set
 	// throttled is written by reconfigure, before any replica sees an image.
 	throttled throttledRates
-	// keptBuffer and keptShareBuffer are the two keys cached.buffer.max.bytes in force.
-	keptBuffer, keptShareBuffer atomic.Int64
-	groups                      *group.Coordinator
+	// cachedBufferBytes and cachedShareBufferBytes hold the current cached.buffer.max.bytes of the group and share coordinators.
+	cachedBufferBytes, cachedShareBufferBytes atomic.Int64
+	groups                                    *group.Coordinator
 
 	transactions   *txn.Coordinator
 	verifier       *txn.Verifier
@@ -104,19 +103,19 @@ type Node struct {
 	api              *api.API
 	server           *server.Server
 	controllerServer *server.Server // nil without controller listeners
-	// removed is set when the quorum has removed this controller, joined when it has added it: the
+	// removed and joined are set when this controller has been removed from or added to the quorum. In both cases the
 	// node is about to restart.
 	removed, joined atomic.Bool
 	descriptors     descriptors
-	storageLoggedNs atomic.Int64 // time of the last log line of storageWaits, in Unix nanoseconds
+	storageLoggedNs atomic.Int64 // time of the last warning from logStorageRetry, in Unix nanoseconds
 	// serving is set while the listeners accept connections.
 	serving     atomic.Bool
 	metrics     *metrics.Registry
 	metricsHTTP *metricsServer
 }
 
-// Start starts a node and returns when it serves clients. If it fails, everything that it has opened is closed again,
-// and the error explains in one sentence why. A start that the preflight rejects changes no file.
+// Start starts a node and returns once it is serving clients. On failure it closes everything that it opened and
+// returns a one-line error for the operator. If a preflight check fails, no file is modified.
 //
 // Cancelling ctx aborts a start that waits for other nodes; the error then wraps ctx.Err(). A file operation or a
 // request that is in progress is not interrupted. After Start has returned, ctx has no effect: call Close.
@@ -126,21 +125,22 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 		metrics: metrics.New(time.Now), durability: newDurability(),
 	}
 	n.space = diskspace.New(diskspace.Options{
-		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.storageWaits}, Space: n.o.Space, Dirs: append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
+		FS: &vfs.RetryFS{FS: n.o.FS, Waiting: n.logStorageRetry}, Space: n.o.Space,
+		Dirs:         append(slices.Clone(cfg.LogDirs()), cfg.MetadataLogDir()),
 		ReserveBytes: cfg.Long("log.dir.reserve.bytes"), Optional: commitlog.IsCompactionOutput, Log: n.logger(logging.Logs),
 	})
 	n.o.FS = n.space.FS()
 	defer context.AfterFunc(ctx, n.space.Stop)() // a start that waits for space can be cancelled
-	n.descriptors = shareDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
+	n.descriptors = budgetDescriptors(descriptorLimit(), len(cfg.ControllerListeners()) > 0)
 	n.effective.Store(&config.Effective{Static: cfg})
-	n.keptBuffer.Store(keptBuffer(n.effective.Load(), groupBufferKey))
-	n.keptShareBuffer.Store(keptBuffer(n.effective.Load(), shareBufferKey))
+	n.cachedBufferBytes.Store(cachedBufferBytes(n.effective.Load(), groupBufferKey))
+	n.cachedShareBufferBytes.Store(cachedBufferBytes(n.effective.Load(), shareBufferKey))
 	if ignored := cfg.Ignored(); len(ignored) > 0 {
-		n.log.Info(fmt.Sprintf("Ignoring configuration keys that are not known: %v", ignored))
+		n.log.Info(fmt.Sprintf("Ignoring unknown configuration keys: %v", ignored))
 	}
-	n.logIneffective("The configuration sets", maps.Keys(cfg.Set()))
+	n.logIneffective("Static configuration", maps.Keys(cfg.Set()))
 	if key := "group.coordinator.rebalance.protocols"; cfg.IsSet(key) && slices.Contains(cfg.List(key), "streams") {
-		n.log.Info("The value streams of " + key + " has no effect, because this release has no streams groups")
+		n.log.Info("The value streams of " + key + " has no effect because this release does not support streams groups")
 	}
 	n.watchDisks()
 	for _, step := range []func() error{
@@ -154,7 +154,7 @@ func Start(ctx context.Context, cfg *config.Static, o Options) (*Node, error) {
 	return n, nil
 }
 
-// Failed returns the error that ends the node, if there is one.
+// Failed returns a channel that receives the node's first fatal error.
 func (n *Node) Failed() <-chan error { return n.failed }
 
 // Image returns the metadata that requests see.
@@ -166,7 +166,7 @@ func (n *Node) ActiveController() int32 {
 	return id
 }
 
-// fail records the first error that ends the node.
+// fail reports a fatal error. Only the first one is kept.
 func (n *Node) fail(err error) {
 	select {
 	case n.failed <- err:
@@ -180,7 +180,7 @@ func (n *Node) isBroker() bool { return n.cfg.HasRole(config.RoleBroker) }
 // isController reports whether this process has the controller role.
 func (n *Node) isController() bool { return n.cfg.HasRole(config.RoleController) }
 
-// listen opens the ports, so that the advertised ones are known before the broker registers.
+// listen binds the listeners, so that their ports are known before the broker registers.
 func (n *Node) listen() (err error) {
 	if n.listeners, err = n.bindAll(n.cfg.Listeners()); err != nil {
 		return err
@@ -189,7 +189,7 @@ func (n *Node) listen() (err error) {
 	return err
 }
 
-// logger returns the log with a logger's name.
+// logger returns the named logger.
 func (n *Node) logger(name string) *slog.Logger { return n.log.With(logging.LoggerKey, name) }
 
 // Security returns the TLS and SASL settings of the listeners.

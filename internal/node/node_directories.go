@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// offlineDirs returns the data directories that have failed, for heartbeats. Directories whose
-// identity could never be read are missing, because they were not registered.
+// offlineDirs returns the data directories that have failed, for heartbeats. Directories whose identity could never be
+// read are omitted, because they were never registered.
 func (n *Node) offlineDirs() []wire.UUID {
 	var offline []wire.UUID
 	for _, d := range n.dirs.Dirs() {
@@ -33,7 +33,7 @@ func (n *Node) cordonedDirs() []wire.UUID {
 	return cordoned
 }
 
-// watchDisks starts watching for hanging disks, if other brokers can replace this one.
+// watchDisks sets up detection of hung disks, if other brokers can replace this one.
 func (n *Node) watchDisks() {
 	if n.cfg.Alone() || !n.isBroker() {
 		return
@@ -46,7 +46,7 @@ func (n *Node) watchDisks() {
 				n.quorum.ProbeDisk()
 			}
 		},
-		Syncs: n.durability.inForce.Load, Fenced: func() bool { return n.registrar.Fenced.Load() },
+		Syncs: n.durability.effective.Load, Fenced: func() bool { return n.registrar.Fenced.Load() },
 		Disconnect: func() { n.server.Disconnect() }, TellController: n.heartbeatNow,
 	})
 }

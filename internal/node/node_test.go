@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-func TestStartServesAndCloseEnds(t *testing.T) {
+func TestStartAndClose(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	admin := n.client()
@@ -35,7 +35,7 @@ func TestStartServesAndCloseEnds(t *testing.T) {
 	}
 }
 
-// TestRestartKeepsEverything: topics, configs, records, offsets and the cluster id.
+// TestRestartKeepsEverything verifies that topics, configs, records, offsets and the cluster ID survive a restart.
 func TestRestartKeepsEverything(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)
@@ -100,7 +100,7 @@ func must[T any](value T, err error) func(*testing.T) T {
 	}
 }
 
-// TestDeletedTopicStaysDeleted: a new topic with the same name is a different one.
+// TestDeletedTopicStaysDeleted verifies that a recreated topic inherits nothing from the deleted one.
 func TestDeletedTopicStaysDeleted(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)

@@ -15,11 +15,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestFailedDirectoryCoordinatesNothing: when a directory fails, another broker takes over its
-// groups and may immediately acknowledge commits. So this broker must not answer for these
-// groups with what it remembers, even before it knows the new coordinator (I12 in
-// docs/testing.md).
-func TestFailedDirectoryCoordinatesNothing(t *testing.T) {
+// TestFailedDirectoryResignsCoordinator verifies that a broker stops coordinating the groups of a failed directory
+// immediately. Another broker takes them over and may acknowledge commits, so this one must not serve stale state, even
+// before it learns of the new coordinator.
+func TestFailedDirectoryResignsCoordinator(t *testing.T) {
 	t.Parallel()
 	b := newBrokenDir(t)
 	var broken atomic.Bool
@@ -44,7 +43,7 @@ func TestFailedDirectoryCoordinatesNothing(t *testing.T) {
 			b.produceRaw(topic, recordsAt(batch.None, 1, time.Now().UnixMilli()))
 		}
 	}
-	eventually(t, "the directory is offline", func() bool { return strings.Contains(b.text.String(), "A data directory went offline") })
+	eventually(t, "the directory is offline", func() bool { return strings.Contains(b.text.String(), "Data directory is offline") })
 	refused := 0
 	for _, group := range groups {
 		req := &wire.OffsetFetchRequest{}
@@ -53,7 +52,7 @@ func TestFailedDirectoryCoordinatesNothing(t *testing.T) {
 		one.SetDefaults()
 		one.GroupId = group
 		req.Groups = []wire.OffsetFetchRequestGroup{one}
-		code := ask(b.running, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
+		code := roundTrip(b.running, req, 8, &wire.OffsetFetchResponse{}).Groups[0].ErrorCode
 		place, _ := b.dirs.Describe(commitlog.TopicPartition{Topic: metadata.OffsetsTopic, Partition: b.groups.PartitionFor(group)})
 		switch {
 		case place.Dir != b.bad && code != wire.None:

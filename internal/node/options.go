@@ -12,8 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// Options are what a Node needs beside its configuration. Only Log is required; tests can
-// replace the rest.
+// Options holds the dependencies of a Node. Only Log is required; tests can replace the others.
 type Options struct {
 	Log *slog.Logger
 
@@ -21,13 +20,12 @@ type Options struct {
 	Listen func(address string) (net.Listener, error)
 	Dial   peer.Dial
 	Clock  shard.Clock
-	// Machine is logdir.Config.Machine. If it is nil, it is that of the real file system or, if FS
-	// is set, unknown.
+	// Machine is passed to logdir.Config.Machine. It defaults to vfs.MachineOf, unless FS is set.
 	Machine func(dir string) string
-	// Space is diskspace.Options.Space, with a default like that of Machine.
+	// Space is passed to diskspace.Options.Space. If FS is nil, vfs.Space is used.
 	Space func(dir string) (vfs.Usage, error)
 
-	// Preflight, if not nil, runs the caller's own checks before the first write. An error rejects the start.
+	// Preflight, if not nil, runs the caller's own checks before the first write. An error aborts the start.
 	Preflight func(*security.Listeners) error
 
 	// ClusterID is the configured cluster id, or "".
@@ -56,5 +54,5 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// nowMs returns the wall clock.
+// nowMs returns the wall-clock time in Unix milliseconds.
 func (n *Node) nowMs() int64 { return shard.WallMs(n.o.Clock) }

@@ -18,7 +18,7 @@ import (
 
 const crashDir = "parent/data"
 
-// crash is what a power loss leaves of a data directory.
+// crash is the state of a data directory after a power loss.
 type crash struct {
 	files   *vfs.Mem
 	at      string // the operation that was about to run
@@ -26,8 +26,8 @@ type crash struct {
 	acked   bool   // the creation of the topic "acked" had been acknowledged
 }
 
-// TestFirstStartSurvivesPowerLoss loses power before every operation that changes a file, from the first start
-// of a node to its shutdown. The next start must succeed and keep everything that clients have seen.
+// TestFirstStartSurvivesPowerLoss simulates a power loss before every operation that changes a file, from the first
+// start of a node to its shutdown. The next start must succeed and keep everything that clients have seen.
 func TestFirstStartSurvivesPowerLoss(t *testing.T) {
 	if testing.Short() {
 		t.Skip("too slow for the race tier")
@@ -101,8 +101,8 @@ func startOn(t *testing.T, fsys vfs.FS) (*running, error) {
 	return &running{n, t, crashDir, text}, err
 }
 
-// TestFirstStartMarkerDeletesNothing: earlier builds left a marker file if their first start was interrupted.
-// Such a directory is rejected unchanged. Next to meta.properties the marker has no meaning.
+// TestFirstStartMarkerDeletesNothing covers the marker file that earlier builds left after an interrupted first start.
+// Such a directory is rejected without being modified. If meta.properties exists, the marker is ignored.
 func TestFirstStartMarkerDeletesNothing(t *testing.T) {
 	t.Parallel()
 	const marker = ".brolga_first_start"
@@ -135,7 +135,7 @@ func TestFirstStartMarkerDeletesNothing(t *testing.T) {
 			n.stop()
 			t.Fatal("Start() succeeded after an interrupted first start, want an error")
 		}
-		mustSay(t, err.Error(), "its first start was interrupted")
+		mustBeOneLine(t, err.Error(), "its first start was interrupted")
 		if after := contents(dir); !maps.Equal(after, before) {
 			t.Errorf("files = %q, want them unchanged: %q", after, before)
 		}

@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// preflight finds the reasons to reject a start before the first write, and determines the node's identity. A scratch
-// node opens the directories and the metadata on an overlay of the file system, so every check in bootstrap.Identify,
-// logdir.Open and openMetadata is part of the preflight.
+// preflight runs the startup checks before the first write, and determines the node's identity. A scratch node opens
+// the directories and the metadata on an overlay of the file system, so every check in bootstrap.Identify, logdir.Open
+// and openMetadata is part of the preflight.
 func (n *Node) preflight(ctx context.Context) (err error) {
 	overlay := vfs.NewOverlay(n.o.FS)
 	o := n.bootstrapOptions()
@@ -49,8 +49,8 @@ func (n *Node) preflight(ctx context.Context) (err error) {
 	return errors.Join(append(dry.stopController(), err, dry.metadata.Close())...)
 }
 
-// checkListeners checks the settings of all listeners. The ports are released again: other nodes take an open port for
-// a live process, and recovery may take long.
+// checkListeners verifies that all listeners can be opened. It releases the ports again, because other nodes treat an
+// open port as a sign of a live process, and log recovery may take a long time.
 func (n *Node) checkListeners() error {
 	all, err := n.bindAll(slices.Concat(n.cfg.Listeners(), n.cfg.ControllerListeners()))
 	if err != nil {

@@ -13,34 +13,33 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// publisher follows the committed metadata log. It turns each batch into the next image and
-// passes image and delta to the rooms, in a fixed order of steps. It implements
-// quorum.Observer.
+// publisher follows the committed metadata log. It applies each batch to produce the next image, and passes the image
+// and its delta to a fixed sequence of steps. It implements quorum.Observer.
 //
-// Until ready returns true, batches only build the image, because a replay of the log must not
-// open what was deleted long ago. Everything up to then is one delta.
+// Until ready returns true, batches only build the image, so that replaying the log does not open partitions that were
+// deleted long ago. All changes up to that point are published as one delta.
 type publisher struct {
 	log   *slog.Logger
 	ready func(*metadata.Image) bool
 	steps []func(*metadata.Image, *metadata.Delta)
 	// seen, if not nil, is called with every image, before ready.
 	seen func(*metadata.Image)
-	// failed is called when the feed ends with an error.
+	// failed is called if the metadata stream ends with an error.
 	failed func(error)
 
 	image     atomic.Pointer[metadata.Image]
-	appliedMs atomic.Int64 // when the last batch was appended, 0 if unknown
+	appliedMs atomic.Int64 // append time of the last applied batch, or 0 if unknown
 
 	// Owned by the observer's goroutine.
 	editor    *metadata.Editor
 	next      *metadata.Image // ahead of image until ready
 	published bool
 
-	// applied is the newest image that every room has applied.
+	// applied is the latest image that all steps have applied.
 	applied atomic.Pointer[metadata.Image]
 
 	mu      sync.Mutex
-	changed chan struct{} // closed when told changes
+	changed chan struct{} // closed when applied changes
 }
 
 func newPublisher(log *slog.Logger) *publisher {
@@ -73,10 +72,11 @@ func (p *publisher) Batch(b quorum.Batch) error {
 	return nil
 }
 
-// explainNewer adds an explanation to the error for a record that this release does not know.
+// explainNewer adds an explanation to the error for a record that this release does not support.
 func explainNewer(err error) error {
 	if errors.Is(err, wire.ErrUnknownRecordType) || errors.Is(err, wire.ErrUnsupportedRecordVersion) {
-		return fmt.Errorf("a newer release has written it, and this one does not know it: start the newer release again (%w)", err)
+		return fmt.Errorf("the record was written by a newer release and is not supported by this one; restart with the newer release "+
+			"(%w)", err)
 	}
 	return err
 }
@@ -103,7 +103,7 @@ func (p *publisher) Snapshot(id quorum.SnapshotID, read func(each func([]byte) e
 // Failed implements quorum.Observer.
 func (p *publisher) Failed(err error) { p.failed(err) }
 
-// publish publishes an image and then notifies the rooms.
+// publish makes an image visible to requests and then runs the steps.
 func (p *publisher) publish(image *metadata.Image, delta *metadata.Delta) {
 	p.next = image
 	if p.seen != nil {
@@ -124,7 +124,7 @@ func (p *publisher) publish(image *metadata.Image, delta *metadata.Delta) {
 	p.wake()
 }
 
-// wake wakes everybody who waits for an image.
+// wake wakes all goroutines that are waiting for a new image.
 func (p *publisher) wake() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -132,20 +132,19 @@ func (p *publisher) wake() {
 	p.changed = make(chan struct{})
 }
 
-// Applied is the newest image that every room has been told of.
+// Applied returns the latest image that all steps have applied.
 func (p *publisher) Applied() *metadata.Image { return p.applied.Load() }
 
-// NextChange is closed at the next change of Told.
+// NextChange returns a channel that is closed the next time Applied changes.
 func (p *publisher) NextChange() <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.changed
 }
 
-// Await returns the newest image as soon as cond is true for it and every room has applied it,
-// or when the given time is over.
-func (p *publisher) Await(most time.Duration, cond func(*metadata.Image) bool) *metadata.Image {
-	late := time.NewTimer(most)
+// Await waits until cond is true for the applied image or the timeout expires, and returns the latest applied image.
+func (p *publisher) Await(timeout time.Duration, cond func(*metadata.Image) bool) *metadata.Image {
+	late := time.NewTimer(timeout)
 	defer late.Stop()
 	for {
 		changed := p.NextChange()

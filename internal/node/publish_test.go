@@ -19,7 +19,7 @@ func stored(end int64, recs ...wire.Record) quorum.Batch {
 	return b
 }
 
-// published is a call of a publisher's step.
+// published records one call of a publisher step.
 type published struct {
 	image *metadata.Image
 	delta *metadata.Delta
@@ -38,8 +38,8 @@ func newTestPublisher(ready func(*metadata.Image) bool) (*publisher, *[]publishe
 	return p, told
 }
 
-// TestCatchingUpPublishesOnce: the packages never see what was created and deleted before the
-// broker was ready.
+// TestCatchingUpPublishesOnce verifies that the steps never see topics that were created and deleted before the broker
+// was ready.
 func TestCatchingUpPublishesOnce(t *testing.T) {
 	p, told := newTestPublisher(func(i *metadata.Image) bool { return i.EndOffset() >= 4 })
 	for i, r := range []wire.Record{
@@ -71,7 +71,7 @@ func TestCatchingUpPublishesOnce(t *testing.T) {
 	}
 }
 
-// TestSnapshotReplacesTheImage: the packages only get the differences.
+// TestSnapshotReplacesTheImage verifies that after a snapshot the steps receive only the differences.
 func TestSnapshotReplacesTheImage(t *testing.T) {
 	p, told := newTestPublisher(func(*metadata.Image) bool { return true })
 	if err := p.Batch(stored(1, &wire.TopicRecord{Name: "old", TopicId: wire.UUID{1}})); err != nil {
@@ -89,8 +89,8 @@ func TestSnapshotReplacesTheImage(t *testing.T) {
 	}
 }
 
-// TestBadRecordEndsTheFeed: invalid records are never skipped.
-func TestBadRecordEndsTheFeed(t *testing.T) {
+// TestInvalidRecordStopsPublisher verifies that an invalid record is never skipped.
+func TestInvalidRecordStopsPublisher(t *testing.T) {
 	p, told := newTestPublisher(func(*metadata.Image) bool { return true })
 	if err := p.Batch(quorum.Batch{EndOffset: 1, Records: [][]byte{{1, 2}}}); err == nil {
 		t.Error("half a record is applied")

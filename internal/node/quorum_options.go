@@ -31,7 +31,7 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 		}
 	}
 	if key := "controller.quorum.retry.backoff.ms"; cfg.IsSet(key) {
-		o.RetryBackoff = max(time.Duration(cfg.Long(key)), 1) * time.Millisecond // 0 stands for the default
+		o.RetryBackoff = max(time.Duration(cfg.Long(key)), 1) * time.Millisecond // 0 would select the default
 	}
 	if key := "internal.metadata.delete.delay.millis"; cfg.IsSet(key) {
 		o.DeleteDelayMs = cfg.Long(key)
@@ -43,9 +43,8 @@ func quorumOptions(cfg *config.Static) quorum.Options {
 	return o
 }
 
-// electionTicks returns how long a controller waits for the leader and for votes, in ticks of
-// the quorum's clock: the configured time, or 0 for our own default, which is far shorter than
-// Kafka's.
+// electionTicks returns the election timeout in ticks of the quorum's clock. If none is configured it returns 0, which
+// selects a default that is much shorter than Kafka's.
 func electionTicks(cfg *config.Static) int {
 	ticks := 0
 	for _, key := range []string{"controller.quorum.fetch.timeout.ms", "controller.quorum.election.timeout.ms"} {
@@ -56,11 +55,11 @@ func electionTicks(cfg *config.Static) int {
 	return ticks
 }
 
-// metadataLogConfig returns the settings of the metadata log that the file changes.
+// metadataLogConfig returns the configuration of the metadata log.
 func metadataLogConfig(cfg *config.Static) *commitlog.Config {
 	c := commitlog.DefaultConfig()
 	for _, key := range []string{"metadata.log.segment.bytes", "internal.metadata.log.segment.bytes"} {
-		if cfg.IsSet(key) { // the second, which Kafka's tests use, wins and may be smaller
+		if cfg.IsSet(key) { // the internal key takes precedence and has no minimum
 			c.SegmentBytes = max(cfg.Long(key), 1)
 		}
 	}

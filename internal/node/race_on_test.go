@@ -2,5 +2,5 @@
 
 package node
 
-// detectorFactor is how much more memory a test needs under the race detector.
+// detectorFactor is the factor by which the race detector increases a test's memory use.
 const detectorFactor = 3

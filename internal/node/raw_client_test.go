@@ -47,8 +47,8 @@ func (c *rawClient) send(req wire.Request, version int16) {
 	}
 }
 
-// ask sends a request and reads the response.
-func (c *rawClient) ask(req wire.Request, version int16, resp wire.Message) {
+// roundTrip sends a request and reads the response.
+func (c *rawClient) roundTrip(req wire.Request, version int16, resp wire.Message) {
 	c.t.Helper()
 	c.send(req, version)
 	var size [4]byte
@@ -79,12 +79,12 @@ func (c *rawClient) mustBeClosed(what string) {
 	}
 }
 
-// ask sends a request on a connection of its own.
-func ask[R wire.Message](r *running, req wire.Request, version int16, resp R) R {
+// roundTrip sends a request on a new connection.
+func roundTrip[R wire.Message](r *running, req wire.Request, version int16, resp R) R {
 	r.t.Helper()
 	c := r.raw()
 	defer c.c.Close()
-	c.ask(req, version, resp)
+	c.roundTrip(req, version, resp)
 	return resp
 }
 
@@ -92,7 +92,7 @@ func ask[R wire.Message](r *running, req wire.Request, version int16, resp R) R 
 func (r *running) everyVersion(key int16, fn func(version int16)) {
 	r.t.Helper()
 	req := &wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
-	versions := ask(r, req, 3, &wire.ApiVersionsResponse{})
+	versions := roundTrip(r, req, 3, &wire.ApiVersionsResponse{})
 	for _, k := range versions.ApiKeys {
 		if k.ApiKey != key {
 			continue
@@ -119,7 +119,7 @@ func (r *running) mustWork(what string) {
 	req.TopicData = []wire.ProduceRequestTopicProduceData{{
 		Name: worksTopic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: b.Build(nil)}},
 	}}
-	resp := ask(r, req, 9, &wire.ProduceResponse{})
+	resp := roundTrip(r, req, 9, &wire.ProduceResponse{})
 	if code := resp.Responses[0].PartitionResponses[0].ErrorCode; code != wire.None {
 		r.t.Errorf("%s: the next produce: %v", what, code.Name())
 	}

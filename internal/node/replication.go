@@ -43,7 +43,7 @@ func (n *Node) connectLeader(brokerID int32) replica.Leader {
 	return leaderConn{peer.NewConn(o, func() (string, bool) { return n.brokerAddress(brokerID) })}
 }
 
-// brokerAddress returns a broker's address for other brokers.
+// brokerAddress returns the address of a broker's inter-broker listener.
 func (n *Node) brokerAddress(id int32) (string, bool) {
 	b := n.publisher.Image().Broker(id)
 	if b == nil {
@@ -66,10 +66,10 @@ func (n *Node) brokerEpoch() int64 {
 	return epoch
 }
 
-// alive reports whether the controller has answered within a session.
+// alive reports whether the controller has responded to a heartbeat within the session timeout.
 func (n *Node) alive() bool { return n.registrar != nil && n.registrar.Alive() }
 
-// replicationConfig returns the configuration of replication.
+// replicationConfig returns the replication settings.
 func replicationConfig(cfg *config.Static) replica.ReplicationConfig {
 	ms := func(key string) time.Duration { return time.Duration(cfg.Long(key)) * time.Millisecond }
 	return replica.ReplicationConfig{

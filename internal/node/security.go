@@ -15,7 +15,7 @@ func (n *Node) openSecurity() (err error) {
 	return err
 }
 
-// openAudit opens audit.log.file, if there is to be one.
+// openAudit opens audit.log.file if it is configured.
 func (n *Node) openAudit() error {
 	const key = "audit.log.file"
 	path := n.cfg.String(key)
@@ -29,7 +29,7 @@ func (n *Node) openAudit() error {
 	return nil
 }
 
-// apiLogins returns how clients log in.
+// apiLogins returns the client authentication settings for package api.
 func (n *Node) apiLogins() *api.Logins {
 	return &api.Logins{
 		Of: n.security.Logins, Image: n.publisher.Image, Log: n.logger(logging.Server),

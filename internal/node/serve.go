@@ -14,10 +14,10 @@ import (
 	"github.com/brolga-io/brolga/internal/server"
 )
 
-// forwardGrace is how long the controller may take to answer forwarded requests during a stop.
+// forwardGrace is the time that forwarded requests have to complete during shutdown.
 const forwardGrace = 300 * time.Millisecond
 
-// serve accepts clients and logs it in the words that scripts wait for.
+// serve starts accepting clients and logs Kafka's startup messages, which scripts wait for.
 func (n *Node) serve() error {
 	id, stored := n.cfg.NodeID(), n.brokerConfigsIn(n.publisher.Image())
 	if err := config.CheckStoredSecurity(n.cfg, stored.cluster, stored.broker); err != nil {
@@ -29,7 +29,7 @@ func (n *Node) serve() error {
 	n.serving.Store(true)
 	if n.isBroker() {
 		for _, e := range n.registrar.Request.Listeners {
-			n.log.Info(fmt.Sprintf("Clients on listener %s are told to connect to %s:%d", e.Name, e.Host, e.Port))
+			n.log.Info(fmt.Sprintf("Listener %s is advertised as %s:%d", e.Name, e.Host, e.Port))
 		}
 		n.log.Info(fmt.Sprintf("[BrokerLifecycleManager id=%d] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.", id),
 			logging.LoggerKey, "kafka.server.BrokerLifecycleManager")
@@ -48,21 +48,21 @@ func bufferBytes(cfg *config.Static, key string) int {
 	return max(0, cfg.Int(key))
 }
 
-// defaultRequestMemory is the default of queued.max.request.bytes. Kafka has no limit, so
-// there a few clients can use all memory of the machine.
+// defaultRequestMemory is the default of queued.max.request.bytes. Kafka's default is unlimited, which lets a few
+// clients exhaust the machine's memory.
 const defaultRequestMemory = 256 << 20
 
-// requestMemory returns the memory limit for the requests of all connections; 0 for no limit,
-// which has to be configured. One request of maximum size always fits.
+// requestMemory returns the memory limit for the requests of all connections, or 0 if the limit is explicitly disabled.
+// The limit always admits one request of maximum size.
 func requestMemory(cfg *config.Static) int64 {
-	most := int64(defaultRequestMemory)
+	limit := int64(defaultRequestMemory)
 	if cfg.IsSet("queued.max.request.bytes") {
-		most = cfg.Long("queued.max.request.bytes")
+		limit = cfg.Long("queued.max.request.bytes")
 	}
-	if most <= 0 {
+	if limit <= 0 {
 		return 0
 	}
-	return max(most, int64(cfg.Int("socket.request.max.bytes")))
+	return max(limit, int64(cfg.Int("socket.request.max.bytes")))
 }
 
 // connectionLimits returns the limits for connections; Kafka's default, the largest int, means
@@ -101,29 +101,29 @@ func connectionLimits(cfg *config.Effective) server.Limits {
 	for _, entry := range config.SplitList(overrides) {
 		host, count, _ := strings.Cut(entry, ":")
 		addr, err := netip.ParseAddr(strings.TrimSpace(host))
-		most, err2 := strconv.Atoi(strings.TrimSpace(count))
+		maxConns, err2 := strconv.Atoi(strings.TrimSpace(count))
 		if err == nil && err2 == nil {
-			l.PerIP[addr] = most
+			l.PerIP[addr] = maxConns
 		}
 	}
 	return l
 }
 
-// Close stops serving, and then everything else in the reverse order of the start. The
-// clean-shutdown file is written last, if there was time to sync everything.
+// Close stops serving clients and then stops the other components in reverse startup order. The clean-shutdown file is
+// written last, and only if all logs were synced in time.
 func (n *Node) Close() error {
 	begin := time.Now()
 	n.space.Stop() // writes that wait for space would block the shutdown
 	if n.metricsHTTP != nil {
 		n.metricsHTTP.close()
 	}
-	letGo := false
-	if n.serving.Load() && n.registrar != nil && handsOver(n.cfg) {
-		letGo = n.registrar.Leave(handoverLimit)
+	approved := false
+	if n.serving.Load() && n.registrar != nil && usesControlledShutdown(n.cfg) {
+		approved = n.registrar.Leave(handoverTimeout)
 	}
-	n.stopServer(max(requestsAtLeast, requestsUntil-time.Since(begin)))
-	if letGo && n.isController() {
-		membership.AwaitLeaving(n.publisher, n.cfg.NodeID(), controllerUntil-time.Since(begin))
+	n.stopServer(max(minRequestGrace, requestsDeadline-time.Since(begin)))
+	if approved && n.isController() {
+		membership.AwaitLeaving(n.publisher, n.cfg.NodeID(), controllerDeadline-time.Since(begin))
 	}
 	if !n.serving.Load() {
 		closeAll(n.listeners)
@@ -158,7 +158,7 @@ func (n *Node) Close() error {
 	n.audit.Close()
 	n.space.Close()
 	if n.dirs != nil {
-		until := max(syncUntil, time.Since(begin)+syncAtLeast)
+		until := max(syncDeadline, time.Since(begin)+minSyncTime)
 		late := func() bool { return time.Since(begin) > until }
 		errs = append(errs, n.dirs.CloseUntil(late), n.metadata.Close())
 	}
@@ -166,8 +166,8 @@ func (n *Node) Close() error {
 	return errors.Join(errs...)
 }
 
-// stopServer lets running requests finish, for a while. If the controller does not respond,
-// forwarded requests are given up earlier.
+// stopServer gives in-flight requests a grace period to finish. Requests that wait for another node are aborted
+// earlier, after forwardGrace.
 func (n *Node) stopServer(grace time.Duration) {
 	if n.forwarder != nil {
 		late := time.AfterFunc(forwardGrace, n.forwarder.Close)
@@ -186,9 +186,9 @@ func (n *Node) stopServer(grace time.Duration) {
 	}
 }
 
-// stopBroker stops what join has started.
+// stopBroker stops the components that join started.
 func (n *Node) stopBroker() {
-	n.channel.Close() // a request under way must not hold anything up
+	n.channel.Close() // an in-flight request must not delay the shutdown
 	if n.controllerRegistrar != nil {
 		n.controllerRegistrar.Close()
 	}
@@ -209,8 +209,8 @@ func (n *Node) stopBroker() {
 	n.replicas.Close()
 }
 
-// stopController ends this node's part in the quorum. The others can reach it until its
-// leadership is handed over.
+// stopController stops the controller and leaves the quorum. The node stays reachable until it has handed over the
+// quorum leadership.
 func (n *Node) stopController() (errs []error) {
 	if n.controller != nil {
 		n.controller.Close()
@@ -231,7 +231,7 @@ func (n *Node) stopController() (errs []error) {
 	return errs
 }
 
-// handsOver reports whether a stopping broker first hands over its leaderships.
-func handsOver(cfg *config.Static) bool {
+// usesControlledShutdown reports whether the broker performs a controlled shutdown.
+func usesControlledShutdown(cfg *config.Static) bool {
 	return !cfg.Alone() && cfg.Bool("controlled.shutdown.enable")
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// reconfigure updates the current configuration. It is a publisher's step before those of the
-// rooms that use it.
+// reconfigure updates the effective configuration. It is the first publisher step, so that later steps see the new
+// values.
 func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	stored := n.brokerConfigsIn(image)
-	e := &stored.inForce
+	e := &stored.effective
 	if e == n.effective.Load() {
 		return
 	}
@@ -27,11 +27,11 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	if cleaner := cleanerConfig(n.cfg, e); cleaner != cleanerConfig(n.cfg, n.effective.Load()) {
 		n.dirs.SetCleaner(cleaner)
 	}
-	n.keptBuffer.Store(keptBuffer(e, groupBufferKey))
-	n.keptShareBuffer.Store(keptBuffer(e, shareBufferKey))
+	n.cachedBufferBytes.Store(cachedBufferBytes(e, groupBufferKey))
+	n.cachedShareBufferBytes.Store(cachedBufferBytes(e, shareBufferKey))
 	before := n.effective.Swap(e)
 	for _, level := range []struct{ now, was map[string]string }{{e.Cluster, before.Cluster}, {e.PerBroker, before.PerBroker}} {
-		n.logIneffective("Dynamic configs set", func(yield func(string) bool) {
+		n.logIneffective("Dynamic configuration", func(yield func(string) bool) {
 			for name, value := range level.now {
 				if was, set := level.was[name]; (!set || was != value) && !yield(name) {
 					return
@@ -58,7 +58,7 @@ func (n *Node) reconfigure(image *metadata.Image, _ *metadata.Delta) {
 	n.dirs.SetMoveRate(throttledRate(e, "replica.alter.log.dirs.io.max.bytes.per.second"))
 }
 
-// cordon keeps new partitions out of directories, and notifies the controller soon (KIP-1066).
+// cordon applies cordoned.log.dirs and reports any change to the controller (KIP-1066).
 func (n *Node) cordon(e *config.Effective) {
 	list, _ := e.Lookup("cordoned.log.dirs")
 	if n.dirs.SetCordoned(config.SplitList(list)) {
@@ -66,14 +66,14 @@ func (n *Node) cordon(e *config.Effective) {
 	}
 }
 
-// throttledRates are the current limits of replication (KIP-73), in bytes per second.
+// throttledRates are the current replication throttles (KIP-73), in bytes per second.
 type throttledRates struct {
 	leader, follower atomic.Int64
 }
 
 func (r *throttledRates) both() (leader, follower int64) { return r.leader.Load(), r.follower.Load() }
 
-// throttledRate returns a limit that only dynamic configs set.
+// throttledRate returns the value of a dynamic-only throttle, or math.MaxInt64 if it is not set.
 func throttledRate(cfg *config.Effective, key string) int64 {
 	if value, ok := cfg.Lookup(key); ok {
 		if rate, err := strconv.ParseInt(value, 10, 64); err == nil {
@@ -87,12 +87,12 @@ func throttledRate(cfg *config.Effective, key string) int64 {
 // is needed for every topic of every image.
 type brokerConfigs struct {
 	cluster, broker map[string]string // as stored
-	inForce         config.Effective
+	effective       config.Effective
 	ignored         []config.Ignored
 }
 
 func (n *Node) effectiveIn(image *metadata.Image) *config.Effective {
-	return &n.brokerConfigsIn(image).inForce
+	return &n.brokerConfigsIn(image).effective
 }
 
 func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
@@ -101,7 +101,7 @@ func (n *Node) brokerConfigsIn(image *metadata.Image) *brokerConfigs {
 		return last
 	}
 	c := &brokerConfigs{cluster: cluster, broker: broker}
-	c.inForce, c.ignored = config.InForce(n.cfg, cluster, broker)
+	c.effective, c.ignored = config.InForce(n.cfg, cluster, broker)
 	n.brokerConfigs.Store(c)
 	return c
 }
@@ -113,15 +113,15 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 		if i.PerBroker {
 			entity = fmt.Sprintf("--entity-name %d", n.cfg.NodeID())
 		}
-		stays := "It counts as not set."
-		if inForce, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
-			stays = "The previous value applies." // it may be secret
+		fallback := "It is treated as unset."
+		if effective, set := n.effective.Load().Lookup(i.Name); set && i.Value == "" {
+			fallback = "The previous value applies." // the value may be sensitive
 		} else if set {
-			stays = "It stays at " + inForce + "."
+			fallback = "The effective value is " + effective + "."
 		}
-		n.log.Error(fmt.Sprintf("The dynamic config %s=%s is stored and not followed: %s %s To remove it: "+
-			"kafka-configs --alter --entity-type brokers %s --delete-config %s",
-			i.Name, i.Value, sentence(i.Why), stays, entity, i.Name))
+		n.log.Error(fmt.Sprintf("Ignoring stored dynamic config %s=%s: %s %s To remove it, run: kafka-configs --alter --entity-type "+
+			"brokers %s --delete-config %s",
+			i.Name, i.Value, sentence(i.Why), fallback, entity, i.Name))
 	}
 }
 
@@ -129,18 +129,18 @@ func (n *Node) logIgnored(ignored []config.Ignored) {
 const keysPerLine = 20
 
 // logIneffective logs which of the given configs have no effect, with one line per reason.
-func (n *Node) logIneffective(who string, keys iter.Seq[string]) {
-	n.logByReason(who, config.WithoutEffect(slices.Collect(keys)))
+func (n *Node) logIneffective(source string, keys iter.Seq[string]) {
+	n.logByReason(source, config.WithoutEffect(slices.Collect(keys)))
 }
 
-// logIneffectiveConfigs is a publisher's step. It logs the topic configs for tiered storage and the group configs for
-// streams groups that a change sets. Each key is named once, however many topics or groups have it.
+// logIneffectiveConfigs is a publisher step. It logs newly set topic configs for tiered storage and group configs for
+// streams groups. Each key is logged once per change, regardless of how many topics or groups set it.
 func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
 	idle := map[string][]string{}
 	for _, r := range d.Configs {
 		before := d.From.Config(r.Type, r.Name)
 		for name, value := range image.Config(r.Type, r.Name) {
-			var brokerKey string // the name under which config.NoEffect knows the feature
+			var brokerKey string // the corresponding broker key, for config.NoEffect
 			switch was, set := before[name]; {
 			case set && was == value:
 				continue
@@ -159,19 +159,19 @@ func (n *Node) logIneffectiveConfigs(image *metadata.Image, d *metadata.Delta) {
 			}
 		}
 	}
-	n.logByReason("Topic or group configs set", idle)
+	n.logByReason("Topic or group configuration", idle)
 }
 
-// logByReason logs the names of configs without effect, which idle groups by the reason.
-func (n *Node) logByReason(who string, idle map[string][]string) {
+// logByReason logs the names of configs that have no effect. idle maps each reason to its names.
+func (n *Node) logByReason(source string, idle map[string][]string) {
 	for _, why := range slices.Sorted(maps.Keys(idle)) {
 		for names := range slices.Chunk(idle[why], keysPerLine) {
-			n.log.Info(fmt.Sprintf("%s keys without effect, because %s: %s", who, why, strings.Join(names, ", ")))
+			n.log.Info(fmt.Sprintf("%s contains keys that have no effect because %s: %s", source, why, strings.Join(names, ", ")))
 		}
 	}
 }
 
-// sentence ends a text with a full stop.
+// sentence returns the text of err with a trailing period.
 func sentence(err error) string { return strings.TrimSuffix(err.Error(), ".") + "." }
 
 // topicSettings returns the effective settings of a topic on this broker.

@@ -29,7 +29,8 @@ func (n *Node) sharePartitions() int32 {
 	return int32(n.cfg.Int("share.coordinator.state.topic.num.partitions"))
 }
 
-// buildShareGroups creates the share coordinator and the way to those of all brokers.
+// buildShareGroups creates the share coordinator and the persister, which sends requests to the share coordinators of
+// all brokers.
 func (n *Node) buildShareGroups() {
 	n.shareStates = share.New(share.Options{
 		Runtime: n.runtime, Config: shareConfig(n.cfg), Partitions: n.sharePartitions, Alive: n.alive, Log: n.logger(logging.Share),
@@ -44,7 +45,7 @@ func (n *Node) buildShareGroups() {
 	})
 }
 
-// shareRequestTimeout limits a request to a share coordinator.
+// shareRequestTimeout is the timeout for requests to a share coordinator.
 const shareRequestTimeout = 5 * time.Second
 
 // shareSender implements share.Sender.
@@ -53,12 +54,13 @@ type shareSender struct {
 	*brokerConns
 }
 
-// statePartition returns the partition of __share_group_state that a request about a share partition waits for.
+// statePartition returns the partition of __share_group_state that stores a share partition's state, for use as a
+// request key.
 func (s *shareSender) statePartition(group string, topic wire.UUID, partition int32) string {
 	return strconv.Itoa(int(s.n.shareStates.PartitionFor(share.KeyOf(group, topic, partition))))
 }
 
-// listOffsets asks the leaders of partitions for their ends.
+// listOffsets sends a ListOffsets request to the leaders of its partitions and merges the responses.
 func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsResponse {
 	image, byLeader := n.publisher.Image(), map[int32]*wire.ListOffsetsRequest{}
 	resp := &wire.ListOffsetsResponse{}
@@ -91,10 +93,10 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 		}
 	}
 	for leader, q := range byLeader {
-		answer := new(wire.ListOffsetsResponse)
+		leaderResp := new(wire.ListOffsetsResponse)
 		if leader == n.cfg.NodeID() {
-			answer = n.api.ListOffsets(q)
-		} else if err := n.shareSender.ask(leader, "offsets", "", q, answer); err != nil {
+			leaderResp = n.api.ListOffsets(q)
+		} else if err := n.shareSender.send(leader, "offsets", "", q, leaderResp); err != nil {
 			for _, t := range q.Topics {
 				for _, p := range t.Partitions {
 					unknown(t.Name, p.PartitionIndex)
@@ -102,7 +104,7 @@ func (n *Node) listOffsets(req *wire.ListOffsetsRequest) *wire.ListOffsetsRespon
 			}
 			continue
 		}
-		resp.Topics = append(resp.Topics, answer.Topics...)
+		resp.Topics = append(resp.Topics, leaderResp.Topics...)
 	}
 	return resp
 }
@@ -115,7 +117,7 @@ func (s *shareSender) InitializeShareGroupState(
 		return s.n.shareStates.Initialize(q), nil
 	}
 	resp := new(wire.InitializeShareGroupStateResponse)
-	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupState implements share.Sender.
@@ -124,7 +126,7 @@ func (s *shareSender) ReadShareGroupState(broker int32, q *wire.ReadShareGroupSt
 		return s.n.shareStates.Read(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateResponse)
-	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // WriteShareGroupState implements share.Sender.
@@ -133,7 +135,7 @@ func (s *shareSender) WriteShareGroupState(broker int32, q *wire.WriteShareGroup
 		return s.n.shareStates.Write(q), nil
 	}
 	resp := new(wire.WriteShareGroupStateResponse)
-	return resp, s.ask(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
+	return resp, s.send(broker, "share state", s.statePartition(q.GroupId, q.Topics[0].TopicId, q.Topics[0].Partitions[0].Partition), q, resp)
 }
 
 // DeleteShareGroupState implements share.Sender.
@@ -144,7 +146,7 @@ func (s *shareSender) DeleteShareGroupState(
 		return s.n.shareStates.Delete(q), nil
 	}
 	resp := new(wire.DeleteShareGroupStateResponse)
-	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
 }
 
 // ReadShareGroupStateSummary implements share.Sender.
@@ -155,5 +157,5 @@ func (s *shareSender) ReadShareGroupStateSummary(
 		return s.n.shareStates.ReadSummary(q), nil
 	}
 	resp := new(wire.ReadShareGroupStateSummaryResponse)
-	return resp, s.ask(broker, "share groups", q.GroupId, q, resp)
+	return resp, s.send(broker, "share groups", q.GroupId, q, resp)
 }

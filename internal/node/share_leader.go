@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// buildShareLeader creates the room's part that delivers records to share groups.
+// buildShareLeader creates the component that delivers records to share groups.
 func (n *Node) buildShareLeader() {
 	n.shares = share.NewLeader(share.LeaderOptions{
 		Runtime: n.runtime,
@@ -26,7 +26,7 @@ func (n *Node) buildShareLeader() {
 	})
 }
 
-// sharedRecordsConfig returns the settings for the records of a share group.
+// sharedRecordsConfig returns the record delivery settings of a share group.
 func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 	image, effective := n.publisher.Image(), n.effective.Load()
 	configs := image.Config(metadata.GroupResource, id)
@@ -37,7 +37,7 @@ func (n *Node) sharedRecordsConfig(id string) share.GroupConfig {
 	number := func(name string) int64 {
 		v, err := strconv.ParseInt(text(name), 10, 64)
 		if err != nil {
-			panic("BUG: " + name + " is no number: " + text(name))
+			panic("BUG: " + name + " is not a number: " + text(name))
 		}
 		return v
 	}

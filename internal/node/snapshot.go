@@ -23,8 +23,8 @@ type snapshots struct {
 	lastMs int64
 }
 
-// step is a publisher's step. Images are immutable, so one can be written while new ones are
-// published.
+// step is a publisher step that starts a snapshot when one is due. Images are immutable, so one can be written while
+// newer ones are published.
 func (s *snapshots) step(image *metadata.Image, _ *metadata.Delta) {
 	now, bytes := s.nowMs(), s.log.LogBytesSinceSnapshot()
 	s.mu.Lock()
@@ -52,7 +52,7 @@ func (s *snapshots) runWrite(image *metadata.Image) {
 	}
 }
 
-// writeNow writes the image as a snapshot, unless an existing one covers as much.
+// writeNow writes the image as a snapshot, unless an existing snapshot is at least as recent.
 func (s *snapshots) writeNow(image *metadata.Image) error {
 	return s.log.WriteSnapshot(image.EndOffset(), image.Epoch(), func(add func([]byte) error) error {
 		level := image.Feature(metadata.MetadataVersion)
@@ -67,5 +67,5 @@ func (s *snapshots) writeNow(image *metadata.Image) error {
 	})
 }
 
-// close waits for a running snapshot.
+// close waits for a snapshot in progress.
 func (s *snapshots) close() { s.running.Wait() }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestSnapshots: when the log has grown enough, a snapshot is written. A node that starts with
-// it has all metadata.
+// TestSnapshots verifies that a snapshot is written when the log has grown enough, and that a node that starts from it
+// has all metadata.
 func TestSnapshots(t *testing.T) {
 	t.Parallel()
 	dir, ctx := t.TempDir(), limit(t)

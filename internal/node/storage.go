@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/replica"
 )
 
-// lateTransactionBufferMs is how long after the maximum time-out a transaction counts as
-// hanging, Kafka's ProducerStateManager.LATE_TRANSACTION_BUFFER_MS.
+// lateTransactionBufferMs is the time beyond the maximum timeout after which a transaction is considered hanging
+// (Kafka's ProducerStateManager.LATE_TRANSACTION_BUFFER_MS).
 const lateTransactionBufferMs = 5 * 60 * 1000
 
 // openStorage opens the data directories and recovers their logs.
@@ -26,7 +26,7 @@ func (n *Node) openStorage() (err error) {
 	if n.identity.New {
 		n.log.Info("Formatted the data directories for a new cluster", "clusterId", n.clusterID, "dirs", n.cfg.LogDirs())
 	}
-	n.warnOfCase(n.o.FS)
+	n.warnIfCaseInsensitive(n.o.FS)
 	if err := n.syncBeforeRegistration(); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (n *Node) logDirConfig() logdir.Config {
 		RetentionInterval:       time.Duration(n.cfg.Long("log.retention.check.interval.ms")) * time.Millisecond,
 		FirstRetention:          time.Duration(n.cfg.Long("log.initial.task.delay.ms")) * time.Millisecond,
 		ProducerIDCheckInterval: time.Duration(n.cfg.Int("producer.id.expiration.check.interval.ms")) * time.Millisecond,
-		CheckpointEvery:         checkpointEvery(n.cfg),
+		CheckpointEvery:         checkpointInterval(n.cfg),
 		Cleaner:                 cleanerConfig(n.cfg, n.effective.Load()),
 		ScrubBytesPerSecond:     n.cfg.Long("log.scrub.bytes.per.second"),
 		ScrubInterval:           time.Duration(n.cfg.Long("log.scrub.interval.ms")) * time.Millisecond,
@@ -61,11 +61,11 @@ func (n *Node) logDirConfig() logdir.Config {
 	}
 }
 
-// explainUnformatted adds advice to the error for a data directory without an identity.
+// explainUnformatted adds advice to the error for a data directory that is not formatted.
 func (n *Node) explainUnformatted(err error) error {
 	if errors.Is(err, logdir.ErrNotFormatted) {
-		return fmt.Errorf("%w, and others of this node are: mount its disk, or if it is a new one format it by "+
-			"kafka-storage format --ignore-formatted --cluster-id %s --config <file>", err, n.identity.ClusterID)
+		return fmt.Errorf("%w, but other directories of this node are; mount its disk or, if the disk is new, run: kafka-storage format "+
+			"--ignore-formatted --cluster-id %s --config <file>", err, n.identity.ClusterID)
 	}
 	return err
 }
@@ -73,17 +73,17 @@ func (n *Node) explainUnformatted(err error) error {
 // newID is bootstrap.NewUUID for packages that do not import wire.
 func newID() logdir.UUID { return logdir.UUID(bootstrap.NewUUID()) }
 
-// logConfig returns the settings of a log until its topic's are known.
+// logConfig returns the default log configuration, which applies until the topic's configuration is known.
 func (n *Node) logConfig() *commitlog.Config {
 	return replica.LogConfig(config.ResolveTopic(nil, n.cfg.Lookup))
 }
 
 // directoryFailed is called when a data directory goes offline.
 func (n *Node) directoryFailed(f logdir.Failure) {
-	n.log.Error("A data directory went offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", f.Err)
+	n.log.Error("Data directory is offline", "dir", f.Dir, "partitions", len(f.Partitions), "err", f.Err)
 	n.resignOffline(f.Partitions)
 	n.heartbeatNow()
 	if len(n.cfg.LogDirs()) == 1 || f.Dir == n.cfg.MetadataLogDir() {
-		n.fail(fmt.Errorf("the data directory %s failed: %w", f.Dir, f.Err))
+		n.fail(fmt.Errorf("data directory %s failed: %w", f.Dir, f.Err))
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/peer"
 )
 
-// startLimit returns how long a broker waits to join its cluster.
-func startLimit(cfg *config.Static) time.Duration {
+// startupTimeout returns how long a broker waits to join its cluster.
+func startupTimeout(cfg *config.Static) time.Duration {
 	limit := membership.StartTimeout
 	if cfg.IsSet("initial.broker.registration.timeout.ms") {
 		limit = time.Duration(cfg.Long("initial.broker.registration.timeout.ms")) * time.Millisecond
@@ -23,9 +23,9 @@ func startLimit(cfg *config.Static) time.Duration {
 	return limit
 }
 
-// connectTimeout returns the time limit for connecting to another node.
+// connectTimeout returns the timeout for connecting to another node.
 func connectTimeout(cfg *config.Static) time.Duration {
-	limit := time.Second // nodes of a cluster are near each other
+	limit := time.Second // latency within a cluster is low
 	for _, key := range []string{"socket.connection.setup.timeout.ms", "socket.connection.setup.timeout.max.ms"} {
 		if cfg.IsSet(key) {
 			limit = time.Duration(cfg.Long(key)) * time.Millisecond
@@ -37,10 +37,10 @@ func connectTimeout(cfg *config.Static) time.Duration {
 	return limit
 }
 
-// checkpointEvery returns the interval at which the directories checkpoint start offsets,
-// recovery points and high watermarks. One pass writes all of them, at the shortest configured
-// interval. 0 is the default.
-func checkpointEvery(cfg *config.Static) time.Duration {
+// checkpointInterval returns the interval at which the directories checkpoint start offsets, recovery points and high
+// watermarks. One pass writes all of them, at the shortest configured interval. It returns 0, which selects the
+// default, if none is configured.
+func checkpointInterval(cfg *config.Static) time.Duration {
 	var least time.Duration
 	for _, key := range []string{
 		"replica.high.watermark.checkpoint.interval.ms", "log.flush.offset.checkpoint.interval.ms",
@@ -54,8 +54,7 @@ func checkpointEvery(cfg *config.Static) time.Duration {
 	return least
 }
 
-// setBacklog changes how many connections may wait to be accepted. It also works for a socket
-// that is already listening.
+// setBacklog sets the accept backlog of a socket that is already listening.
 func setBacklog(l net.Listener, backlog int) error {
 	tcp, ok := l.(*net.TCPListener)
 	if !ok {
@@ -77,7 +76,7 @@ func withReceiveBuffer(dial peer.Dial, bytes int) peer.Dial {
 	return func(address string, timeout time.Duration) (net.Conn, error) {
 		c, err := dial(address, timeout)
 		if tcp, ok := c.(*net.TCPConn); ok && err == nil {
-			_ = tcp.SetReadBuffer(bytes) // on an error the default stays
+			_ = tcp.SetReadBuffer(bytes) // keep the default on error
 		}
 		return c, err
 	}

@@ -43,13 +43,13 @@ func (n *Node) buildTransactions() {
 		Runtime: n.runtime, Config: transactionConfig(n.cfg), Image: n.publisher.Image, Partitions: n.transactionPartitions,
 		IDs: n.producerIDs, Sender: n.txnSender, Alive: n.alive, Log: n.logger(logging.Txn),
 	})
-	pause, patience := verifyPauses(n.cfg)
+	pause, timeout := verifyBackoff(n.cfg)
 	n.verifier = txn.NewVerifier(txn.VerifierOptions{
-		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: patience,
+		Runtime: n.runtime, Image: n.publisher.Image, Sender: n.txnSender, Pause: pause, GiveUpAfter: timeout,
 	})
 }
 
-// txnRequestTimeout limits a request about transactions between brokers.
+// txnRequestTimeout is the timeout for transaction requests between brokers.
 const txnRequestTimeout = 5 * time.Second
 
 // txnSender implements txn.Sender.
@@ -65,7 +65,7 @@ func (s *txnSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTxnMarker
 	}
 	resp := new(wire.WriteTxnMarkersResponse)
 	// The purpose is part of the client id, by which the leader recognizes replaced connections.
-	return resp, s.ask(broker, "markers-"+strconv.Itoa(int(lane)), "", req, resp)
+	return resp, s.send(broker, "markers-"+strconv.Itoa(int(lane)), "", req, resp)
 }
 
 // AddPartitionsToTxn implements txn.Sender.
@@ -74,11 +74,11 @@ func (s *txnSender) AddPartitionsToTxn(broker int32, req *wire.AddPartitionsToTx
 		return s.n.api.AddPartitionsForLeaders(req), nil
 	}
 	resp := new(wire.AddPartitionsToTxnResponse)
-	return resp, s.ask(broker, "transactions", req.Transactions[0].TransactionalId, req, resp)
+	return resp, s.send(broker, "transactions", req.Transactions[0].TransactionalId, req, resp)
 }
 
-// verifyPauses returns the pauses for asking coordinators again.
-func verifyPauses(cfg *config.Static) (pause, patience time.Duration) {
+// verifyBackoff returns the backoff and the total timeout for retrying AddPartitionsToTxn.
+func verifyBackoff(cfg *config.Static) (pause, timeout time.Duration) {
 	ms := func(key string) time.Duration { return time.Duration(cfg.Int(key)) * time.Millisecond }
 	return ms("add.partitions.to.txn.retry.backoff.ms"), ms("add.partitions.to.txn.retry.backoff.max.ms")
 }

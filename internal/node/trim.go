@@ -9,14 +9,14 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// A mass change of the metadata, such as the first image of a process, leaves garbage of
-// several times its final size. The runtime would keep that memory for later use.
+// A large metadata change, such as the first image of a process, leaves garbage of several times its final size, which
+// the Go runtime would otherwise retain.
 const (
-	trimAfterPartitions = 2000 // changed since the last trim
+	trimAfterPartitions = 2000 // partitions changed since the last trim
 	trimDelay           = 5 * time.Second
 )
 
-// trimmer returns memory to the operating system after a mass change.
+// trimmer returns memory to the operating system after a large metadata change.
 type trimmer struct {
 	trim func()
 
@@ -34,7 +34,7 @@ func trimMemory() {
 	debug.FreeOSMemory()
 }
 
-// step is a publisher's step.
+// step is a publisher step that schedules a trim once enough partitions have changed.
 func (t *trimmer) step(_ *metadata.Image, d *metadata.Delta) {
 	n := 0
 	for _, topic := range d.CreatedTopics {
@@ -58,7 +58,7 @@ func (t *trimmer) step(_ *metadata.Image, d *metadata.Delta) {
 		t.timer = time.AfterFunc(trimDelay, t.run)
 		return
 	}
-	t.timer.Reset(trimDelay) // wait until the changes end
+	t.timer.Reset(trimDelay) // postpone the trim until the changes stop
 }
 
 func (t *trimmer) run() {

@@ -11,8 +11,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestTrim: after a mass change has ended, memory is released once. Small changes have no such
-// effect.
+// TestTrim verifies that memory is released once after a large change, and not after small ones.
 func TestTrim(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var trims atomic.Int32

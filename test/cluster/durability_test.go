@@ -96,14 +96,14 @@ func TestDurabilityForTheWholeCluster(t *testing.T) {
 	}
 	configs("--entity-default", "--alter", "--add-config", "log.durability=fsync")
 	for _, n := range f.Nodes {
-		mustLog(t, n, "Records count as written when the disks have them")
+		mustLog(t, n, "Writes are acknowledged after fsync")
 	}
 	p.await(t, 20)
 	odd := f.Nodes[2]
 	odd.Stop(t)
 	odd.Set("log.durability=os")
 	odd.Start(t)
-	mustLog(t, odd, "log.durability=os in this node's configuration does not count: the cluster has fsync.")
+	mustLog(t, odd, "log.durability=os in this node's configuration because the cluster uses fsync.")
 	leaderOf(t, f, "t", 3)
 	p.await(t, 20)
 	p.end(t)

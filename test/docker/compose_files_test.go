@@ -28,7 +28,7 @@ func TestComposeFiles(t *testing.T) {
 	const started = "started (kafka.server.KafkaServer)"
 	for ports, files := range map[string][]composeFile{
 		"bitnami": {
-			{"bitnami-page", "kafka", "localhost:9092", "localhost:9094", true, "The console is on http://localhost:8080"},
+			{"bitnami-page", "kafka", "localhost:9092", "localhost:9094", true, "The console is available at http://localhost:8080"},
 			{"bitnami-cluster", "kafka-1", "localhost:9092", "localhost:9193", true, started},
 		},
 		"9092": {

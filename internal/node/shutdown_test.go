@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestOthersReportAtOnce: when a broker is shutting down, the others send their next heartbeat
-// immediately. The broker itself does not, and nobody does otherwise.
-func TestOthersReportAtOnce(t *testing.T) {
+// TestPeerShutdownTriggersHeartbeat verifies that a broker sends an immediate heartbeat when another broker is shutting down, and
+// in no other case.
+func TestPeerShutdownTriggersHeartbeat(t *testing.T) {
 	image := func(change wire.BrokerRegistrationChangeRecord) *metadata.Image {
 		p, _ := newTestPublisher(func(*metadata.Image) bool { return true })
 		change.BrokerId = 2
@@ -37,7 +37,7 @@ func TestOthersReportAtOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 			n := &Node{cfg: cfg, heartbeatWanted: make(chan struct{}, 1)}
-			for range 2 { // the second time, the first item has not been received yet
+			for range 2 { // the second iteration finds the first signal still pending
 				n.confirmShutdowns(image(c.change), nil)
 			}
 			if len(n.heartbeatWanted) != c.want {

@@ -16,8 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The life of a log as seen by clients: how topic configs affect what a client writes and
-// reads, and the files.
+// This file tests how topic configs affect a log's files and the records that clients write and read.
 
 // produceRaw sends a batch to partition 0 of a topic.
 func (r *running) produceRaw(topic string, recs []byte) wire.ProduceResponsePartitionProduceResponse {
@@ -28,7 +27,7 @@ func (r *running) produceRaw(topic string, recs []byte) wire.ProduceResponsePart
 	req.TopicData = []wire.ProduceRequestTopicProduceData{
 		{Name: topic, PartitionData: []wire.ProduceRequestPartitionProduceData{{Records: recs}}},
 	}
-	return ask(r, req, 9, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0]
+	return roundTrip(r, req, 9, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0]
 }
 
 // fetchRaw reads partition 0 of a topic from an offset on.
@@ -41,7 +40,7 @@ func (r *running) fetchRaw(topic string, offset int64) wire.FetchResponsePartiti
 	p.SetDefaults()
 	p.FetchOffset, p.PartitionMaxBytes = offset, 10<<20
 	req.Topics = []wire.FetchRequestFetchTopic{{Topic: topic, Partitions: []wire.FetchRequestFetchPartition{p}}}
-	return ask(r, req, 12, &wire.FetchResponse{}).Responses[0].Partitions[0]
+	return roundTrip(r, req, 12, &wire.FetchResponse{}).Responses[0].Partitions[0]
 }
 
 // recordsAt returns a batch with a record of the given size for each timestamp.
@@ -130,7 +129,7 @@ func TestSegmentSettingsAtRunTime(t *testing.T) {
 	}
 }
 
-func TestRetentionRemovesLater(t *testing.T) {
+func TestRetentionDelaysFileDeletion(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.retention.check.interval.ms=50", "log.initial.task.delay.ms=10")
 	defer n.stop()
@@ -155,7 +154,7 @@ func TestRetentionRemovesLater(t *testing.T) {
 	}
 }
 
-func TestTopicUnderTheSameNameIsAnother(t *testing.T) {
+func TestRecreatedTopicStartsEmpty(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.segment.delete.delay.ms=300", "log.retention.check.interval.ms=50")
 	defer n.stop()
@@ -176,7 +175,7 @@ func TestTopicUnderTheSameNameIsAnother(t *testing.T) {
 	p.SetDefaults()
 	req.MaxBytes, p.PartitionMaxBytes = 1<<20, 1<<20
 	req.Topics = []wire.FetchRequestFetchTopic{{TopicId: old, Partitions: []wire.FetchRequestFetchPartition{p}}}
-	resp := ask(n, req, 13, &wire.FetchResponse{})
+	resp := roundTrip(n, req, 13, &wire.FetchResponse{})
 	if code := resp.Responses[0].Partitions[0].ErrorCode; code != wire.UnknownTopicId {
 		t.Errorf("the old id: %v", code.Name())
 	}
@@ -299,8 +298,8 @@ func TestFlushMessages(t *testing.T) {
 	})
 }
 
-// TestOffsetsExpire: an offset that was committed with a retention of one millisecond (version
-// 2) expires, and another one does not.
+// TestOffsetsExpire verifies that an offset committed with a retention of one millisecond (OffsetCommit v2) expires,
+// and that other offsets do not.
 func TestOffsetsExpire(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t, "offsets.retention.check.interval.ms=50")
@@ -314,7 +313,7 @@ func TestOffsetsExpire(t *testing.T) {
 	req.Topics = []wire.OffsetCommitRequestTopic{
 		{Name: worksTopic, Partitions: []wire.OffsetCommitRequestPartition{{CommittedOffset: 9, CommittedLeaderEpoch: -1}}},
 	}
-	if code := ask(n, req, 2, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; code != wire.None {
+	if code := roundTrip(n, req, 2, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode; code != wire.None {
 		t.Fatal(code.Name())
 	}
 	eventually(t, "the offset expires", func() bool {
@@ -326,8 +325,8 @@ func TestOffsetsExpire(t *testing.T) {
 	}
 }
 
-// TestOneDirectoryFails: the partitions in the other directory stay available, and new ones
-// are created there.
+// TestOneDirectoryFails verifies that partitions in the remaining directory stay available, and that new partitions are
+// created there.
 func TestOneDirectoryFails(t *testing.T) {
 	t.Parallel()
 	good, bad := t.TempDir(), filepath.Join(t.TempDir(), "bad")
@@ -381,8 +380,8 @@ func TestOneDirectoryFails(t *testing.T) {
 	}
 }
 
-// TestCompactedTopicKeepsTheLastOfEachKey, with compact,delete too.
-func TestCompactedTopicKeepsTheLastOfEachKey(t *testing.T) {
+// TestCompactionKeepsLatestValuePerKey covers cleanup.policy=compact and compact,delete.
+func TestCompactionKeepsLatestValuePerKey(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "log.cleaner.backoff.ms=50", "log.retention.check.interval.ms=100")
 	defer n.stop()

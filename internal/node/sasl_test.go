@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// withLogins returns the settings of a node whose only listener requires a login.
+// withLogins returns the settings of a node whose only listener requires SASL authentication.
 func withLogins(more ...string) []string {
 	const at = "listener.name.sasl_plaintext."
 	return append([]string{
@@ -35,8 +35,8 @@ func versionsRequest() *wire.ApiVersionsRequest {
 	return &wire.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"}
 }
 
-// TestOnlySASLRequestsAreServedBeforeAuthentication: before the login, only requests that belong to it are
-// answered.
+// TestOnlySASLRequestsAreServedBeforeAuthentication verifies that an unauthenticated connection can send only the
+// requests needed to authenticate.
 func TestOnlySASLRequestsAreServedBeforeAuthentication(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("sasl.server.max.receive.size=1000")...)
@@ -58,43 +58,43 @@ func TestOnlySASLRequestsAreServedBeforeAuthentication(t *testing.T) {
 			case i == len(requests)-1:
 				c.send(req, map[int16]int16{0: 9, 3: 9, 18: 3, 36: 1}[req.APIKey()])
 			case req.APIKey() == wire.APIKeyApiVersions:
-				c.ask(req, 3, &wire.ApiVersionsResponse{})
+				c.roundTrip(req, 3, &wire.ApiVersionsResponse{})
 			default:
-				c.ask(req, 1, &wire.SaslHandshakeResponse{})
+				c.roundTrip(req, 1, &wire.SaslHandshakeResponse{})
 			}
 		}
 		c.mustBeClosed(what)
 	}
 	c := n.raw()
 	var failed wire.SaslAuthenticateResponse
-	if c.ask(token("\x00alice\x00pw"), 1, &failed); failed.ErrorCode != wire.IllegalSaslState {
+	if c.roundTrip(token("\x00alice\x00pw"), 1, &failed); failed.ErrorCode != wire.IllegalSaslState {
 		t.Errorf("a token first: %+v", failed)
 	}
 	c.mustBeClosed("112 a token first")
 	c = n.raw()
 	var shaken wire.SaslHandshakeResponse
-	c.ask(handshake("PLAIN"), 1, &shaken)
-	if c.ask(handshake("PLAIN"), 1, &shaken); shaken.ErrorCode != wire.IllegalSaslState {
+	c.roundTrip(handshake("PLAIN"), 1, &shaken)
+	if c.roundTrip(handshake("PLAIN"), 1, &shaken); shaken.ErrorCode != wire.IllegalSaslState {
 		t.Errorf("a second handshake: %+v", shaken)
 	}
 	c.mustBeClosed("112 two handshakes")
 	c = n.raw()
-	if c.ask(handshake("GSSAPI"), 1, &shaken); shaken.ErrorCode != wire.UnsupportedSaslMechanism || len(shaken.Mechanisms) != 2 {
+	if c.roundTrip(handshake("GSSAPI"), 1, &shaken); shaken.ErrorCode != wire.UnsupportedSaslMechanism || len(shaken.Mechanisms) != 2 {
 		t.Errorf("an unknown mechanism: %+v", shaken)
 	}
 	c.mustBeClosed("113 an unknown mechanism")
 }
 
-// logsIn logs a user in with PLAIN and returns the response.
-func (c *rawClient) logsIn(user, password string) wire.SaslAuthenticateResponse {
+// authenticate authenticates a user with PLAIN and returns the response.
+func (c *rawClient) authenticate(user, password string) wire.SaslAuthenticateResponse {
 	c.t.Helper()
 	var resp wire.SaslAuthenticateResponse
-	c.ask(handshake("PLAIN"), 1, &wire.SaslHandshakeResponse{})
-	c.ask(token("\x00"+user+"\x00"+password), 1, &resp)
+	c.roundTrip(handshake("PLAIN"), 1, &wire.SaslHandshakeResponse{})
+	c.roundTrip(token("\x00"+user+"\x00"+password), 1, &resp)
 	return resp
 }
 
-// TestFailedAuthenticationIsDelayed: the response to a wrong password is delayed
+// TestFailedAuthenticationIsDelayed verifies that the response to a wrong password is delayed
 // (connection.failed.authentication.delay.ms).
 func TestFailedAuthenticationIsDelayed(t *testing.T) {
 	t.Parallel()
@@ -102,7 +102,7 @@ func TestFailedAuthenticationIsDelayed(t *testing.T) {
 	defer n.stop()
 	c := n.raw()
 	begin := time.Now()
-	if resp := c.logsIn("alice", "wrong"); resp.ErrorCode != wire.SaslAuthenticationFailed || time.Since(begin) < 20*time.Millisecond {
+	if resp := c.authenticate("alice", "wrong"); resp.ErrorCode != wire.SaslAuthenticationFailed || time.Since(begin) < 20*time.Millisecond {
 		t.Errorf("%+v after %v", resp, time.Since(begin))
 	}
 	c.mustBeClosed("a wrong password")
@@ -112,42 +112,40 @@ func TestFailedAuthenticationIsDelayed(t *testing.T) {
 	}
 }
 
-// TestExpiredSessionRequiresReauthenticationAsSameUser: after connections.max.reauth.ms the client must log in again, as the
-// same user.
+// TestExpiredSessionRequiresReauthenticationAsSameUser verifies the effect of connections.max.reauth.ms.
 func TestExpiredSessionRequiresReauthenticationAsSameUser(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins("listener.name.sasl_plaintext.plain.connections.max.reauth.ms=5000")...)
 	defer n.stop()
 	late := n.raw()
-	if resp := late.logsIn("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 5000 {
+	if resp := late.authenticate("alice", "pw"); resp.ErrorCode != wire.None || resp.SessionLifetimeMs != 5000 {
 		t.Fatalf("%+v", resp)
 	}
-	late.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	late.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	same, other := n.raw(), n.raw()
-	same.logsIn("alice", "pw")
-	other.logsIn("alice", "pw")
+	same.authenticate("alice", "pw")
+	other.authenticate("alice", "pw")
 	<-time.After(5100 * time.Millisecond)
 	late.send(&wire.MetadataRequest{}, 9)
 	late.mustBeClosed("a request after the end")
-	if resp := same.logsIn("alice", "pw"); resp.ErrorCode != wire.None {
+	if resp := same.authenticate("alice", "pw"); resp.ErrorCode != wire.None {
 		t.Errorf("a login cannot be repeated: %+v", resp)
 	}
-	same.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
-	if resp := other.logsIn("bob", "pw"); resp.ErrorCode != wire.SaslAuthenticationFailed {
+	same.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+	if resp := other.authenticate("bob", "pw"); resp.ErrorCode != wire.SaslAuthenticationFailed {
 		t.Fatalf("another user takes the connection over: %+v", resp)
 	}
 	other.mustBeClosed("another user")
 }
 
-// TestBareTokens: after version 0 of SaslHandshake, the client sends tokens without request
-// headers.
+// TestBareTokens verifies that after SaslHandshake v0, tokens are exchanged without request headers.
 func TestBareTokens(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()
 	for password, right := range map[string]bool{"pw": true, "": false} {
 		c := n.raw()
-		c.ask(handshake("PLAIN"), 0, &wire.SaslHandshakeResponse{})
+		c.roundTrip(handshake("PLAIN"), 0, &wire.SaslHandshakeResponse{})
 		bare := "\x00bob\x00" + password
 		if _, err := c.c.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(bare))), bare...)); err != nil {
 			t.Fatal(err)
@@ -159,12 +157,12 @@ func TestBareTokens(t *testing.T) {
 		if _, err := io.ReadFull(c.c, make([]byte, 4)); err != nil {
 			t.Fatal(err)
 		}
-		c.ask(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
+		c.roundTrip(&wire.MetadataRequest{}, 9, &wire.MetadataResponse{})
 	}
 }
 
-// TestNodesLogIn: the nodes can log in before the metadata contains any users.
-func TestNodesLogIn(t *testing.T) {
+// TestNodesAuthenticateWithoutMetadata verifies that nodes can authenticate before the metadata contains any users.
+func TestNodesAuthenticateWithoutMetadata(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), withLogins()...)
 	defer n.stop()

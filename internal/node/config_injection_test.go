@@ -14,9 +14,8 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-// TestConfigsCannotReadSecrets: whoever changes configs cannot have the broker read files or its
-// environment for him, whether or not he names a provider for that (CVE-2024-31141,
-// CVE-2026-112375).
+// TestConfigsCannotReadSecrets verifies that a client that alters configs cannot make the broker read files or
+// environment variables, with or without naming a config provider (CVE-2024-31141, CVE-2026-112375).
 func TestConfigsCannotReadSecrets(t *testing.T) {
 	t.Setenv("BROLGA_TEST_SECRET", "7654321")
 	n := start(t, t.TempDir())
@@ -55,8 +54,8 @@ func TestConfigsCannotReadSecrets(t *testing.T) {
 	}
 }
 
-// TestConfigsCannotLoadModules: a JAAS entry names one of the known modules and loads nothing
-// (CVE-2023-25194, CVE-2025-27818, CVE-2025-27819). The logins of before go on, after a restart too.
+// TestConfigsCannotLoadModules verifies that a JAAS entry can only name a built-in module and never loads code
+// (CVE-2023-25194, CVE-2025-27818, CVE-2025-27819). Existing credentials keep working, also after a restart.
 func TestConfigsCannotLoadModules(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -81,9 +80,9 @@ func TestConfigsCannotLoadModules(t *testing.T) {
 	must(n.client(alice).ListBrokers(limit(t)))(t)
 }
 
-// TestConfigsCannotNameAddresses: who may change configs cannot have the broker fetch an address, or a
-// file, as the keys of an identity provider (CVE-2025-27817).
-func TestConfigsCannotNameAddresses(t *testing.T) {
+// TestConfigsCannotFetchURLs verifies that a client that alters configs cannot make the broker fetch a URL or a
+// file as an identity provider's JWKS (CVE-2025-27817).
+func TestConfigsCannotFetchURLs(t *testing.T) {
 	t.Parallel()
 	var fetches atomic.Int32
 	provider := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { fetches.Add(1) }))

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestForeignClusterIsRefused(t *testing.T) {
+func TestForeignClusterIsRejected(t *testing.T) {
 	t.Parallel()
 	dirs := []string{t.TempDir(), t.TempDir()}
 	for _, dir := range dirs {
@@ -19,10 +19,10 @@ func TestForeignClusterIsRefused(t *testing.T) {
 	if err == nil {
 		t.Fatal("a node takes over the data of another cluster")
 	}
-	mustSay(t, err.Error(), "belongs to cluster")
+	mustBeOneLine(t, err.Error(), "belongs to cluster")
 }
 
-func TestForeignNodeIsRefused(t *testing.T) {
+func TestForeignNodeIsRejected(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	start(t, dir).stop()
@@ -34,15 +34,15 @@ func TestForeignNodeIsRefused(t *testing.T) {
 	if err == nil {
 		t.Fatal("a node takes over the data of another one")
 	}
-	mustSay(t, err.Error(), "7")
+	mustBeOneLine(t, err.Error(), "7")
 	if after, _ := os.ReadFile(filepath.Join(dir, "meta.properties")); !bytes.Equal(before, after) {
 		t.Errorf("meta.properties was changed to %s", after)
 	}
 	start(t, dir).stop()
 }
 
-// TestLockedDirectoryIsRefused: two processes never use the same directory.
-func TestLockedDirectoryIsRefused(t *testing.T) {
+// TestLockedDirectoryIsRejected verifies that two processes cannot use the same directory.
+func TestLockedDirectoryIsRejected(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir())
 	defer n.stop()
@@ -50,22 +50,21 @@ func TestLockedDirectoryIsRefused(t *testing.T) {
 	if err == nil {
 		t.Fatal("two nodes share a directory")
 	}
-	mustSay(t, err.Error(), n.dir)
+	mustBeOneLine(t, err.Error(), n.dir)
 }
 
-// TestUnknownKeysAreTold: they are listed in one INFO line and have no other effect.
-func TestUnknownKeysAreTold(t *testing.T) {
+// TestUnknownKeysAreLogged verifies that unknown keys are listed in one INFO line and have no other effect.
+func TestUnknownKeysAreLogged(t *testing.T) {
 	t.Parallel()
 	n := start(t, t.TempDir(), "jmx.port=9", "confluent.x=y", "zookeeper.connect=zoo:2181", "inter.broker.protocol.version=3.1")
 	defer n.stop()
-	want := fmt.Sprintf("INFO Ignoring configuration keys that are not known: %v", []string{"confluent.x", "jmx.port"})
+	want := fmt.Sprintf("INFO Ignoring unknown configuration keys: %v", []string{"confluent.x", "jmx.port"})
 	if strings.Count(n.text.String(), "Ignoring") != 1 || !strings.Contains(n.text.String(), want) {
 		t.Errorf("want one line %q:\n%s", want, n.text)
 	}
 }
 
-// TestEveryoneIsAllowed: Kafka's authorizer has three names. A single node does not log a
-// warning.
+// TestEveryoneIsAllowed covers the three class names of Kafka's authorizer. A standalone node logs no warning.
 func TestEveryoneIsAllowed(t *testing.T) {
 	t.Parallel()
 	for _, class := range []string{

@@ -15,8 +15,8 @@ import (
 
 const standardAuthorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
-// TestWhoMayDoEverything: nobody has a right with an authorizer, unless the configuration says so.
-func TestWhoMayDoEverything(t *testing.T) {
+// TestAuthorizerDeniesByDefault verifies that an authorizer denies all requests unless the configuration allows them.
+func TestAuthorizerDeniesByDefault(t *testing.T) {
 	t.Parallel()
 	for setting, want := range map[string]wire.ErrorCode{
 		"super.users=User:other":                   wire.ClusterAuthorizationFailed,
@@ -26,42 +26,42 @@ func TestWhoMayDoEverything(t *testing.T) {
 	} {
 		n := start(t, t.TempDir(), standardAuthorizer, setting)
 		req := &wire.DescribeAclsRequest{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
-		if got := ask(n, req, 3, &wire.DescribeAclsResponse{}).ErrorCode; got != want {
+		if got := roundTrip(n, req, 3, &wire.DescribeAclsResponse{}).ErrorCode; got != want {
 			t.Errorf("%s: %v, want %v", setting, got, want)
 		}
 		n.stop()
 	}
 }
 
-// TestADeniedTopic: whoever is denied a topic neither reads nor writes it, by its name or its id,
-// is told so at once, and does not find it in a list. The ACL outlives a restart and ends with its
-// removal.
-func TestADeniedTopic(t *testing.T) {
+// TestDeniedTopicIsInaccessible verifies that a user who is denied a topic cannot read or write it by name or ID, gets the error
+// immediately, and does not see the topic in listings. The ACL survives a restart and stops applying when it is
+// deleted.
+func TestDeniedTopicIsInaccessible(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	n := start(t, dir, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
-	mustEqual(t, ask(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
 	id := n.Image().TopicByName("secret").ID
 	denied := wire.CreateAclsRequestAclCreation{
 		ResourceType: 2, ResourceName: "secret", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*", Operation: 2, PermissionType: 2,
 	}
-	mustEqual(t, talks(t, n, id), "0 0 0 0 2")
-	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
+	mustEqual(t, produceAndFetch(t, n, id), "0 0 0 0 2")
+	mustEqual(t, roundTrip(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
 		&wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
-	mustEqual(t, talks(t, n, id), "29 29 29 29 1")
+	mustEqual(t, produceAndFetch(t, n, id), "29 29 29 29 1")
 	n.stop()
 	n = start(t, dir, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
 	defer n.stop()
-	mustEqual(t, talks(t, n, id), "29 29 29 29 1")
+	mustEqual(t, produceAndFetch(t, n, id), "29 29 29 29 1")
 	all := wire.DeleteAclsRequestDeleteAclsFilter{ResourceTypeFilter: 1, PatternTypeFilter: 1, Operation: 1, PermissionType: 1}
-	removed := ask(n, &wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{all}}, 3, &wire.DeleteAclsResponse{})
+	removed := roundTrip(n, &wire.DeleteAclsRequest{Filters: []wire.DeleteAclsRequestDeleteAclsFilter{all}}, 3, &wire.DeleteAclsResponse{})
 	mustEqual(t, len(removed.FilterResults[0].MatchingAcls), 1)
-	mustEqual(t, talks(t, n, id), "0 0 0 0 2")
+	mustEqual(t, produceAndFetch(t, n, id), "0 0 0 0 2")
 }
 
-// talks writes to and reads from the topic secret, by name and by id, and returns the codes and the
-// number of topics in a list of all.
-func talks(t *testing.T, n *running, id wire.UUID) string {
+// produceAndFetch produces to and fetches from the topic "secret", by name and by ID. It returns the error codes and the number
+// of topics in a full listing.
+func produceAndFetch(t *testing.T, n *running, id wire.UUID) string {
 	t.Helper()
 	text := ""
 	for _, version := range []int16{9, 13} {
@@ -71,7 +71,7 @@ func talks(t *testing.T, n *running, id wire.UUID) string {
 		topic := wire.ProduceRequestTopicProduceData{Name: "secret", TopicId: id}
 		topic.PartitionData = []wire.ProduceRequestPartitionProduceData{{Records: recordsAt(batch.None, 1, time.Now().UnixMilli())}}
 		req.TopicData = append(req.TopicData, topic)
-		text += fmt.Sprint(int16(ask(n, req, version, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0].ErrorCode), " ")
+		text += fmt.Sprint(int16(roundTrip(n, req, version, &wire.ProduceResponse{}).Responses[0].PartitionResponses[0].ErrorCode), " ")
 	}
 	for _, version := range []int16{12, 13} {
 		req := &wire.FetchRequest{}
@@ -80,41 +80,41 @@ func talks(t *testing.T, n *running, id wire.UUID) string {
 		part := wire.FetchRequestFetchPartition{PartitionMaxBytes: 1 << 20, CurrentLeaderEpoch: -1, LastFetchedEpoch: -1}
 		req.Topics = []wire.FetchRequestFetchTopic{{Topic: "secret", TopicId: id, Partitions: []wire.FetchRequestFetchPartition{part}}}
 		begin := time.Now()
-		text += fmt.Sprint(int16(ask(n, req, version, &wire.FetchResponse{}).Responses[0].Partitions[0].ErrorCode), " ")
+		text += fmt.Sprint(int16(roundTrip(n, req, version, &wire.FetchResponse{}).Responses[0].Partitions[0].ErrorCode), " ")
 		if waited := time.Since(begin); waited > 20*time.Second {
 			t.Errorf("a fetch took %v", waited)
 		}
 	}
-	return text + fmt.Sprint(len(ask(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Topics))
+	return text + fmt.Sprint(len(roundTrip(n, &wire.MetadataRequest{}, 9, &wire.MetadataResponse{}).Topics))
 }
 
-// TestGroupsHideTopics: who may see a group but not its topics does not learn their names from it.
+// TestGroupsHideTopics verifies that describing a group does not reveal topics that the user may not describe.
 func TestGroupsHideTopics(t *testing.T) {
 	t.Parallel()
 	n := startForGroups(t, standardAuthorizer, "allow.everyone.if.no.acl.found=true")
 	defer n.stop()
-	mustEqual(t, ask(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, createRequest(small("secret"), small("open")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
 	commit := &wire.OffsetCommitRequest{GroupId: "g", GenerationIdOrMemberEpoch: -1}
 	for _, name := range []string{"secret", "open"} {
 		part := wire.OffsetCommitRequestPartition{CommittedLeaderEpoch: -1}
 		commit.Topics = append(commit.Topics, wire.OffsetCommitRequestTopic{Name: name, Partitions: []wire.OffsetCommitRequestPartition{part}})
 	}
-	mustEqual(t, ask(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, commit, 9, &wire.OffsetCommitResponse{}).Topics[0].Partitions[0].ErrorCode, wire.None)
 	join := &wire.ConsumerGroupHeartbeatRequest{
 		GroupId: "new", MemberId: "m", RebalanceTimeoutMs: 10_000, SubscribedTopicNames: []string{"secret"},
 		TopicPartitions: []wire.ConsumerGroupHeartbeatRequestTopicPartitions{},
 	}
-	mustEqual(t, ask(n, join, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, join, 1, &wire.ConsumerGroupHeartbeatResponse{}).ErrorCode, wire.None)
 
 	describe := func() wire.ConsumerGroupDescribeResponseDescribedGroup {
-		return ask(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{"new"}}, 1, &wire.ConsumerGroupDescribeResponse{}).Groups[0]
+		return roundTrip(n, &wire.ConsumerGroupDescribeRequest{GroupIds: []string{"new"}}, 1, &wire.ConsumerGroupDescribeResponse{}).Groups[0]
 	}
 	fetched := func() string {
 		one := wire.OffsetFetchRequestTopics{Name: "open", PartitionIndexes: []int32{0}}
 		all, some := wire.OffsetFetchRequestGroup{GroupId: "g", MemberEpoch: -1}, wire.OffsetFetchRequestGroup{GroupId: "g", MemberEpoch: -1}
 		some.Topics = []wire.OffsetFetchRequestTopics{one}
 		var names []string
-		for _, g := range ask(n, &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{all, some}}, 8,
+		for _, g := range roundTrip(n, &wire.OffsetFetchRequest{Groups: []wire.OffsetFetchRequestGroup{all, some}}, 8,
 			&wire.OffsetFetchResponse{}).Groups {
 			for _, topic := range g.Topics {
 				names = append(names, topic.Name)
@@ -128,7 +128,7 @@ func TestGroupsHideTopics(t *testing.T) {
 	denied := wire.CreateAclsRequestAclCreation{
 		ResourceType: 2, ResourceName: "secret", ResourcePatternType: 3, Principal: "User:ANONYMOUS", Host: "*", Operation: 2, PermissionType: 2,
 	}
-	mustEqual(t, ask(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
+	mustEqual(t, roundTrip(n, &wire.CreateAclsRequest{Creations: []wire.CreateAclsRequestAclCreation{denied}}, 3,
 		&wire.CreateAclsResponse{}).Results[0].ErrorCode, wire.None)
 	mustEqual(t, fetched(), "open open")
 	hidden := describe()
@@ -136,13 +136,13 @@ func TestGroupsHideTopics(t *testing.T) {
 	mustEqual(t, len(hidden.Members), 0)
 }
 
-// TestDataIsNotForEverybody: records and the hashes of passwords are on disk, and other users of the
-// machine cannot get at them.
-func TestDataIsNotForEverybody(t *testing.T) {
+// TestDataFilesAreNotWorldReadable verifies that other users of the machine cannot read the files with records and password
+// hashes.
+func TestDataFilesAreNotWorldReadable(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "data")
 	n := start(t, dir)
-	mustEqual(t, ask(n, createRequest(small("secret")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
+	mustEqual(t, roundTrip(n, createRequest(small("secret")), 7, &wire.CreateTopicsResponse{}).Topics[0].ErrorCode, wire.None)
 	n.stop()
 	found := 0
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
