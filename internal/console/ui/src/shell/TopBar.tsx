@@ -57,7 +57,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           type="button"
           className="btn quiet"
           title="Switch between UTC and local time"
-          aria-label={`Switch time zone (currently ${zone === "UTC" ? "UTC" : "local"})`}
+          aria-label={zone === "UTC" ? "Time zone: UTC" : "Time zone: Local"}
           onClick={() => change({ zone: zone === "UTC" ? "local" : "UTC" })}
         >
           {zone === "UTC" ? "UTC" : "Local"}
@@ -66,7 +66,7 @@ export function TopBar({ clusters, onMenu, onPalette }: { clusters: ClusterRow[]
           type="button"
           className="btn quiet"
           title={`Theme: ${theme}`}
-          aria-label={`Switch theme (currently ${theme})`}
+          aria-label={`Theme: ${theme}`}
           onClick={() => change({ theme: nextTheme[theme] })}
         >
           <Icon name={theme === "dark" ? "moon" : theme === "light" ? "sun" : "auto"} />
