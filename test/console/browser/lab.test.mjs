@@ -51,7 +51,7 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
       rows.every((p) => p.leader !== 2 && p.leader > 0 && !p.isr.includes(2) && p.isr.length === 2),
     );
 
-    // One sentence says all of it, once; one event has the rest behind it.
+    // The health summary appears once, and the ISR changes are grouped under one event.
     await page.getByRole("link", { name: "Overview", exact: true }).click();
     const verdict = page.getByText(/Broker 2 is down; \d+ partitions have a replica less/);
     await verdict.waitFor(slow);
@@ -60,13 +60,13 @@ test("a broker can be stopped and started", { timeout: 240_000 }, async (t) => {
     await event.waitFor(slow);
     assert.equal(
       await page
-        .getByText(/in-sync replicas; left are/)
+        .getByText(/left the ISR \(now/)
         .filter({ visible: true })
         .count(),
       0,
     );
     await event.click();
-    await page.getByText(`${topic}-0: broker 2 left the in-sync replicas`).waitFor();
+    await page.getByText(`${topic}-0: broker 2 left the ISR`).waitFor();
 
     await toLab(page);
     await page.getByRole("button", { name: "Start broker 2" }).click();
