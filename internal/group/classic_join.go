@@ -18,7 +18,7 @@ type joinRequest struct {
 // reject responds with an error.
 func (j *joinRequest) reject(t *shard.Turn, memberID string, code wire.ErrorCode) {
 	j.reply.Value = joinError(memberID, code)
-	t.Answer(j.reply)
+	t.Respond(j.reply)
 }
 
 // reason returns the reason that the client gave, for logging.
@@ -147,7 +147,7 @@ func (g *classicGroup) joinKnown(t *shard.Turn, j *joinRequest) {
 		// The member may have missed its last JoinGroup response, so resend it. The leader of a stable group is
 		// excluded, because it may need a rebalance for reasons that are not visible in its metadata.
 		j.reply.Value = g.joined(mem)
-		t.Answer(j.reply)
+		t.Respond(j.reply)
 	case !g.canStore(mem, j):
 		j.reject(t, j.MemberId, wire.InvalidRequest)
 	default:
@@ -210,7 +210,7 @@ func (g *classicGroup) respondToJoin(t *shard.Turn, mem *member, resp *wire.Join
 		return
 	}
 	mem.join.Value = resp
-	t.Answer(mem.join)
+	t.Respond(mem.join)
 	mem.join = nil
 	g.awaitingJoin--
 }

@@ -82,7 +82,7 @@ func (g *classicGroup) replaceInLog(t *shard.Turn, j *joinRequest, old, next *me
 			g.replaceMember(t, old, next)
 			next.touch()
 			j.reply.Value = g.replaced(j, old, next)
-			t.Answer(j.reply)
+			t.Respond(j.reply)
 		case !j.reply.Given():
 			// The group has changed in the meantime, so retry the join.
 			g.m.Submit(j.reply, func(t *shard.Turn) { g.m.join(t, j) })

@@ -13,7 +13,7 @@ type syncRequest struct {
 
 func (s *syncRequest) reject(t *shard.Turn, code wire.ErrorCode) {
 	s.reply.Value = syncError(code)
-	t.Answer(s.reply)
+	t.Respond(s.reply)
 }
 
 // syncError returns a response with only an error code.
@@ -45,7 +45,7 @@ func (m *machine) sync(t *shard.Turn, s *syncRequest) {
 	case g.state == stable:
 		g.setAwaitingSync(mem, false)
 		s.reply.Value = g.synced(mem)
-		t.Answer(s.reply)
+		t.Respond(s.reply)
 	case mem == g.leader:
 		g.syncLeader(t, mem, s)
 	default:
@@ -73,7 +73,7 @@ func (g *classicGroup) respondToSync(t *shard.Turn, mem *member, resp *wire.Sync
 		return
 	}
 	mem.sync.Value = resp
-	t.Answer(mem.sync)
+	t.Respond(mem.sync)
 	mem.sync = nil
 	mem.touch()
 }

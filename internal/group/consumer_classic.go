@@ -64,7 +64,7 @@ func (g *consumerGroup) joinClassic(t *shard.Turn, j *joinRequest) {
 	s.awaitRevocation(&mem, !mem.current.revoking.same(had.revoking))
 	kind, name := consumerProtocolType, strings.Clone(j.Protocols[0].Name)
 	j.reply.Value = &wire.JoinGroupResponse{GenerationId: mem.current.epoch, ProtocolType: &kind, ProtocolName: &name, MemberId: id}
-	t.Answer(j.reply)
+	t.Respond(j.reply)
 	t.Then(func(err error) {
 		if err == nil {
 			g.m.downgradeLater(g.id)
@@ -152,7 +152,7 @@ func (g *consumerGroup) syncClassic(t *shard.Turn, s *syncRequest) {
 	}
 	g.touch(mem)
 	s.reply.Value = &wire.SyncGroupResponse{ProtocolType: &kind, ProtocolName: &name, Assignment: assignmentBytes(mem, g.m.topics())}
-	t.Answer(s.reply)
+	t.Respond(s.reply)
 }
 
 // heartbeatClassic handles a Heartbeat.

@@ -21,7 +21,7 @@ func (c *Coordinator) ConsumerGroupDescribe(req *wire.ConsumerGroupDescribeReque
 		if id != "" {
 			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[*row]) {
 				r.Value = m.describeConsumerGroup(id)
-				t.Answer(r)
+				t.Respond(r)
 			})
 		}
 	}

@@ -48,7 +48,8 @@ func (c *Coordinator) ConsumerGroupHeartbeat(
 	}
 	h.reported = newAssignment(owned)
 	for {
-		result, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) heartbeatResult { return m.consumerHeartbeat(t, h) })
+		result, code := shard.Execute(c.partitions, req.GroupId,
+			func(m *machine, t *shard.Turn) heartbeatResult { return m.consumerHeartbeat(t, h) })
 		switch {
 		case code != wire.None:
 			return heartbeatError(code, "")

@@ -25,7 +25,7 @@ func (c *Coordinator) DeleteGroups(req *wire.DeleteGroupsRequest) *wire.DeleteGr
 // deleteGroup deletes one group, in as many batches as its offsets need.
 func (c *Coordinator) deleteGroup(id string) wire.ErrorCode {
 	for {
-		step, code := shard.Ask(c.partitions, id, func(m *machine, t *shard.Turn) deleteStep { return m.deleteGroup(t, id) })
+		step, code := shard.Execute(c.partitions, id, func(m *machine, t *shard.Turn) deleteStep { return m.deleteGroup(t, id) })
 		switch {
 		case code != wire.None:
 			return code

@@ -13,7 +13,7 @@ func (c *Coordinator) DescribeGroups(version int16, req *wire.DescribeGroupsRequ
 	for i, id := range req.Groups {
 		waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[*wire.DescribeGroupsResponseDescribedGroup]) {
 			r.Value = m.describe(version, id)
-			t.Answer(r)
+			t.Respond(r)
 		})
 	}
 	resp := &wire.DescribeGroupsResponse{Groups: make([]wire.DescribeGroupsResponseDescribedGroup, len(waits))}

@@ -19,7 +19,7 @@ func (c *Coordinator) ListGroups(req *wire.ListGroupsRequest) *wire.ListGroupsRe
 		r := shard.NewReply[[]wire.ListGroupsResponseListedGroup](c.opts.Runtime)
 		p.Run(r, func(t *shard.Turn) {
 			r.Value = p.Machine.list(&filter)
-			t.Answer(r)
+			t.Respond(r)
 		})
 		waits = append(waits, r)
 	}

@@ -136,7 +136,7 @@ func (c *Coordinator) itemsPerBatch(groupID string, items []commitItem) int {
 func (c *Coordinator) commitBatch(r *commitRequest, earlier wire.ErrorCode) wire.ErrorCode {
 	result := all(earlier)
 	if earlier == wire.None {
-		decided, code := shard.Ask(c.partitions, r.groupID, func(m *machine, t *shard.Turn) commitResult { return m.commit(t, r) })
+		decided, code := shard.Execute(c.partitions, r.groupID, func(m *machine, t *shard.Turn) commitResult { return m.commit(t, r) })
 		if result = decided; code != wire.None {
 			result = all(code)
 		}

@@ -18,7 +18,7 @@ func (c *Coordinator) OffsetDelete(req *wire.OffsetDeleteRequest) *wire.OffsetDe
 	}
 	for first := true; first || len(items) > 0; first = false {
 		n := c.tombstonesPerBatch(req.GroupId, items)
-		result, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *deleteResult {
+		result, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *deleteResult {
 			return m.deleteOffsets(t, req.GroupId, items[:n])
 		})
 		if code == wire.None {

@@ -67,7 +67,7 @@ func (c *Coordinator) startFetch(
 		} else {
 			r.Value = m.fetch(version, req, stable)
 		}
-		t.Answer(r)
+		t.Respond(r)
 	})
 }
 

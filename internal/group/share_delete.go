@@ -114,7 +114,7 @@ func (g *shareGroup) resumeDeletion(t *shard.Turn) {
 // deleteShareStates sends the deletion request to the share coordinators and records the result.
 func (c *Coordinator) deleteShareStates(req *wire.DeleteShareGroupStateRequest) (map[wire.UUID]wire.ErrorCode, wire.ErrorCode) {
 	resp := c.opts.ShareStates.Delete(req)
-	return shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) map[wire.UUID]wire.ErrorCode {
+	return shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) map[wire.UUID]wire.ErrorCode {
 		return m.topicsForgotten(t, resp, req.GroupId)
 	})
 }

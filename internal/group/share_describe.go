@@ -15,7 +15,7 @@ func (c *Coordinator) ShareGroupDescribe(req *wire.ShareGroupDescribeRequest) *w
 		if id != "" {
 			waits[i] = shard.Start(c.partitions, id, func(m *machine, t *shard.Turn, r *shard.Reply[*row]) {
 				r.Value = m.describeShareGroup(id)
-				t.Answer(r)
+				t.Respond(r)
 			})
 		}
 	}

@@ -22,7 +22,7 @@ func (c *Coordinator) ShareGroupHeartbeat(client Client, req *wire.ShareGroupHea
 		return rejectShare(wire.InvalidRequest, "%s", problem)
 	}
 	h := &shareHeartbeat{req, client}
-	resp, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse {
+	resp, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) *wire.ShareGroupHeartbeatResponse {
 		return m.shareHeartbeat(t, h)
 	})
 	if code != wire.None {

@@ -25,7 +25,7 @@ func (c *Coordinator) describeShareOffsets(req *wire.DescribeShareGroupOffsetsRe
 	out := wire.DescribeShareGroupOffsetsResponseGroup{GroupId: req.GroupId}
 	requested := req.Topics
 	if requested == nil {
-		known, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, _ *shard.Turn) []wire.DescribeShareGroupOffsetsRequestTopic {
+		known, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, _ *shard.Turn) []wire.DescribeShareGroupOffsetsRequestTopic {
 			return m.sharedTopics(req.GroupId)
 		})
 		if code != wire.None {
@@ -205,7 +205,7 @@ const alterTries = 5
 
 // moveStates reinitializes the share partitions of an empty group.
 func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (*initResult, wire.ErrorCode) {
-	result, code := shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
+	result, code := shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) wire.ErrorCode {
 		return m.alterShareOffsets(t, query)
 	})
 	if code == wire.None {
@@ -215,7 +215,7 @@ func (c *Coordinator) moveStates(query *wire.InitializeShareGroupStateRequest) (
 		return &initResult{InitializeShareGroupStateResponse: new(wire.InitializeShareGroupStateResponse)}, code
 	}
 	begun := initializeStates(c.opts.ShareStates, query)
-	_, code = shard.Ask(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) struct{} {
+	_, code = shard.Execute(c.partitions, query.GroupId, func(m *machine, t *shard.Turn) struct{} {
 		m.initialized(t, query, &begun)
 		return struct{}{}
 	})
@@ -278,7 +278,7 @@ func (c *Coordinator) DeleteShareGroupOffsets(req *wire.DeleteShareGroupOffsetsR
 		rows   []wire.DeleteShareGroupOffsetsResponseTopic
 		states *wire.DeleteShareGroupStateRequest
 	}
-	begun, code := shard.Ask(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) step {
+	begun, code := shard.Execute(c.partitions, req.GroupId, func(m *machine, t *shard.Turn) step {
 		g := m.shareGroup(req.GroupId)
 		switch {
 		case g == nil:

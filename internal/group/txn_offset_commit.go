@@ -74,14 +74,14 @@ type offsetGuard struct {
 // guard verifies the transaction unless it is already verified for this partition. A marker that arrives during
 // verification drops the guard, so that a late offset commit cannot create a hanging transaction.
 func (c *Coordinator) guard(r *commitRequest, verify func(partition int32) wire.ErrorCode) wire.ErrorCode {
-	open, code := shard.Ask(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool { return m.guarded(&r.txn, true) })
+	open, code := shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool { return m.guarded(&r.txn, true) })
 	if code != wire.None || open {
 		return code
 	}
 	if code := verify(c.PartitionFor(r.groupID)); code != wire.None {
 		return code
 	}
-	_, code = shard.Ask(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool {
+	_, code = shard.Execute(c.partitions, r.groupID, func(m *machine, _ *shard.Turn) bool {
 		if g, ok := m.guards[r.txn.ProducerID]; ok && g.epoch == r.txn.ProducerEpoch {
 			m.guards[r.txn.ProducerID] = offsetGuard{g.epoch, true}
 		}
@@ -145,16 +145,16 @@ func (c *Coordinator) EndTransaction(partition int32, marker Marker, done func(c
 		end := marker.txn()
 		p.Machine.dropGuard(&end)
 		t.Append(shard.Record{Txn: end})
-		t.AnswerDespite(a, shard.ErrRepeatedMarker)
+		t.RespondDespite(a, shard.ErrRepeatedMarker)
 	})
 }
 
-// markerReply reports a marker's result exactly once. It implements shard.Answer.
+// markerReply reports a marker's result exactly once. It implements shard.Response.
 type markerReply struct {
 	done func(code wire.ErrorCode)
 }
 
-// Send implements shard.Answer.
+// Send implements shard.Response.
 func (a *markerReply) Send() { a.Fail(wire.None) }
 
 // Fail implements shard.Failer.

@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// CodeOf turns a coordinator's error into a code that makes clients of every age look for the
-// coordinator and retry. It is never UNKNOWN_SERVER_ERROR, which clients do not retry.
+// CodeOf maps a coordinator error to a code that makes clients of all versions retry, rediscovering the coordinator if
+// necessary. It never returns UNKNOWN_SERVER_ERROR, which clients do not retry.
 func CodeOf(err error) wire.ErrorCode {
 	switch {
 	case err == nil:
@@ -24,6 +24,6 @@ func CodeOf(err error) wire.ErrorCode {
 			return wire.NotCoordinator // another broker is or will be the coordinator
 		}
 	}
-	// Time-outs, too few replicas, closed: a retry will show.
+	// Timeouts, too few replicas and a closed shard are all retriable.
 	return wire.CoordinatorNotAvailable
 }

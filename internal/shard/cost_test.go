@@ -7,12 +7,12 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// still is a machine without state.
-type still struct{}
+// nopMachine is a machine without state.
+type nopMachine struct{}
 
-func (still) Replay(int64, shard.Record) error { return nil }
-func (still) Loaded(int64)                     {}
-func (still) Unloaded(error)                   {}
+func (nopMachine) Replay(int64, shard.Record) error { return nil }
+func (nopMachine) Loaded(int64)                     {}
+func (nopMachine) Unloaded(error)                   {}
 
 // fixedLog is a log that commits immediately and stores nothing.
 type fixedLog struct{ end int64 }
@@ -43,7 +43,7 @@ func TestIdleShardIsCheap(t *testing.T) {
 	shards := make([]*shard.Shard, count)
 	goroutines, before := runtime.NumGoroutine(), heapBytes()
 	for i := range shards {
-		shards[i] = shard.New(rt, shard.Options{Log: log, Machine: still{}})
+		shards[i] = shard.New(rt, shard.Options{Log: log, Machine: nopMachine{}})
 	}
 	for _, s := range shards {
 		s.Lead(1)
@@ -71,7 +71,7 @@ func TestIdleShardIsCheap(t *testing.T) {
 
 func benchShard(b *testing.B) *shard.Shard {
 	rt := shard.NewRuntime(nil)
-	s := shard.New(rt, shard.Options{Log: &fixedLog{}, Machine: still{}})
+	s := shard.New(rt, shard.Options{Log: &fixedLog{}, Machine: nopMachine{}})
 	s.Lead(1)
 	for {
 		if _, err := shard.Call(s, func(int64) ([]shard.Record, int, error) { return nil, 0, nil }); err == nil {
@@ -93,7 +93,7 @@ func BenchmarkCall(b *testing.B) {
 	}
 }
 
-// BenchmarkPushBack is a heartbeat: a decision without records that extends a session.
+// BenchmarkPushBack simulates a heartbeat: a decision without records that extends a timer.
 func BenchmarkPushBack(b *testing.B) {
 	s := benchShard(b)
 	expire := func(int64) shard.Result { return shard.Result{} }

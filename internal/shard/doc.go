@@ -1,20 +1,28 @@
-// Package shard is the runtime under the controller and the coordinators. A shard is one log,
-// one state machine and one event loop. A decision looks at the current state and returns
-// records; the shard appends them as one batch, replays them at once, and sends the answer
-// when everything that the decision saw is committed.
+// Package shard is the replicated state machine runtime used by the controller and the coordinators.
 //
-// Invariants. Only Machine.Replay changes replicated state: live, on load and after a restart.
-// A refused append changes nothing. No answer, not even to a read, leaves before every record
-// that its decision could see is committed in the epoch of the decision. When leadership is
-// lost, the state and everything that waits are dropped; the next leadership starts from the
-// log.
+// A shard consists of one log, one state machine and one event loop. Each operation, called a decision, reads the
+// current state and returns records. The shard appends them as one batch, replays them immediately, and sends the
+// response once all records visible to the decision are committed.
 //
-// Concurrency. Everything that belongs to one shard (decisions, Replay, Done, timers) runs on
-// its loop, one at a time. There is no goroutine and no timer per shard: whoever submits a
-// decision runs the loop if nobody else does, for a limited number of steps, and then a
-// goroutine of the Runtime continues. Loading always runs on such a goroutine. Submit, Call,
-// Lead and Resign may be called from anywhere; Schedule and Cancel only on the loop.
+// The package knows nothing about topics, groups or transactions. It does not retry appends or elect leaders; its owner
+// calls Lead and Resign.
 //
-// It does not know what a topic, a group or a transaction is, keeps no records beside the log,
-// does not retry, and does not elect: its owner calls Lead and Resign.
+// # Invariants
+//
+//   - Only Machine.Replay modifies replicated state, both during normal operation and on load.
+//   - A rejected append changes nothing.
+//   - No response, not even to a read, is sent before every record visible to its decision is committed in the
+//     decision's epoch.
+//   - When leadership is lost, the state is dropped and all pending requests fail. The next leader reloads the state
+//     from the log.
+//
+// # Concurrency
+//
+// All work for a shard (decisions, Replay, Done callbacks and timers) runs serially on its loop. A shard has no
+// dedicated goroutine or runtime timer. If the loop is idle, the goroutine that submits a decision runs it for a
+// limited number of steps, after which a goroutine of the Runtime takes over. Loading always runs on a Runtime
+// goroutine.
+//
+// Submit, Lead and Resign may be called from any goroutine, Call from any goroutine except the loop, and Schedule and
+// Cancel only on the loop.
 package shard

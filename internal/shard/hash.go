@@ -2,9 +2,9 @@ package shard
 
 import "math"
 
-// PartitionOf returns the partition of a group or a transactional id: the absolute value of
-// Java's String.hashCode, which counts UTF-16 units, modulo the number of partitions. As in
-// Kafka, the absolute value of the smallest int32 is 0.
+// PartitionOf returns the coordinator partition for a group ID or transactional ID: the absolute value of Java's
+// String.hashCode, which operates on UTF-16 code units, modulo the number of partitions. As in Kafka, the absolute
+// value of math.MinInt32 is 0.
 func PartitionOf(id string, partitions int32) int32 {
 	var h int32
 	for _, r := range id {

@@ -5,12 +5,11 @@ import (
 	"fmt"
 )
 
-// errSuperseded ends a load because a newer Lead or Resign has come.
-var errSuperseded = errors.New("superseded by a newer leadership")
+// errSuperseded aborts a load after a later call to Lead or Resign.
+var errSuperseded = errors.New("superseded by a leadership change")
 
-// Lead tells the shard that this node leads the log in that epoch. The shard loads the log and
-// then takes decisions. An epoch that is not newer than the current one is ignored; a newer
-// one drops the state and loads again.
+// Lead notifies the shard that this node leads the log in epoch. The shard loads the log and then accepts decisions. An
+// epoch that is not newer than the current one is ignored; a newer one drops the state and reloads it.
 func (s *Shard) Lead(epoch int32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -21,8 +20,8 @@ func (s *Shard) Lead(epoch int32) {
 	s.startLocked()
 }
 
-// Resign tells the shard that this node no longer leads the log. It returns at once; the
-// machine is unloaded on the loop.
+// Resign notifies the shard that this node no longer leads the log. It does not block; the machine is unloaded on the
+// loop.
 func (s *Shard) Resign() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -33,12 +32,11 @@ func (s *Shard) Resign() {
 	s.startLocked()
 }
 
-// Leading reports whether the shard takes decisions now. That may have changed by the next
-// call.
+// Leading reports whether the shard currently accepts decisions. The result may be outdated by the time it is used.
 func (s *Shard) Leading() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.refusalLocked() == nil
+	return s.unavailableLocked() == nil
 }
 
 // Epoch returns the epoch in which this node leads the log. Call it on the loop only.
@@ -51,29 +49,29 @@ func (s *Shard) targetGen() uint64 {
 	return s.target.gen
 }
 
-// moveToTarget moves to the target. A superseded load does not update readyGen, so that the next
-// round follows the newer target.
-func (s *Shard) moveToTarget(aim target) {
+// moveToTarget unloads or loads the machine to match the requested leadership. A superseded load does not update
+// readyGen, so that the next round handles the newer target.
+func (s *Shard) moveToTarget(want target) {
 	if s.leading {
 		s.unload(ErrNotLeader)
 	}
 	s.notLeading = ErrNotLeader
-	if aim.lead {
-		err := s.load(aim)
+	if want.lead {
+		err := s.load(want)
 		if errors.Is(err, errSuperseded) {
 			return
 		}
 		if err != nil {
 			s.notLeading = fmt.Errorf("%w: %w", ErrLoadFailed, err)
 			if s.loadFailed != nil {
-				s.loadFailed(aim.epoch, err)
+				s.loadFailed(want.epoch, err)
 			}
 		}
 	}
 	s.mu.Lock()
-	s.readyGen = aim.gen
+	s.readyGen = want.gen
 	closing := s.closing
-	if s.dead == nil || s.target.gen != aim.gen {
+	if s.dead == nil || s.target.gen != want.gen {
 		closing = nil
 	} else {
 		s.notLeading = s.dead
@@ -88,29 +86,29 @@ func (s *Shard) moveToTarget(aim target) {
 }
 
 // load replays the log into the empty machine.
-func (s *Shard) load(aim target) error {
+func (s *Shard) load(want target) error {
 	next, err := s.log.Read(0, func(offset int64, r Record) error {
-		if s.targetGen() != aim.gen {
+		if s.targetGen() != want.gen {
 			return errSuperseded
 		}
 		return s.machine.Replay(offset, r)
 	})
-	if s.targetGen() != aim.gen {
-		err = errSuperseded // whatever else went wrong
+	if s.targetGen() != want.gen {
+		err = errSuperseded // takes precedence over any other error
 	}
 	if err != nil {
 		s.cancelAll()
 		s.machine.Unloaded(err)
 		return err
 	}
-	s.leading, s.epoch, s.head = true, aim.epoch, next
+	s.leading, s.epoch, s.head = true, want.epoch, next
 	return nil
 }
 
-// unload gives up leadership. Answers whose commit is known are sent; the others get an
-// unknown outcome.
+// unload gives up leadership. Responses that are known to be committed are sent. Other writes fail with
+// ErrUnknownOutcome, and other reads with err.
 func (s *Shard) unload(err error) {
-	s.sendAnswers()
+	s.runCompletions()
 	s.leading = false
 	for s.waiting.len() > 0 {
 		w := s.waiting.pop()

@@ -21,10 +21,10 @@ func filled(t *testing.T, n int) *shardtest.Log {
 }
 
 func TestLoadReplaysTheLog(t *testing.T) {
-	f := newUnled(t, filled(t, 100), nil)
-	answered(t, f.write("a", 1), shard.ErrNotLeader)
+	f := newFollower(t, filled(t, 100), nil)
+	responded(t, f.write("a", 1), shard.ErrNotLeader)
 	f.lead(2)
-	if value, fate := f.submitRead("a"); <-fate != nil || *value != 100 {
+	if value, result := f.submitRead("a"); <-result != nil || *value != 100 {
 		t.Fatalf("loaded %d, want 100", *value)
 	}
 	if f.machine.loads != 1 {
@@ -32,29 +32,28 @@ func TestLoadReplaysTheLog(t *testing.T) {
 	}
 }
 
-// Records that were replayed during loading also have to be committed before a read that
-// depends on them is answered.
+// A read must also wait for records that were replayed during the load to be committed.
 func TestReadAfterLoadWaitsForTheOldTail(t *testing.T) {
 	log := filled(t, 3)
 	log.Hold()
 	if _, err := log.Append(1, add("a", 1)); err != nil {
 		t.Fatal(err)
 	}
-	f := newUnled(t, log, nil)
+	f := newFollower(t, log, nil)
 	f.lead(2)
-	value, fate := f.submitRead("a")
+	value, result := f.submitRead("a")
 	f.flush()
 	if *value != 4 {
 		t.Fatalf("loaded %d, want 4", *value)
 	}
-	unanswered(t, fate)
+	pending(t, result)
 	log.CommitTo(4)
-	answered(t, fate, nil)
+	responded(t, result, nil)
 }
 
 func TestSecondLeadDuringLoadRestartsIt(t *testing.T) {
 	log := filled(t, 10)
-	f := newUnled(t, log, nil)
+	f := newFollower(t, log, nil)
 	reached, goOn := make(chan struct{}), make(chan struct{})
 	first := true
 	log.HookReads(func(offset int64) error {
@@ -68,14 +67,14 @@ func TestSecondLeadDuringLoadRestartsIt(t *testing.T) {
 	log.Elect(2)
 	f.shard.Lead(2)
 	<-reached
-	answered(t, f.write("a", 1), shard.ErrLoading)
+	responded(t, f.write("a", 1), shard.ErrLoading)
 	log.Elect(3)
 	f.shard.Lead(3)
-	f.shard.Lead(2) // late, must not win
+	f.shard.Lead(2) // outdated; must be ignored
 	close(goOn)
 	f.checkIdle()
-	answered(t, f.write("a", 1), nil)
-	if value, fate := f.submitRead("a"); <-fate != nil || *value != 11 {
+	responded(t, f.write("a", 1), nil)
+	if value, result := f.submitRead("a"); <-result != nil || *value != 11 {
 		t.Fatalf("sum %d, want 11: the first load's half must be gone", *value)
 	}
 	if f.machine.loads != 1 || len(f.machine.unloads) != 1 {
@@ -85,7 +84,7 @@ func TestSecondLeadDuringLoadRestartsIt(t *testing.T) {
 
 func TestResignDuringLoad(t *testing.T) {
 	log := filled(t, 10)
-	f := newUnled(t, log, nil)
+	f := newFollower(t, log, nil)
 	reached, goOn := make(chan struct{}), make(chan struct{})
 	log.HookReads(func(offset int64) error {
 		if offset == 5 {
@@ -98,14 +97,14 @@ func TestResignDuringLoad(t *testing.T) {
 	<-reached
 	f.shard.Resign()
 	close(goOn)
-	answered(t, f.write("a", 1), shard.ErrNotLeader)
+	responded(t, f.write("a", 1), shard.ErrNotLeader)
 	f.shard.Close()
 	if f.machine.loads != 0 || len(f.machine.sums) != 0 {
 		t.Fatalf("loads %d, sums %v: a load given up leaves nothing", f.machine.loads, f.machine.sums)
 	}
 }
 
-func TestFailedLoadRefusesUntilTheNextLead(t *testing.T) {
+func TestFailedLoadRejectsUntilNextLead(t *testing.T) {
 	log := filled(t, 10)
 	broken := errors.New("unreadable")
 	var told error
@@ -121,26 +120,26 @@ func TestFailedLoadRefusesUntilTheNextLead(t *testing.T) {
 		return nil
 	}
 	f.lead(2)
-	answered(t, f.write("a", 1), shard.ErrLoadFailed)
-	answered(t, f.write("a", 1), broken)
+	responded(t, f.write("a", 1), shard.ErrLoadFailed)
+	responded(t, f.write("a", 1), broken)
 	if !errors.Is(told, broken) || len(f.machine.sums) != 0 {
 		t.Fatalf("told %v, state %v", told, f.machine.sums)
 	}
 	f.machine.onReplay = nil
 	f.lead(3)
-	answered(t, f.write("a", 1), nil)
+	responded(t, f.write("a", 1), nil)
 }
 
 func TestLoadedMaySubmit(t *testing.T) {
 	log := filled(t, 2)
-	f := newUnled(t, log, nil)
-	fate := make(chan error, 1)
+	f := newFollower(t, log, nil)
+	result := make(chan error, 1)
 	f.machine.onLoaded = func() {
 		f.shard.Submit(func(int64) shard.Result {
-			return shard.Result{Records: add("a", 5), Done: func(err error) { fate <- err }}
-		}, func(err error) { fate <- err })
+			return shard.Result{Records: add("a", 5), Done: func(err error) { result <- err }}
+		}, func(err error) { result <- err })
 	}
 	f.lead(2)
-	answered(t, fate, nil)
+	responded(t, result, nil)
 	shardtest.CheckReplay(t, f.shard, log, f.machine, newTally())
 }

@@ -5,12 +5,11 @@ import (
 	"math"
 )
 
-// unlimited is the number of steps of a loop on its own goroutine.
+// unlimited is the step limit for a loop that runs on a Runtime goroutine.
 const unlimited = math.MaxInt
 
-// runLoop works until nothing is left. On a caller's goroutine it takes a limited number of
-// decisions and never loads; a goroutine of the runtime does the rest. The caller has set
-// running.
+// runLoop processes work until none is left. On a caller's goroutine it runs at most steps decisions and never loads; a
+// Runtime goroutine does the rest. The caller must have set s.running.
 func (s *Shard) runLoop(steps int) {
 	finished := false
 	defer func() {
@@ -20,7 +19,7 @@ func (s *Shard) runLoop(steps int) {
 	}()
 	for {
 		s.mu.Lock()
-		if s.nothingLocked() {
+		if s.idleLocked() {
 			s.running = false
 			s.mu.Unlock()
 			break
@@ -40,12 +39,12 @@ func (s *Shard) runLoop(steps int) {
 	finished = true
 }
 
-// nothingLocked reports whether the loop has nothing to do.
-func (s *Shard) nothingLocked() bool {
+// idleLocked reports whether the loop has no work.
+func (s *Shard) idleLocked() bool {
 	return len(s.queue) == 0 && len(s.due) == 0 && !s.moved && s.target.gen == s.readyGen
 }
 
-// work is what one round of the loop handles.
+// work is the input to one round of the loop.
 type work struct {
 	todo    []task
 	due     []*timer
@@ -53,7 +52,7 @@ type work struct {
 	changed bool // the loop has not reached the target yet
 }
 
-// nextWorkLocked removes everything that waits for the loop.
+// nextWorkLocked dequeues all pending work.
 func (s *Shard) nextWorkLocked() work {
 	w := work{todo: s.queue, due: s.due, target: s.target, changed: s.target.gen != s.readyGen}
 	s.queue, s.spare = s.spare, nil
@@ -61,14 +60,14 @@ func (s *Shard) nextWorkLocked() work {
 	return w
 }
 
-// step runs one round of the loop: first leadership, then committed answers, then timers, then
-// decisions in their order.
+// step runs one round of the loop: leadership changes, then committed responses, then timers, then decisions in
+// submission order.
 func (s *Shard) step(w work) {
 	s.todo = w.todo
 	if w.changed {
 		s.moveToTarget(w.target)
 	}
-	s.sendAnswers()
+	s.runCompletions()
 	for _, t := range w.due {
 		s.fireDue(t)
 	}
@@ -83,12 +82,11 @@ func (s *Shard) step(w work) {
 	}
 }
 
-// decide runs one decision: it appends the records, replays them at once, and answers when
-// they are committed.
+// decide runs one decision. It appends the records, replays them immediately, and responds when they are committed.
 func (s *Shard) decide(t task) {
 	if !s.leading {
-		if t.refused != nil {
-			t.refused(s.notLeading)
+		if t.rejected != nil {
+			t.rejected(s.notLeading)
 		}
 		return
 	}
@@ -116,7 +114,7 @@ func (s *Shard) replay(recs []Record, end int64) {
 	}
 	for i, r := range recs {
 		if err := s.machine.Replay(base+int64(i), r); err != nil {
-			panic(fmt.Sprintf("BUG: cannot replay a record just decided, offset %d: %v", base+int64(i), err))
+			panic(fmt.Sprintf("BUG: cannot replay a newly appended record at offset %d: %v", base+int64(i), err))
 		}
 	}
 	s.head = end
@@ -131,7 +129,7 @@ func (s *Shard) wakeCommit() {
 	s.mu.Unlock()
 }
 
-// wakeTimer is called by the runtime when a timer's place in the heap is due.
+// wakeTimer is called by the runtime when a timer's heap entry is due.
 func (s *Shard) wakeTimer(t *timer) {
 	s.mu.Lock()
 	s.due = append(s.due, t)
@@ -139,7 +137,7 @@ func (s *Shard) wakeTimer(t *timer) {
 	s.mu.Unlock()
 }
 
-// startLocked makes sure that the loop runs, on a goroutine of the runtime.
+// startLocked starts the loop on a Runtime goroutine unless it is already running.
 func (s *Shard) startLocked() {
 	if !s.running {
 		s.running = true
@@ -147,11 +145,11 @@ func (s *Shard) startLocked() {
 	}
 }
 
-// disable disables a shard whose loop panicked: whoever recovers the panic must not leave callers
-// waiting for ever. What the failed decision has appended is unknown.
+// disable closes a shard whose loop has panicked and fails all pending decisions, so that their callers do not block
+// forever if the panic is recovered. The outcome of the failed decision is unknown.
 func (s *Shard) disable() {
 	s.mu.Lock()
-	s.dead = fmt.Errorf("%w: its loop panicked", ErrClosed)
+	s.dead = fmt.Errorf("%w: its event loop panicked", ErrClosed)
 	dead, closing := s.dead, s.closing
 	left := append(s.todo, s.queue...)
 	s.queue = nil
@@ -167,8 +165,8 @@ func (s *Shard) disable() {
 		if i == 0 && len(s.todo) > 0 {
 			err = ErrUnknownOutcome
 		}
-		if t.refused != nil {
-			t.refused(err)
+		if t.rejected != nil {
+			t.rejected(err)
 		}
 	}
 }

@@ -2,18 +2,17 @@ package shard
 
 // Machine is a shard's state machine. All methods run on the shard's loop.
 type Machine interface {
-	// Replay applies one record. Nothing else changes replicated state: not after an append, not
-	// on load, not after a restart. It must depend only on the state and its arguments. The
-	// record's slices are valid during the call only. An error on load ends the load; an error for
-	// a record that was just appended is a bug of the machine.
+	// Replay applies one record. It is the only method that may modify replicated state, and must depend only on that
+	// state and its arguments. The record's slices are only valid during the call. An error during a load aborts the
+	// load; an error for a newly appended record is a bug in the machine.
 	Replay(offset int64, r Record) error
 
-	// Loaded is called when the log has been replayed to its end. It builds the soft state
-	// (timers, queues of waiting answers) and may call Schedule and Submit.
+	// Loaded is called when the whole log has been replayed. It builds the soft state, such as timers, and may call
+	// Schedule and Submit.
 	Loaded(nowMs int64)
 
-	// Unloaded is called when leadership ends or a load fails. It drops all state and answers
-	// waiting requests with err. The shard has already cancelled its timers.
+	// Unloaded is called when leadership ends or a load fails. It must drop all state and fail pending requests with
+	// err. The shard has already canceled the timers.
 	Unloaded(err error)
 }
 
@@ -21,12 +20,11 @@ type Machine interface {
 type Result struct {
 	// Records are appended as one batch and replayed. Without any, the decision is a read.
 	Records []Record
-	// Done, if not nil, is called once on the loop: with nil when everything that the decision saw
-	// is committed, else with an error of this package or of the log. It must not block.
+	// Done, if not nil, is called once on the loop. It receives nil once all records visible to the decision are
+	// committed, or an error from this package or the log. It must not block.
 	Done func(err error)
 }
 
-// Decide looks at the current state and returns what to append. It must not change replicated
-// state, and soft state only in ways that remain correct if the append is refused. nowMs is
-// the wall clock in milliseconds.
+// Decide reads the current state and returns the records to append. It must not modify replicated state, and may modify
+// soft state only in ways that remain correct if the append fails. nowMs is the wall-clock time in milliseconds.
 type Decide func(nowMs int64) Result

@@ -66,12 +66,12 @@ type fixture struct {
 
 // newFixture returns a shard that leads in epoch 1.
 func newFixture(t *testing.T) *fixture {
-	f := newUnled(t, shardtest.NewLog(), nil)
+	f := newFollower(t, shardtest.NewLog(), nil)
 	f.lead(1)
 	return f
 }
 
-func newUnled(t *testing.T, log *shardtest.Log, as shard.Log) *fixture {
+func newFollower(t *testing.T, log *shardtest.Log, as shard.Log) *fixture {
 	if as == nil {
 		as = log
 	}
@@ -109,21 +109,21 @@ func (f *fixture) checkIdle() {
 
 // write submits an addition. Its result is sent to the channel.
 func (f *fixture) write(key string, n int) chan error {
-	fate := make(chan error, 1)
+	result := make(chan error, 1)
 	f.shard.Submit(func(int64) shard.Result {
-		return shard.Result{Records: add(key, n), Done: func(err error) { fate <- err }}
-	}, func(err error) { fate <- err })
-	return fate
+		return shard.Result{Records: add(key, n), Done: func(err error) { result <- err }}
+	}, func(err error) { result <- err })
+	return result
 }
 
 // submitRead submits a read of a sum. The value is set when the response arrives.
-func (f *fixture) submitRead(key string) (value *int, fate chan error) {
-	value, fate = new(int), make(chan error, 1)
+func (f *fixture) submitRead(key string) (value *int, result chan error) {
+	value, result = new(int), make(chan error, 1)
 	f.shard.Submit(func(int64) shard.Result {
 		*value = f.machine.sums[key]
-		return shard.Result{Done: func(err error) { fate <- err }}
-	}, func(err error) { fate <- err })
-	return value, fate
+		return shard.Result{Done: func(err error) { result <- err }}
+	}, func(err error) { result <- err })
+	return value, result
 }
 
 // flush waits until the loop has processed everything submitted so far.
@@ -134,18 +134,18 @@ func (f *fixture) flush() {
 	<-passed
 }
 
-func unanswered(t *testing.T, fate chan error) {
+func pending(t *testing.T, result chan error) {
 	t.Helper()
 	select {
-	case err := <-fate:
+	case err := <-result:
 		t.Fatalf("answered (%v) before what it saw was committed", err)
 	default:
 	}
 }
 
-func answered(t *testing.T, fate chan error, want error) {
+func responded(t *testing.T, result chan error, want error) {
 	t.Helper()
-	if err := <-fate; !errors.Is(err, want) {
+	if err := <-result; !errors.Is(err, want) {
 		t.Fatalf("answer %v, want %v", err, want)
 	}
 }

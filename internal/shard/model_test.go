@@ -10,10 +10,10 @@ import (
 
 // history is the result of a write, with the state of the log at that moment.
 type history struct {
-	fate  chan error
-	key   string
-	at    int // index among the writes
-	epoch int32
+	result chan error
+	key    string
+	at     int // index among the writes
+	epoch  int32
 }
 
 // model runs a shard with random commits, failures and elections.
@@ -30,11 +30,11 @@ type model struct {
 // its commit, and the current state equals the log.
 func TestRandomSchedules(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		m := &model{fixture: newUnled(t, shardtest.NewLog(), nil)}
+		m := &model{fixture: newFollower(t, shardtest.NewLog(), nil)}
 		m.log.Hold()
 		rt.Repeat(map[string]func(*rapid.T){
 			"write":  func(*rapid.T) { m.submitWrite() },
-			"read":   func(*rapid.T) { _, fate := m.submitRead("a"); m.reads = append(m.reads, fate) },
+			"read":   func(*rapid.T) { _, result := m.submitRead("a"); m.reads = append(m.reads, result) },
 			"commit": func(rt *rapid.T) { m.log.CommitTo(rapid.Int64Range(0, m.log.End()).Draw(rt, "to")) },
 			"fail":   func(*rapid.T) { m.toggleFailures() },
 			"lead":   func(rt *rapid.T) { m.elect(rapid.Bool().Draw(rt, "cut")) },
@@ -47,7 +47,7 @@ func TestRandomSchedules(t *testing.T) {
 
 func (m *model) submitWrite() {
 	at := len(m.writes)
-	m.writes = append(m.writes, history{fate: m.write(key(at), 1), key: key(at), at: at, epoch: m.epoch})
+	m.writes = append(m.writes, history{result: m.write(key(at), 1), key: key(at), at: at, epoch: m.epoch})
 }
 
 func key(at int) string {
@@ -98,7 +98,7 @@ func (m *model) finish(rt *rapid.T) {
 	}
 	m.shard.Close()
 	for _, w := range m.writes {
-		switch err := <-w.fate; err {
+		switch err := <-w.result; err {
 		case nil:
 			if !survived[w.key] {
 				rt.Fatalf("write %d was acknowledged and is gone", w.at)
@@ -110,8 +110,8 @@ func (m *model) finish(rt *rapid.T) {
 			}
 		}
 	}
-	for _, fate := range m.reads {
-		<-fate
+	for _, result := range m.reads {
+		<-result
 	}
 	m.rt.Close()
 }

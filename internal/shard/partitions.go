@@ -16,11 +16,10 @@ type Coordinating interface {
 // PartitionsOptions configures Partitions.
 type PartitionsOptions[M Coordinating] struct {
 	Runtime *Runtime
-	// Count returns the number of partitions of the topic or, before it exists, the configured
-	// one.
+	// Count returns the topic's partition count, or the configured count if the topic does not exist yet.
 	Count func() int32
-	// Alive returns false while this broker may have been replaced without noticing, for example
-	// after its process was frozen. It then coordinates nothing. nil means always true.
+	// Alive returns false while this broker may have been fenced without noticing, for example after its process was
+	// paused. No requests are served during that time. If nil, the broker is always considered alive.
 	Alive func() bool
 	// CommitTimeoutMs is how long a response waits for its records to be committed.
 	CommitTimeoutMs int64
@@ -30,9 +29,8 @@ type PartitionsOptions[M Coordinating] struct {
 	LoadFailed func(number, epoch int32, err error)
 }
 
-// Partitions holds the partitions of an internal topic that this broker leads. It coordinates
-// the groups or transactional ids that belong to them. Its methods may be called from any
-// goroutine.
+// Partitions holds the shards for the partitions of an internal topic that this broker leads, and routes keys such as
+// group IDs to them. It is safe for concurrent use.
 type Partitions[M Coordinating] struct {
 	o PartitionsOptions[M]
 
@@ -49,13 +47,12 @@ type Partition[M Coordinating] struct {
 	Shard *Shard
 
 	log Log
-	// leads and epoch are the last ones that Elected and Resigned set; guarded by the mu of
-	// Partitions.
+	// leads and epoch are set by Elected and Resigned, and guarded by Partitions.mu.
 	leads bool
 	epoch int32
 }
 
-// NewPartitions returns Partitions that leads none yet.
+// NewPartitions returns an empty set of partitions.
 func NewPartitions[M Coordinating](o PartitionsOptions[M]) *Partitions[M] {
 	return &Partitions[M]{o: o, byNumber: map[int32]*Partition[M]{}}
 }
@@ -65,9 +62,8 @@ func (p *Partitions[M]) PartitionFor(id string) int32 {
 	return PartitionOf(id, max(p.o.Count(), 1))
 }
 
-// Elected tells Partitions that this broker leads the partition in that epoch, with that log.
-// It returns at once and loads the state in the background. An epoch that is not newer than
-// the current one is ignored.
+// Elected records that this broker has become the leader of a partition in epoch. It returns immediately and loads the
+// state from log in the background. An epoch that is not newer than the current one is ignored.
 func (p *Partitions[M]) Elected(number, epoch int32, log Log) {
 	p.mu.Lock()
 	old := p.byNumber[number]
@@ -98,8 +94,8 @@ func (p *Partitions[M]) newPartition(number int32, log Log) *Partition[M] {
 	return &Partition[M]{Number: number, log: log, Shard: s, Machine: m}
 }
 
-// Resigned tells Partitions that this broker no longer leads the partition. Waiting requests
-// get NOT_COORDINATOR. It returns at once.
+// Resigned records that this broker no longer leads the partition. Pending requests fail with NOT_COORDINATOR. It does
+// not block.
 func (p *Partitions[M]) Resigned(number int32) {
 	p.mu.Lock()
 	part := p.byNumber[number]
@@ -112,7 +108,7 @@ func (p *Partitions[M]) Resigned(number int32) {
 	}
 }
 
-// Close answers everything that waits and returns when all shards have stopped.
+// Close fails all pending requests and waits for all shards to stop.
 func (p *Partitions[M]) Close() {
 	p.mu.Lock()
 	p.closed = true
@@ -164,12 +160,12 @@ func (p *Partitions[M]) All() []*Partition[M] {
 	return all
 }
 
-// Run queues a decision that answers f.
+// Run queues a decision on behalf of request f, which fails if the decision cannot run.
 func (p *Partition[M]) Run(f Failer, fn func(t *Turn)) {
 	p.Shard.Submit(p.Machine.OwnTurns().Decision(f, fn), func(err error) { f.Fail(CodeOf(err)) })
 }
 
-// Submit queues a decision that answers nobody. refused may be nil.
-func (p *Partition[M]) Submit(fn func(t *Turn), refused func(err error)) {
-	p.Shard.Submit(p.Machine.OwnTurns().Decision(nil, fn), refused)
+// Submit queues a decision that has no associated request. rejected, if not nil, is called if the decision cannot run.
+func (p *Partition[M]) Submit(fn func(t *Turn), rejected func(err error)) {
+	p.Shard.Submit(p.Machine.OwnTurns().Decision(nil, fn), rejected)
 }

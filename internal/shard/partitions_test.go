@@ -36,13 +36,13 @@ func newCounters(t *testing.T) (*shard.Partitions[*counter], *shardtest.Log) {
 }
 
 func increase(p *shard.Partitions[*counter]) (int, wire.ErrorCode) {
-	return shard.Ask(p, "any", func(m *counter, t *shard.Turn) int {
+	return shard.Execute(p, "any", func(m *counter, t *shard.Turn) int {
 		t.Append(add("n", 1)[0])
 		return m.sums["n"] + 1
 	})
 }
 
-func TestAskAnswersAfterTheCommit(t *testing.T) {
+func TestResultIsReturnedAfterCommit(t *testing.T) {
 	p, _ := newCounters(t)
 	if n, code := increase(p); n != 2 || code != wire.None {
 		t.Errorf("%d, %s", n, code.Name())
@@ -62,7 +62,7 @@ func TestTooManyTurnsWait(t *testing.T) {
 	for range 1<<16 + 1 {
 		last = shard.Start(p, "any", func(m *counter, t *shard.Turn, r *shard.Reply[int]) {
 			t.Append(add("n", 1)[0])
-			t.Answer(r)
+			t.Respond(r)
 		})
 	}
 	if _, code := last.Wait(); code != wire.CoordinatorNotAvailable {

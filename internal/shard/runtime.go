@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Clock is the clock of a Runtime. Timers use the monotonic reading of Now; the wall clock is
-// only used for the nowMs that decisions get.
+// Clock is the time source of a Runtime. Timers use the monotonic reading of Now; the wall clock is only used for the
+// nowMs argument of decisions.
 type Clock interface {
 	Now() time.Time
 	// AfterFunc calls f on its own goroutine after d.
@@ -19,7 +19,7 @@ type WallClock interface {
 	WallMs() int64
 }
 
-// WallMs returns the wall clock's time in ms since 1970.
+// WallMs returns the clock's wall time in Unix milliseconds.
 func WallMs(c Clock) int64 {
 	if w, ok := c.(WallClock); ok {
 		return w.WallMs()
@@ -27,7 +27,7 @@ func WallMs(c Clock) int64 {
 	return c.Now().UnixMilli()
 }
 
-// Timer is what Clock.AfterFunc returns, such as a *time.Timer.
+// Timer is the result of Clock.AfterFunc. *time.Timer implements it.
 type Timer interface {
 	Reset(d time.Duration) bool
 	Stop() bool
@@ -42,25 +42,25 @@ func (SystemClock) Now() time.Time { return time.Now() }
 // AfterFunc calls f in its own goroutine after d, like time.AfterFunc.
 func (SystemClock) AfterFunc(d time.Duration, f func()) Timer { return time.AfterFunc(d, f) }
 
-// Runtime runs any number of shards. It owns their timers, in one heap behind one timer of the
-// clock, and the goroutines on which their loops run if no caller runs them.
+// Runtime runs any number of shards. It keeps their timers in a single heap, driven by one clock timer, and provides
+// goroutines for loops that are not run by a caller.
 type Runtime struct {
 	clock   Clock
-	stepper Stepper // nil: goroutines
+	stepper Stepper // nil except in simulations
 	begin   time.Time
-	// beginMs is the wall clock's time at begin.
+	// beginMs is the wall-clock time at begin.
 	beginMs int64
 	runs    sync.WaitGroup
 
 	mu     sync.Mutex
 	timers timerHeap
 	alarm  Timer
-	// alarmMs is when the alarm goes off; noAlarm if it is not set.
+	// alarmMs is when the alarm fires, or noAlarm if it is not set.
 	alarmMs int64
 	closed  bool
 }
 
-// NewRuntime returns a Runtime on that clock; nil means the real one.
+// NewRuntime returns a Runtime that uses clock, or the system clock if clock is nil.
 func NewRuntime(clock Clock) *Runtime {
 	if clock == nil {
 		clock = SystemClock{}
@@ -68,8 +68,7 @@ func NewRuntime(clock Clock) *Runtime {
 	return &Runtime{clock: clock, begin: clock.Now(), beginMs: WallMs(clock), alarmMs: noAlarm}
 }
 
-// Close stops the timers and waits until no loop runs on a goroutine of the runtime. Close the
-// shards first.
+// Close stops the timers and waits for all loops on Runtime goroutines to finish. Close the shards first.
 func (rt *Runtime) Close() {
 	rt.mu.Lock()
 	rt.closed = true
@@ -84,22 +83,22 @@ func (rt *Runtime) Close() {
 // Now returns the time of the runtime's clock.
 func (rt *Runtime) Now() time.Time { return rt.clock.Now() }
 
-// wallMs is the time for records.
+// wallMs returns the wall-clock time used for record timestamps.
 func (rt *Runtime) wallMs() int64 { return WallMs(rt.clock) }
 
-// MonotonicMs is the time since the runtime was created. Use it to measure durations: jumps of
-// the wall clock do not affect it.
+// MonotonicMs returns the milliseconds since the runtime was created. It is unaffected by wall clock jumps, so use it
+// to measure durations.
 func (rt *Runtime) MonotonicMs() int64 { return rt.monoMs() }
 
-// SteadyMs is the wall-clock time at which the runtime was created plus the time since. Use it
-// beside the wall clock to decide whether something is old enough to delete: a wall clock that
-// jumps ahead makes everything old at once.
+// SteadyMs returns the wall-clock time at which the runtime was created plus the monotonic time since. Check it in
+// addition to the wall clock before deleting expired data, so that a forward jump of the wall clock does not expire
+// everything at once.
 func (rt *Runtime) SteadyMs() int64 { return rt.beginMs + rt.monoMs() }
 
-// Monotonic is MonotonicMs with the clock's full resolution.
+// Monotonic is like MonotonicMs, but with the clock's full resolution.
 func (rt *Runtime) Monotonic() time.Duration { return rt.clock.Now().Sub(rt.begin) }
 
-// monoMs is the time of the timers.
+// monoMs returns the time used for timers.
 func (rt *Runtime) monoMs() int64 { return rt.clock.Now().Sub(rt.begin).Milliseconds() }
 
 // spawn continues the shard's loop on a goroutine of the runtime.

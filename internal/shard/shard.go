@@ -6,7 +6,7 @@ const (
 	// inlineSteps limits how many decisions one Submit runs on its caller's goroutine before a
 	// goroutine of the runtime takes over.
 	inlineSteps = 64
-	// maxIdleQueue is the longest queue whose memory an idle shard keeps.
+	// maxIdleQueue is the largest queue capacity that an idle shard retains.
 	maxIdleQueue = 16
 )
 
@@ -14,8 +14,8 @@ const (
 type Options struct {
 	Log     Log
 	Machine Machine
-	// LoadFailed, if not nil, is called on the loop if a load fails. The shard then refuses
-	// everything with ErrLoadFailed until the next Lead.
+	// LoadFailed, if not nil, is called on the loop if a load fails. The shard then rejects all decisions with
+	// ErrLoadFailed until the next Lead.
 	LoadFailed func(epoch int32, err error)
 }
 
@@ -28,7 +28,7 @@ type Shard struct {
 	loadFailed func(epoch int32, err error)
 
 	mu      sync.Mutex
-	running bool // the loop runs, or is about to
+	running bool // the loop is running or scheduled to run
 	queue   []task
 	due     []*timer
 	moved   bool // the log has reported a commit
@@ -42,29 +42,29 @@ type Shard struct {
 	// Owned by the loop.
 	leading    bool
 	epoch      int32
-	notLeading error // why there is no leadership
+	notLeading error // error returned while not leading
 	head       int64 // exclusive end of the replayed records
-	waiting    answers
+	waiting    completionQueue
 	confirm    confirmState
 	timers     map[any]*timer
-	todo       []task // of the current round, the current one first
+	todo       []task // tasks of the current round, starting with the running one
 	spare      []task
 }
 
 // task is a queued decision.
 type task struct {
-	decide  Decide
-	refused func(err error)
+	decide   Decide
+	rejected func(err error)
 }
 
-// target is the leadership that the owner requested last.
+// target is the leadership state that the owner requested most recently.
 type target struct {
 	gen   uint64
 	lead  bool
 	epoch int32
 }
 
-// New returns a shard that does not lead yet. It registers itself with the log.
+// New returns a shard that is not leading yet, and registers it for the log's commit notifications.
 func New(rt *Runtime, o Options) *Shard {
 	s := &Shard{rt: rt, log: o.Log, machine: o.Machine, loadFailed: o.LoadFailed, notLeading: ErrNotLeader}
 	s.confirmer, _ = o.Log.(Confirmer)
@@ -72,22 +72,22 @@ func New(rt *Runtime, o Options) *Shard {
 	return s
 }
 
-// Submit queues a decision. It runs once on the loop. If the shard does not lead by then,
-// refused (may be nil) is called instead with ErrNotLeader, ErrLoading, ErrLoadFailed or
-// ErrClosed, on the loop or on the caller's goroutine; it must not touch the machine.
+// Submit queues a decision, which runs once on the loop. If the shard is not leading, rejected (which may be nil) is
+// called instead with ErrNotLeader, ErrLoading, ErrLoadFailed or ErrClosed. It runs on the loop or on the caller's
+// goroutine and must not access the machine.
 //
-// Submit does not wait for an answer, but it may run this and other decisions and their Done
-// on the calling goroutine. Do not hold a lock that any of them needs.
-func (s *Shard) Submit(decide Decide, refused func(err error)) {
+// Submit does not wait for the result, but it may run this and other decisions, and their Done callbacks, on the
+// calling goroutine. Do not hold a lock that any of them needs.
+func (s *Shard) Submit(decide Decide, rejected func(err error)) {
 	s.mu.Lock()
-	if err := s.refusalLocked(); err != nil {
+	if err := s.unavailableLocked(); err != nil {
 		s.mu.Unlock()
-		if refused != nil {
-			refused(err)
+		if rejected != nil {
+			rejected(err)
 		}
 		return
 	}
-	s.queue = append(s.queue, task{decide, refused})
+	s.queue = append(s.queue, task{decide, rejected})
 	start := !s.running
 	s.running = true
 	s.mu.Unlock()
@@ -96,8 +96,8 @@ func (s *Shard) Submit(decide Decide, refused func(err error)) {
 	}
 }
 
-// refusalLocked returns why the shard takes no decisions now, or nil.
-func (s *Shard) refusalLocked() error {
+// unavailableLocked returns the reason why the shard does not accept decisions, or nil.
+func (s *Shard) unavailableLocked() error {
 	switch {
 	case s.dead != nil:
 		return s.dead
@@ -109,32 +109,32 @@ func (s *Shard) refusalLocked() error {
 	return nil
 }
 
-// Call submits a decision and waits for its answer. If fn returns an error, nothing is
-// appended, and the error is returned once everything that fn saw is committed. If the shard
-// or the log fails, the value is zero. Never call it on the loop.
+// Call submits a decision and waits for its result. If fn returns an error, nothing is appended, and the error is
+// returned once all records visible to fn are committed. If the shard or the log fails, Call returns the zero value. It
+// must not be called on the loop.
 func Call[T any](s *Shard, fn func(nowMs int64) ([]Record, T, error)) (T, error) {
 	var value T
 	var failure error
-	fate := make(chan error, 1)
-	tell := func(err error) { fate <- err }
+	result := make(chan error, 1)
+	notify := func(err error) { result <- err }
 	s.Submit(func(nowMs int64) Result {
 		var recs []Record
 		recs, value, failure = fn(nowMs)
 		if failure != nil {
 			recs = nil
 		}
-		return Result{Records: recs, Done: tell}
-	}, tell)
-	Await(s.rt, fate)
-	if err := <-fate; err != nil {
+		return Result{Records: recs, Done: notify}
+	}, notify)
+	Await(s.rt, result)
+	if err := <-result; err != nil {
 		var zero T
 		return zero, err
 	}
 	return value, failure
 }
 
-// DeleteBefore deletes the records before an offset, which the state no longer needs and which must be
-// committed. A log that cannot be shortened keeps them. Call it on the loop only.
+// DeleteBefore deletes the records before offset, which must be committed and no longer needed. It does nothing if the
+// log is not a Shortener. Call it on the loop only.
 func (s *Shard) DeleteBefore(offset int64) error {
 	if log, ok := s.log.(Shortener); ok && s.leading {
 		return log.DeleteBefore(s.epoch, offset)
@@ -142,8 +142,8 @@ func (s *Shard) DeleteBefore(offset int64) error {
 	return nil
 }
 
-// Close resigns, waits until the machine is unloaded and refuses everything
-// afterwards. Never call it on the loop.
+// Close resigns and waits until the machine is unloaded. All later decisions are rejected. It must not be called on the
+// loop.
 func (s *Shard) Close() {
 	s.mu.Lock()
 	if s.dead != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/shard/shardtest"
 )
 
-func TestAnswersWaitForTheCommit(t *testing.T) {
+func TestResponsesWaitForCommit(t *testing.T) {
 	f := newFixture(t)
 	f.log.Hold()
 	first, second := f.write("a", 1), f.write("a", 2)
@@ -17,15 +17,15 @@ func TestAnswersWaitForTheCommit(t *testing.T) {
 	if *value != 3 {
 		t.Fatalf("the head is at %d, want 3: records are replayed at once", *value)
 	}
-	unanswered(t, first)
+	pending(t, first)
 	f.log.CommitTo(1)
-	answered(t, first, nil)
+	responded(t, first, nil)
 	f.flush()
-	unanswered(t, second)
-	unanswered(t, seen)
+	pending(t, second)
+	pending(t, seen)
 	f.log.CommitTo(2)
-	answered(t, second, nil)
-	answered(t, seen, nil)
+	responded(t, second, nil)
+	responded(t, seen, nil)
 }
 
 func TestOneDecisionIsOneBatch(t *testing.T) {
@@ -36,7 +36,7 @@ func TestOneDecisionIsOneBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	answered(t, f.write("a", 3), nil)
+	responded(t, f.write("a", 3), nil)
 	got := f.log.Batches()
 	if len(got) != 2 || len(got[0]) != 2 || len(got[1]) != 1 {
 		t.Fatalf("batches %v, want one of two records and one of one", got)
@@ -44,14 +44,14 @@ func TestOneDecisionIsOneBatch(t *testing.T) {
 	shardtest.CheckReplay(t, f.shard, f.log, f.machine, newTally())
 }
 
-func TestRefusedAppendChangesNothing(t *testing.T) {
+func TestRejectedAppendChangesNothing(t *testing.T) {
 	for _, failure := range []error{shard.ErrNotLeader, shard.ErrStaleEpoch, shard.ErrStorage} {
 		f := newFixture(t)
-		answered(t, f.write("a", 1), nil)
+		responded(t, f.write("a", 1), nil)
 		f.log.FailAppends(failure)
-		answered(t, f.write("a", 10), failure)
+		responded(t, f.write("a", 10), failure)
 		f.log.FailAppends(nil)
-		if value, fate := f.submitRead("a"); <-fate != nil || *value != 1 {
+		if value, result := f.submitRead("a"); <-result != nil || *value != 1 {
 			t.Fatalf("%v: the head is at %d, want 1", failure, *value)
 		}
 		shardtest.CheckReplay(t, f.shard, f.log, f.machine, newTally())
@@ -71,10 +71,10 @@ func TestCallReturnsTheDecisionsErrorAtCommit(t *testing.T) {
 		back <- err
 	}()
 	f.flush()
-	unanswered(t, back)
+	pending(t, back)
 	f.log.Release()
-	answered(t, back, refusal)
-	if value, fate := f.submitRead("a"); <-fate != nil || *value != 1 {
+	responded(t, back, refusal)
+	if value, result := f.submitRead("a"); <-result != nil || *value != 1 {
 		t.Fatalf("a refused decision appended its records: sum %d, want 1", *value)
 	}
 }
@@ -88,22 +88,22 @@ func TestLostLeadership(t *testing.T) {
 	f.log.CommitTo(1)
 	f.log.Depose()
 	f.shard.Resign()
-	answered(t, committed, nil)
-	answered(t, appended, shard.ErrUnknownOutcome)
-	answered(t, seen, shard.ErrNotLeader)
-	answered(t, f.write("a", 3), shard.ErrNotLeader)
+	responded(t, committed, nil)
+	responded(t, appended, shard.ErrUnknownOutcome)
+	responded(t, seen, shard.ErrNotLeader)
+	responded(t, f.write("a", 3), shard.ErrNotLeader)
 	f.log.TruncateTo(1)
 	f.log.Release()
 	f.lead(2)
-	if value, fate := f.submitRead("a"); <-fate != nil || *value != 1 {
+	if value, result := f.submitRead("a"); <-result != nil || *value != 1 {
 		t.Fatalf("the head is at %d after reload, want 1", *value)
 	}
 	shardtest.CheckReplay(t, f.shard, f.log, f.machine, newTally())
 }
 
-// A record of another leader that is committed at the same offset does not answer the decision
-// whose record it has replaced.
-func TestAnotherLeadersCommitAnswersNothing(t *testing.T) {
+// Another leader's record that is committed at the same offset must not complete the decision whose record it
+// overwrote.
+func TestOverwrittenRecordIsNotAcknowledged(t *testing.T) {
 	f := newFixture(t)
 	f.log.Hold()
 	lost := f.write("a", 1)
@@ -115,30 +115,29 @@ func TestAnotherLeadersCommitAnswersNothing(t *testing.T) {
 	}
 	f.log.Release()
 	f.flush()
-	unanswered(t, lost)
+	pending(t, lost)
 	f.shard.Resign()
-	answered(t, lost, shard.ErrUnknownOutcome)
+	responded(t, lost, shard.ErrUnknownOutcome)
 }
 
-func TestCloseAnswersAndRefuses(t *testing.T) {
+func TestCloseFailsPendingAndNewDecisions(t *testing.T) {
 	f := newFixture(t)
 	f.log.Hold()
 	waiting := f.write("a", 1)
 	f.flush()
 	f.shard.Close()
-	answered(t, waiting, shard.ErrUnknownOutcome)
-	answered(t, f.write("a", 1), shard.ErrClosed)
+	responded(t, waiting, shard.ErrUnknownOutcome)
+	responded(t, f.write("a", 1), shard.ErrClosed)
 	f.shard.Lead(9)
-	answered(t, f.write("a", 1), shard.ErrClosed)
+	responded(t, f.write("a", 1), shard.ErrClosed)
 	f.shard.Close()
 	if len(f.machine.unloads) != 1 {
 		t.Fatalf("unloaded %d times, want once", len(f.machine.unloads))
 	}
 }
 
-// A caller runs the loop if it is idle, but it does not run the decisions of all others
-// forever.
-func TestBorrowedGoroutineIsGivenBack(t *testing.T) {
+// A caller runs the loop if it is idle, but must not be kept running other callers' decisions indefinitely.
+func TestInlineLoopIsBounded(t *testing.T) {
 	f := newFixture(t)
 	gate := make(chan struct{})
 	var fates []chan error
@@ -151,8 +150,8 @@ func TestBorrowedGoroutineIsGivenBack(t *testing.T) {
 		return shard.Result{}
 	}, nil)
 	close(gate)
-	for _, fate := range fates {
-		answered(t, fate, nil)
+	for _, result := range fates {
+		responded(t, result, nil)
 	}
 	shardtest.CheckReplay(t, f.shard, f.log, f.machine, newTally())
 }
@@ -171,6 +170,6 @@ func TestPanicOnTheLoopClosesTheShard(t *testing.T) {
 		}()
 		f.shard.Submit(func(int64) shard.Result { panic("BUG: of a test") }, nil)
 	}()
-	answered(t, waiting, shard.ErrUnknownOutcome)
-	answered(t, f.write("a", 1), shard.ErrClosed)
+	responded(t, waiting, shard.ErrUnknownOutcome)
+	responded(t, f.write("a", 1), shard.ErrClosed)
 }

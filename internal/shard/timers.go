@@ -8,9 +8,8 @@ import (
 
 const noAlarm = math.MaxInt64
 
-// timer is a scheduled decision. Its place in the heap may be earlier than its deadline: every
-// heartbeat pushes a deadline back, which is then a store instead of a heap operation. The
-// timer is put back into the heap when its old time comes.
+// timer is a scheduled decision. Its heap entry may be earlier than its deadline: extending a deadline, as every
+// heartbeat does, only updates a field, and the timer is reinserted when the old entry comes due.
 type timer struct {
 	shard *Shard
 	key   any
@@ -19,13 +18,12 @@ type timer struct {
 	decide     Decide
 	// Guarded by the runtime's mu.
 	heapMs int64
-	index  int // in the heap, -1 if not in it
+	index  int // position in the heap, or -1
 }
 
-// Schedule runs decide on the loop after delayMs, unless the timer is cancelled, replaced by
-// another Schedule with the same key, or the shard is unloaded before that. Keys are compared
-// with ==. Call it on the loop only (in a decision, Done, Replay or Loaded), and only while
-// the shard leads or loads.
+// Schedule runs decide on the loop after delayMs, unless the timer is canceled, is replaced by another Schedule with
+// the same key, or the shard is unloaded first. Keys are compared with ==. Call it on the loop only (in a decision,
+// Done, Replay or Loaded), and only while the shard is leading or loading.
 func (s *Shard) Schedule(key any, delayMs int64, decide Decide) {
 	deadlineMs := s.rt.monoMs() + max(delayMs, 0)
 	t := s.timers[key]
@@ -62,7 +60,7 @@ func (s *Shard) cancelAll() {
 	s.timers = nil
 }
 
-// fireDue runs a timer whose place in the heap is due.
+// fireDue runs a timer whose heap entry is due, or reinserts it if its deadline was extended.
 func (s *Shard) fireDue(t *timer) {
 	if s.timers[t.key] != t {
 		return
@@ -91,8 +89,8 @@ func (rt *Runtime) arm(t *timer, atMs int64) {
 	rt.setAlarmLocked()
 }
 
-// disarm removes the timer from the heap. The alarm stays set: going off for nothing is
-// cheaper than moving it with each cancelled timer.
+// disarm removes the timer from the heap. The alarm stays set, because a spurious wakeup is cheaper than resetting it
+// for each canceled timer.
 func (rt *Runtime) disarm(t *timer) {
 	rt.mu.Lock()
 	defer rt.mu.Unlock()
@@ -101,8 +99,7 @@ func (rt *Runtime) disarm(t *timer) {
 	}
 }
 
-// setAlarmLocked makes the clock's timer go off at the heap's earliest entry, if it would go
-// off later.
+// setAlarmLocked moves the alarm forward if the heap's earliest entry is due before it.
 func (rt *Runtime) setAlarmLocked() {
 	if len(rt.timers) == 0 || rt.timers[0].heapMs >= rt.alarmMs {
 		return
@@ -116,7 +113,7 @@ func (rt *Runtime) setAlarmLocked() {
 	rt.alarm.Reset(delay)
 }
 
-// ring hands every due timer to its shard's loop.
+// ring passes every due timer to its shard's loop.
 func (rt *Runtime) ring() {
 	rt.mu.Lock()
 	rt.alarmMs = noAlarm

@@ -26,17 +26,17 @@ func bubble(t *testing.T, fn func(t *testing.T, f *fixture)) {
 
 func TestTimerDecides(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
-		fate := make(chan error, 1)
+		result := make(chan error, 1)
 		start := time.Now()
 		f.onLoop(func() {
 			f.shard.Schedule("k", 1500, func(nowMs int64) shard.Result {
 				if nowMs != time.Now().UnixMilli() {
 					t.Errorf("nowMs %d", nowMs)
 				}
-				return shard.Result{Records: add("a", 1), Done: func(err error) { fate <- err }}
+				return shard.Result{Records: add("a", 1), Done: func(err error) { result <- err }}
 			})
 		})
-		answered(t, fate, nil)
+		responded(t, result, nil)
 		if took := time.Since(start); took != 1500*time.Millisecond {
 			t.Fatalf("ran after %v", took)
 		}
@@ -99,7 +99,7 @@ func TestUnloadCancelsTimers(t *testing.T) {
 
 // Heartbeats extend a deadline repeatedly. The timer still fires once, and only after the last
 // extension.
-func TestPushedBackTimerRingsOnce(t *testing.T) {
+func TestExtendedTimerFiresOnce(t *testing.T) {
 	bubble(t, func(t *testing.T, f *fixture) {
 		var rang []time.Duration
 		start := time.Now()
@@ -122,7 +122,7 @@ func TestPushedBackTimerRingsOnce(t *testing.T) {
 	})
 }
 
-// A timer that reschedules itself in its own decision, with many shards at once.
+// Timers that reschedule themselves must work for many shards at once.
 func TestManyShardsShareOneClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		rt := shard.NewRuntime(nil)

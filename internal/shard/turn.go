@@ -7,38 +7,36 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// errTimedOut ends an answer that has waited too long for a commit.
-var errTimedOut = errors.New("not committed in time")
+// errTimedOut is the error for a turn that has waited too long for its commit.
+var errTimedOut = errors.New("timed out waiting for the commit")
 
-// Turn is one decision of a coordinator: its records, its answers, and what runs when
-// everything that it saw is committed.
+// Turn is one decision of a coordinator: its records, its responses, and the callbacks to run once all records visible
+// to it are committed.
 type Turn struct {
-	// NowMs is the wall clock.
+	// NowMs is the wall-clock time of the turn.
 	NowMs int64
 	// Records are appended as one batch.
 	Records []Record
-	// Waiting is a request that a function passed to Then will answer. The turn itself only
-	// reports failures to it.
+	// Waiting is a request that a Then callback will respond to. The turn itself only reports failures to it.
 	Waiting Failer
 
-	turns   *Turns
-	answers []Answer
-	// after runs once the result of the append is known, before the answers are sent. It may add
-	// answers.
-	after    []func(err error)
-	begunMs  int64 // on the runtime's monotonic clock
-	answered bool  // the answers were sent or given up
-	finished bool
+	turns     *Turns
+	responses []Response
+	// after holds the callbacks that run once the result of the append is known, before the responses are sent. They
+	// may add responses.
+	after     []func(err error)
+	begunMs   int64 // on the runtime's monotonic clock
+	responded bool  // the responses were sent or have failed
+	finished  bool
 }
 
-// Answer is a response that is sent when its turn is committed.
-type Answer interface {
+// Response is a pending response, which is sent when its turn is committed.
+type Response interface {
 	Failer
 	Send()
 }
 
-// Failer is a request that can be refused with an error code. Everything after its first
-// answer is ignored.
+// Failer is a request that can be failed with an error code. Calls after its first response are ignored.
 type Failer interface {
 	Fail(code wire.ErrorCode)
 }
@@ -46,37 +44,36 @@ type Failer interface {
 // Append adds a record to the turn's batch.
 func (t *Turn) Append(r Record) { t.Records = append(t.Records, r) }
 
-// Answer sends an answer when everything that the turn saw is committed.
-func (t *Turn) Answer(a Answer) { t.answers = append(t.answers, a) }
+// Respond queues a response, which is sent once all records visible to the turn are committed.
+func (t *Turn) Respond(a Response) { t.responses = append(t.responses, a) }
 
-// AnswerDespite is Answer for records that may already be in the log. If the append fails with the
-// error done, which says so, the answer is the same and waits for the commit of the existing
-// records.
-func (t *Turn) AnswerDespite(a Answer, done error) {
+// RespondDespite is like Respond, for records that may already be in the log. If the append fails with the error done,
+// the response is still sent, after the existing records are committed.
+func (t *Turn) RespondDespite(a Response, done error) {
 	ts := t.turns
 	t.Then(func(err error) {
 		switch {
 		case err == nil:
-			t.Answer(a)
+			t.Respond(a)
 		case errors.Is(err, done):
-			ts.Submit(a, func(t *Turn) { t.Answer(a) })
+			ts.Submit(a, func(t *Turn) { t.Respond(a) })
 		default:
 			a.Fail(CodeOf(err))
 		}
 	})
 }
 
-// Then runs fn on the loop once the result of the append is known: nil when the records are
+// Then registers fn to run on the loop once the result of the append is known. It receives nil if the records are
 // committed.
 func (t *Turn) Then(fn func(err error)) { t.after = append(t.after, fn) }
 
-// giveUp answers every request of the turn with code.
-func (t *Turn) giveUp(code wire.ErrorCode) {
-	if t.answered {
+// fail fails every request of the turn with code.
+func (t *Turn) fail(code wire.ErrorCode) {
+	if t.responded {
 		return
 	}
-	t.answered = true
-	for _, a := range t.answers {
+	t.responded = true
+	for _, a := range t.responses {
 		a.Fail(code)
 	}
 	if t.Waiting != nil {
@@ -84,22 +81,22 @@ func (t *Turn) giveUp(code wire.ErrorCode) {
 	}
 }
 
-// done is the Done of the turn's Result.
+// done is the Done callback of the turn's Result.
 func (t *Turn) done(err error) {
 	t.finished = true
 	t.turns.uncommitted--
 	if err != nil {
-		t.giveUp(CodeOf(err))
+		t.fail(CodeOf(err))
 	}
-	own := t.answers
-	if t.answered {
-		own = nil // they have their answer
+	own := t.responses
+	if t.responded {
+		own = nil // they have already failed
 	}
-	t.answered, t.answers = true, nil
+	t.responded, t.responses = true, nil
 	for _, fn := range t.after {
 		fn(err)
 	}
-	for _, a := range slices.Concat(own, t.answers) {
+	for _, a := range slices.Concat(own, t.responses) {
 		a.Send()
 	}
 }
@@ -118,26 +115,26 @@ type Turns struct {
 // OwnTurns returns the turns of the machine that embeds them.
 func (ts *Turns) OwnTurns() *Turns { return ts }
 
-// Attach sets the machine's shard and how long an answer may wait for its commit.
+// Attach sets the machine's runtime, shard and commit timeout.
 func (ts *Turns) Attach(rt *Runtime, s *Shard, commitTimeoutMs int64) {
 	ts.Runtime, ts.Shard, ts.timeoutMs = rt, s, commitTimeoutMs
 }
 
-// Uncommitted returns the number of turns that wait for their commit.
+// Uncommitted returns the number of turns that are waiting for their commit.
 func (ts *Turns) Uncommitted() int { return ts.uncommitted }
 
 // Pending returns the number of turns that may still time out.
 func (ts *Turns) Pending() int { return len(ts.pending.turns) }
 
-// ForgetTurns drops the turns whose answers wait, when the partition is unloaded.
+// ForgetTurns drops the pending turns. It is called when the partition is unloaded.
 func (ts *Turns) ForgetTurns() { ts.pending = pendingTurns{} }
 
-// maxUncommitted limits the turns that wait for commits. If commits stop for long, clients time
-// out and retry, and each retry would leave a turn behind.
+// maxUncommitted limits the number of turns waiting for a commit. If commits stall, clients time out and retry, and
+// each retry would add another turn.
 const maxUncommitted = 1 << 16
 
-// Decision turns fn into a Decide for Submit and Schedule. If f is not nil, it is the request
-// that fn answers, and it is refused if too many turns are waiting.
+// Decision converts fn to a Decide for Submit and Schedule. f, if not nil, is the request that fn responds to; it fails
+// with COORDINATOR_NOT_AVAILABLE if too many turns are waiting.
 func (ts *Turns) Decision(f Failer, fn func(t *Turn)) Decide {
 	return func(nowMs int64) Result {
 		if f != nil && ts.uncommitted >= maxUncommitted {
@@ -146,7 +143,7 @@ func (ts *Turns) Decision(f Failer, fn func(t *Turn)) Decide {
 		}
 		t := &Turn{turns: ts, NowMs: nowMs, begunMs: ts.Runtime.MonotonicMs()}
 		fn(t)
-		if len(t.Records) == 0 && len(t.answers) == 0 && len(t.after) == 0 && t.Waiting == nil {
+		if len(t.Records) == 0 && len(t.responses) == 0 && len(t.after) == 0 && t.Waiting == nil {
 			return Result{}
 		}
 		ts.uncommitted++
@@ -164,8 +161,8 @@ func (ts *Turns) Submit(f Failer, fn func(t *Turn)) {
 	})
 }
 
-// pendingTurns are the turns whose answers wait, oldest first. All may wait equally long, so a
-// single timer for the oldest is enough.
+// pendingTurns holds the turns that are waiting for a commit, oldest first. All have the same timeout, so a single
+// timer for the oldest is enough.
 type pendingTurns struct {
 	turns []*Turn
 	armed bool
@@ -206,14 +203,14 @@ func (p *pendingTurns) arm(ts *Turns, delayMs int64) {
 	})
 }
 
-// expire gives up the turns that have waited too long and schedules the next check.
+// expire fails the turns that have timed out and schedules the next check.
 func (p *pendingTurns) expire(ts *Turns) {
 	p.armed = false
 	nowMs := ts.Runtime.MonotonicMs()
 	p.drop(func(t *Turn) bool {
 		late := nowMs-t.begunMs >= ts.timeoutMs
 		if late {
-			t.giveUp(CodeOf(errTimedOut))
+			t.fail(CodeOf(errTimedOut))
 		}
 		return late || t.finished
 	})

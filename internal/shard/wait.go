@@ -1,30 +1,30 @@
 package shard
 
-// answer is a Done that waits for a commit.
-type answer struct {
-	end   int64  // everything below it must be committed
-	round uint64 // for a read, the confirmation that must have ended
+// completion is a Done callback that is waiting for a commit.
+type completion struct {
+	end   int64  // offset up to which the log must be committed
+	round uint64 // for a read, the confirmation round that must have finished
 	read  bool
 	done  func(err error)
 }
 
-// answers is a queue whose ends never decrease from front to back.
-type answers struct {
-	items []answer
+// completionQueue is a FIFO queue of completions with non-decreasing end offsets.
+type completionQueue struct {
+	items []completion
 	first int
 }
 
-func (q *answers) len() int { return len(q.items) - q.first }
+func (q *completionQueue) len() int { return len(q.items) - q.first }
 
-func (q *answers) push(a answer) { q.items = append(q.items, a) }
+func (q *completionQueue) push(a completion) { q.items = append(q.items, a) }
 
-func (q *answers) pop() answer {
+func (q *completionQueue) pop() completion {
 	a := q.items[q.first]
-	q.items[q.first] = answer{}
+	q.items[q.first] = completion{}
 	q.first++
 	switch {
 	case q.first == len(q.items) && cap(q.items) > maxIdleQueue:
-		*q = answers{}
+		*q = completionQueue{}
 	case q.first == len(q.items):
 		q.items, q.first = q.items[:0], 0
 	case q.first > maxIdleQueue && q.first > len(q.items)/2:
@@ -48,30 +48,30 @@ type confirmState struct {
 	inProgress bool
 }
 
-// awaitRead answers a decision without records when everything that it saw is committed and,
-// if the log requires it, leadership has been confirmed since.
+// awaitRead completes a read once all records visible to it are committed and, if the log requires it, leadership has
+// been confirmed since the read.
 func (s *Shard) awaitRead(done func(err error)) {
 	if done == nil {
 		return
 	}
-	a := answer{end: s.head, read: true, done: done}
+	a := completion{end: s.head, read: true, done: done}
 	if s.confirmer != nil {
 		a.round = s.confirm.begun + 1
 	}
 	s.waiting.push(a)
-	s.sendAnswers()
+	s.runCompletions()
 }
 
-// awaitWrite answers a decision whose records end at that offset.
+// awaitWrite completes a decision once the log is committed up to end.
 func (s *Shard) awaitWrite(end int64, done func(err error)) {
 	if done != nil {
-		s.waiting.push(answer{end: end, done: done})
+		s.waiting.push(completion{end: end, done: done})
 	}
-	s.sendAnswers()
+	s.runCompletions()
 }
 
-// sendAnswers sends all answers that no longer wait for anything, in order.
-func (s *Shard) sendAnswers() {
+// runCompletions runs, in order, all completions that are ready.
+func (s *Shard) runCompletions() {
 	for s.leading && s.waiting.len() > 0 {
 		committed := s.log.Committed(s.epoch)
 		a := s.waiting.items[s.waiting.first]
@@ -79,7 +79,7 @@ func (s *Shard) sendAnswers() {
 			return
 		}
 		var err error
-		// A commit beyond what a read saw proves leadership after that read.
+		// A commit past the read's position already proves leadership after the read.
 		if a.round > 0 && committed == a.end {
 			c := s.confirmation(a.round)
 			if c.round < a.round {
@@ -92,8 +92,8 @@ func (s *Shard) sendAnswers() {
 	}
 }
 
-// confirmation returns the last finished round. If the wanted one has not begun, it begins it,
-// unless an earlier one is still in progress.
+// confirmation returns the last finished round. It starts the wanted round if necessary, unless an earlier one is still
+// in progress.
 func (s *Shard) confirmation(wanted uint64) confirmation {
 	c := s.lastConfirmed()
 	if c.round >= s.confirm.begun {
@@ -115,7 +115,7 @@ func (s *Shard) lastConfirmed() confirmation {
 	return s.confirmed
 }
 
-// roundEnded may be called from anywhere, also on the loop.
+// roundEnded records the result of a confirmation round. It may be called from any goroutine, including the loop.
 func (s *Shard) roundEnded(round uint64, err error) {
 	s.mu.Lock()
 	if round > s.confirmed.round {

@@ -10,79 +10,79 @@ import (
 // newConfirmed returns a shard with a log that has to confirm its leadership.
 func newConfirmed(t *testing.T) (*fixture, *shardtest.ConfirmLog) {
 	log := shardtest.NewConfirmLog()
-	f := newUnled(t, log.Log, log)
+	f := newFollower(t, log.Log, log)
 	f.lead(1)
 	return f, log
 }
 
 func TestReadsWaitForAConfirmation(t *testing.T) {
 	f, log := newConfirmed(t)
-	answered(t, f.write("a", 1), nil)
+	responded(t, f.write("a", 1), nil)
 	log.HoldConfirms()
 	_, first := f.submitRead("a")
 	f.flush()
 	_, second := f.submitRead("a")
 	_, third := f.submitRead("a")
 	f.flush()
-	unanswered(t, first)
+	pending(t, first)
 	if log.Confirms() != 1 {
 		t.Fatalf("%d confirmations, want 1", log.Confirms())
 	}
 	log.EndConfirms(nil)
-	answered(t, first, nil)
+	responded(t, first, nil)
 	f.flush()
 	// A confirmation that started before a read does not count for it. One more serves all reads
 	// that have arrived meanwhile.
-	unanswered(t, second)
+	pending(t, second)
 	if log.Confirms() != 2 {
 		t.Fatalf("%d confirmations, want 2", log.Confirms())
 	}
 	log.EndConfirms(nil)
-	answered(t, second, nil)
-	answered(t, third, nil)
+	responded(t, second, nil)
+	responded(t, third, nil)
 }
 
-func TestRefusedConfirmationFailsTheRead(t *testing.T) {
+func TestFailedConfirmationFailsRead(t *testing.T) {
 	f, log := newConfirmed(t)
 	log.HoldConfirms()
 	_, stale := f.submitRead("a")
 	f.flush()
 	log.EndConfirms(shard.ErrNotLeader)
-	answered(t, stale, shard.ErrNotLeader)
+	responded(t, stale, shard.ErrNotLeader)
 }
 
 func TestLaterCommitConfirmsARead(t *testing.T) {
 	f, log := newConfirmed(t)
 	log.HoldConfirms()
 	_, seen := f.submitRead("a")
-	answered(t, f.write("a", 1), nil)
-	answered(t, seen, nil)
+	responded(t, f.write("a", 1), nil)
+	responded(t, seen, nil)
 }
 
-// A confirmation of an earlier leadership must not answer a read of a later one.
+// A confirmation from an earlier epoch must not complete a read in a later one.
 func TestConfirmationOfAnEarlierEpoch(t *testing.T) {
 	f, log := newConfirmed(t)
 	log.HoldConfirms()
 	_, old := f.submitRead("a")
 	f.flush()
 	f.shard.Resign()
-	answered(t, old, shard.ErrNotLeader)
+	responded(t, old, shard.ErrNotLeader)
 	f.lead(2)
 	_, seen := f.submitRead("a")
 	f.flush()
 	log.EndConfirms(nil) // both the old and the new one
-	answered(t, seen, nil)
+	responded(t, seen, nil)
 
 	_, seen = f.submitRead("a")
 	f.flush()
 	f.shard.Resign()
-	answered(t, seen, shard.ErrNotLeader)
+	responded(t, seen, shard.ErrNotLeader)
 	stale := log // its confirmation is still in progress
 	f.lead(3)
 	stale.EndConfirms(nil)
 	_, seen = f.submitRead("a")
 	f.flush()
-	unanswered(t, seen)
+	pending(t, seen)
 	log.EndConfirms(nil)
-	answered(t, seen, nil)
+	responded(t, seen, nil)
 }

@@ -2,67 +2,65 @@ package share
 
 import "math"
 
-// batchSpan is a batch of the log, as far as acquiring has to know it.
+// batchSpan is the information about a log batch that is needed to acquire its records.
 type batchSpan struct {
 	first, last int64
-	// skipped batches have no records for the group, because it reads committed records only and their
-	// transaction was aborted.
+	// skipped is set for a batch of an aborted transaction if the group uses read_committed.
 	skipped bool
-	// marker is the end of a transaction. Members get it, because Kafka's do and programs wait for its
-	// offset among those that were acknowledged; the client itself says that it is no record.
+	// marker is set for a transaction marker. As in Kafka, markers are acquired like records, because applications wait
+	// for their offsets to be acknowledged. The client acknowledges them as gaps.
 	marker bool
 }
 
-// portion limits what a member gets at once.
-type portion struct {
-	// records is the number wanted. Without strict a batch is taken whole if its first record is
-	// (KIP-1206).
+// acquireLimits limits the records that a member acquires in one fetch.
+type acquireLimits struct {
+	// records is the requested number of records. Unless strict is set, the last batch is acquired in full even if it
+	// exceeds this number (KIP-1206).
 	records int64
 	strict  bool
-	// batchSize is the number of records after which a range of acquired records ends, at the next
-	// batch of the log (BatchSize of ShareFetch). It has no effect with strict, or if it is not positive.
+	// batchSize is the number of records after which an acquired range ends at the next batch boundary (BatchSize in
+	// ShareFetch). It has no effect if strict is set or if it is not positive.
 	batchSize int64
-	// locks is how many records from the start offset on may be in members' hands
-	// (share.partition.max.record.locks).
+	// locks is the size of the in-flight window that begins at the start offset (share.partition.max.record.locks).
 	locks      int64
 	deadlineMs int64
 }
 
 // endsRange reports whether a range of acquired records has reached the batch size.
-func (p *portion) endsRange(r Acquired) bool {
+func (p *acquireLimits) endsRange(r Acquired) bool {
 	return !p.strict && p.batchSize > 0 && r.Last-r.First+1 >= p.batchSize
 }
 
-// Acquired is a run of records that a member got.
+// Acquired is a contiguous range of records that a member has acquired.
 type Acquired struct {
 	First, Last int64
-	// Count is the number of deliveries, this one included.
+	// Count is the delivery count, including this delivery.
 	Count int16
 }
 
-// acquirer gives available records to a member, batch by batch in the order of the log.
+// acquirer acquires available records for a member, batch by batch in log order.
 type acquirer struct {
-	r    *records
-	by   *member
-	p    policy
-	want portion
+	r     *records
+	owner *member
+	p     policy
+	want  acquireLimits
 
 	taken int64
 	got   []Acquired
-	// full is set when the member gets nothing more.
+	// full is set once the member can acquire no more records.
 	full bool
-	seen int64 // everything before was looked at
+	seen int64 // offsets below this have been processed
 }
 
-// acquire begins to give records to a member, from the offset on.
-func (r *records) acquire(m *member, from int64, want portion, p policy) acquirer {
-	return acquirer{r: r, by: m, p: p, want: want, seen: from}
+// acquire returns an acquirer for a member that starts at offset from.
+func (r *records) acquire(m *member, from int64, want acquireLimits, p policy) acquirer {
+	return acquirer{r: r, owner: m, p: p, want: want, seen: from}
 }
 
-// batch takes what is available of a batch; false if that was nothing.
+// batch acquires the available records of a batch and reports whether there were any.
 func (a *acquirer) batch(b batchSpan) bool {
 	r := a.r
-	// There is nothing between batches: compaction has removed it.
+	// Archive any gap before the batch; compaction has removed those offsets.
 	a.archive(a.seen, b.first-1)
 	a.seen = max(a.seen, b.last+1)
 	if b.skipped || b.marker && r.tried(b.first) {
@@ -75,76 +73,76 @@ func (a *acquirer) batch(b batchSpan) bool {
 	}
 	r.extend(min(b.last+1, r.start+a.want.locks))
 	before := a.taken
-	for i := r.find(b.first); i < len(r.stretches) && r.stretches[i].first <= b.last && !a.full; i++ {
-		s := &r.stretches[i]
+	for i := r.find(b.first); i < len(r.ranges) && r.ranges[i].first <= b.last && !a.full; i++ {
+		s := &r.ranges[i]
 		if s.state != available {
 			continue
 		}
-		room, reduced := a.room(s)
+		allowed, reduced := a.allowance(s)
 		first, last := max(s.first, b.first), min(s.last, b.last)
-		last = min(last, first+room-1)
+		last = min(last, first+allowed-1)
 		if last < first {
 			a.full = true
 			break
 		}
 		i = a.take(first, last, first == b.first)
-		a.full = reduced // as in Kafka: nothing else goes along with such records
+		a.full = reduced // as in Kafka, a throttled redelivery includes no other records
 	}
 	return a.taken > before
 }
 
-// tried reports whether a member has had the record.
+// tried reports whether the record has been delivered before.
 func (r *records) tried(offset int64) bool {
 	i := r.find(offset)
-	return i < len(r.stretches) && r.stretches[i].first <= offset && r.stretches[i].count > 0
+	return i < len(r.ranges) && r.ranges[i].first <= offset && r.ranges[i].count > 0
 }
 
-// archive skips offsets without a record that the group wants.
+// archive archives offsets that have no deliverable record.
 func (a *acquirer) archive(first, last int64) {
 	r := a.r
 	if first > last {
 		return
 	}
 	r.extend(min(last+1, r.start+a.want.locks))
-	r.change(first, last, func(s *stretch) {
+	r.change(first, last, func(s *offsetRange) {
 		if s.state == available {
-			s.state, s.by = archived, nil // it needs no writing: whoever reads the log again sees it again
+			s.state, s.owner = archived, nil // not persisted, because a new leader finds the same gap in the log
 		}
 	})
 	if r.end > last {
 		return
 	}
-	// There are more than may be locked. That limits nobody if nothing before them is open.
-	if r.tidy(); len(r.stretches) == 0 && first <= r.end {
+	// The gap exceeds the in-flight window. Skip all of it if no earlier records are in flight.
+	if r.tidy(); len(r.ranges) == 0 && first <= r.end {
 		r.start, r.end = last+1, last+1
 	}
 }
 
-// room returns how many records of a stretch the member may still get, and whether that is less because of
-// earlier tries. A record that nobody can process must not take all others of its portion along to the delivery
-// limit. So after half of the tries each next one gets half as many records, and the last one a single record.
-// With a limit of two there is no such try, as in Kafka.
-func (a *acquirer) room(s *stretch) (records int64, reduced bool) {
+// allowance returns how many records of a range the member may still acquire, and whether that number is reduced
+// because of earlier deliveries. The reduction keeps a poison record from driving the records delivered with it to the
+// delivery limit. After half of the allowed deliveries, each further delivery has half as many records, and the last
+// has a single record. As in Kafka, there is no reduction if the limit is two.
+func (a *acquirer) allowance(s *offsetRange) (records int64, reduced bool) {
 	records = noDeadline / 2
 	if a.want.strict {
 		records = a.want.records
 	}
 	if half := max(a.p.deliveries+1, 4) / 2; s.count >= half && a.p.deliveries > 2 {
-		portion := int64(1)
+		acquireLimits := int64(1)
 		if s.count+1 < a.p.deliveries {
-			portion = max(int64(s.portion)>>(s.count-half+1), 1)
+			acquireLimits = max(int64(s.portion)>>(s.count-half+1), 1)
 		}
-		records, reduced = min(records, portion), true
+		records, reduced = min(records, acquireLimits), true
 	}
 	return records - a.taken, reduced
 }
 
-// take locks available records of one stretch and returns its index.
+// take acquires available records within one range and returns the index of the acquired range.
 func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	i := a.r.cut(first)
 	a.r.cut(last + 1)
-	s := &a.r.stretches[i]
-	s.state, s.by, s.deadlineMs = acquired, a.by, a.want.deadlineMs
+	s := &a.r.ranges[i]
+	s.state, s.owner, s.deadlineMs = acquired, a.owner, a.want.deadlineMs
 	s.count++
 	a.r.deadlineMs = min(a.r.deadlineMs, s.deadlineMs)
 	a.taken += last - first + 1
@@ -156,7 +154,7 @@ func (a *acquirer) take(first, last int64, beginsBatch bool) int {
 	return i
 }
 
-// done returns what the member got. Since an earlier call it may have been given up, or taken back.
+// done returns the acquired ranges. Records acquired before an earlier call may since have been archived or released.
 func (a *acquirer) done() []Acquired {
 	r := a.r
 	r.tidy()
@@ -164,8 +162,8 @@ func (a *acquirer) done() []Acquired {
 		if g.Count > 1 {
 			continue
 		}
-		if i := r.find(g.First); i < len(r.stretches) && r.stretches[i].first <= g.First && r.stretches[i].by == a.by {
-			s := &r.stretches[i]
+		if i := r.find(g.First); i < len(r.ranges) && r.ranges[i].first <= g.First && r.ranges[i].owner == a.owner {
+			s := &r.ranges[i]
 			s.portion = int32(min(s.last-s.first+1, math.MaxInt32))
 		}
 	}

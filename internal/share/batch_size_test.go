@@ -18,7 +18,7 @@ func TestBatchSizeSplitsAcquiredRecordsAtBatchBoundaries(t *testing.T) {
 		{-1, 0, "0-19:1 "},
 		{5, recordLimit, "0-19:1 "},
 	} {
-		inWorld(t, func(w *leaderWorld) {
+		withLeader(t, func(w *leaderEnv) {
 			c := w.consumer("a")
 			c.batchSize, c.mode, c.wait = tc.batchSize, tc.mode, time.Second
 			for range 5 {

@@ -9,23 +9,23 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Records are batches of a log, as they are in its file.
+// Records is a slice of record batches in a log segment.
 type Records = commitlog.Slice
 
-// claim is the right to take records of a partition. One fetch has it at a time, so that others do not
-// read what it is about to take.
+// claim is the exclusive right to acquire records from a partition. It prevents concurrent fetches from reading the
+// same records.
 type claim struct {
 	p       *partition
-	part    *part // of the session
+	part    *part // the session's entry for the partition
 	records Records
 	aborted []commitlog.AbortedTxn // overlapping the records; nil unless the group is read_committed
 	from    int64                  // the first available record
-	end     int64                  // of what may be read
+	end     int64                  // end of the readable offsets
 }
 
-// claim reads what a member could get; false if that is nothing, or another fetch reads. An error is for the member
-// and leaves the partition as it is.
-func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why error) {
+// claim reads the batches that a member could acquire. ok is false if there are none or if another fetch holds the
+// claim. A returned error is meant for the member and does not close the partition.
+func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, reason error) {
 	epoch, start, end, err := p.source.Readable(f.c.CommittedOnly)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -33,12 +33,12 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 	case p.closed != nil:
 		return c, false, nil
 	case err != nil && epoch == p.epoch:
-		return c, false, err // if it still leads, its members have what they have
+		return c, false, err // this broker may still be the leader, so keep the acquisition locks
 	case err != nil:
 		p.closeLocked(err)
 		return c, false, nil
 	case epoch != p.epoch:
-		p.closeLocked(errStateOver)
+		p.closeLocked(errStateReset)
 		return c, false, nil
 	case p.r == nil || p.checking:
 		return c, false, nil
@@ -65,7 +65,7 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 	}
 	if records.Len() == 0 && p.closed == nil {
 		// Compaction has removed everything up to the end.
-		a := p.r.acquire(f.s.m, from, portion{locks: f.c.Locks}, policy{})
+		a := p.r.acquire(f.s.m, from, acquireLimits{locks: f.c.Locks}, policy{})
 		a.archive(from, end-1)
 		a.done()
 	}
@@ -77,7 +77,7 @@ func (p *partition) claim(f *fetching, maxBytes int) (c claim, ok bool, why erro
 	return claim{p: p, records: records, aborted: aborted, from: from, end: end}, true, nil
 }
 
-// unclaim lets others read. more says that there are records left for the fetch that waits after w.
+// unclaim releases the claim. If more is set, records remain, and the fetch queued after w is woken.
 func (p *partition) unclaim(w *waiter, more bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -100,14 +100,14 @@ func (p *partition) unclaimLocked(w *waiter, more bool) {
 	}
 }
 
-// span is a batch and its place in the records.
+// span is a batch and its byte range within the claimed records.
 type span struct {
 	batchSpan
 	from, to int
 }
 
-// take gives the member what it wants of a claim, and ends the claim. It returns false if that was
-// nothing.
+// take acquires records from a claim for the member and releases the claim. It reports whether any records were
+// acquired.
 func (f *fetching) take(c *claim) bool {
 	p := c.p
 	headers := reader{batches: c.records.Batches(), aborted: c.aborted}
@@ -128,7 +128,7 @@ func (f *fetching) take(c *claim) bool {
 			break
 		}
 		if a.r == nil {
-			a = p.r.acquire(f.s.m, c.from, portion{
+			a = p.r.acquire(f.s.m, c.from, acquireLimits{
 				records: f.records, strict: f.strict, batchSize: f.batchSize, locks: f.c.Locks, deadlineMs: p.l.nowMs() + f.c.LockMs,
 			}, f.c.policy())
 		}
@@ -140,7 +140,7 @@ func (f *fetching) take(c *claim) bool {
 			case taken:
 				to = b.to
 			case from >= 0 && !b.skipped && !b.marker:
-				done, rest = true, true // what others hold need not be sent
+				done, rest = true, true // do not send batches that other members have acquired
 			}
 			done = done || a.full
 		}
@@ -161,14 +161,14 @@ func (f *fetching) take(c *claim) bool {
 	return from >= 0
 }
 
-// reader reads the headers of batches, and knows which of them a group skips.
+// reader reads batch headers and identifies the batches that the group skips.
 type reader struct {
 	batches commitlog.Batches
 	aborted []commitlog.AbortedTxn
 	at      int
 }
 
-// read returns the next batches, with about that many records.
+// read returns the next batches, which contain approximately the given number of records.
 func (r *reader) read(records int64) (spans []span, err error) {
 	for n := int64(0); n < records; {
 		h, end, err := r.batches.Next()

@@ -13,17 +13,16 @@ import (
 // Config is the coordinator's part of the broker configuration. It does not change while the
 // broker runs.
 type Config struct {
-	// UpdatesPerSnapshot is how many changes of a share partition are written before its whole
-	// state is (share.coordinator.snapshot.update.records.per.snapshot).
+	// UpdatesPerSnapshot is the number of update records written for a share partition between two snapshots
+	// (share.coordinator.snapshot.update.records.per.snapshot).
 	UpdatesPerSnapshot int
-	// WriteTimeoutMs is how long a response waits for its records to be committed before the
-	// broker that asked is told to retry (share.coordinator.write.timeout.ms).
+	// WriteTimeoutMs is how long a request waits for its records to be committed before it fails with a retriable error
+	// (share.coordinator.write.timeout.ms).
 	WriteTimeoutMs int64
-	// SnapshotAfterMs is how long after its last snapshot the whole state of a share partition is
-	// written again, if the log has much else to delete
-	// (share.coordinator.cold.partition.snapshot.interval.ms).
+	// SnapshotAfterMs is the age after which a share partition gets a new snapshot, if that allows much of the log to
+	// be pruned (share.coordinator.cold.partition.snapshot.interval.ms).
 	SnapshotAfterMs int64
-	// PruneIntervalMs is the time between two deletions of what snapshots have replaced
+	// PruneIntervalMs is the interval at which records superseded by snapshots are deleted
 	// (share.coordinator.state.topic.prune.interval.ms).
 	PruneIntervalMs int64
 }
@@ -38,13 +37,13 @@ type Options struct {
 	// Partitions returns the number of partitions of __share_group_state or, before the topic
 	// exists, share.coordinator.state.topic.num.partitions.
 	Partitions func() int32
-	// Alive returns false while this broker may have been replaced without noticing.
+	// Alive returns false while this broker may have been fenced without noticing.
 	Alive func() bool
 	Log   *slog.Logger
 }
 
-// Coordinator keeps the state of the share partitions whose partition of __share_group_state this
-// broker leads. Its request methods block until the response is known.
+// Coordinator stores the state of the share partitions whose partition of __share_group_state this broker leads. Its
+// request methods block until the response is ready.
 type Coordinator struct {
 	o          Options
 	partitions *shard.Partitions[*machine]
@@ -60,23 +59,22 @@ func New(o Options) *Coordinator {
 		Runtime: o.Runtime, Count: o.Partitions, Alive: o.Alive, CommitTimeoutMs: o.Config.WriteTimeoutMs,
 		New: func(number int32) *machine { return newMachine(number, &c.o) },
 		LoadFailed: func(number, epoch int32, err error) {
-			o.Log.Error("cannot load the states of share partitions, they stay unavailable", "topic", metadata.ShareStateTopic,
+			o.Log.Error("Failed to load share partition state; it remains unavailable", "topic", metadata.ShareStateTopic,
 				"partition", number, "epoch", epoch, "err", err)
 		},
 	})
 	return c
 }
 
-// KeyOf returns the key that decides which partition of __share_group_state has the state of a
-// share partition.
+// KeyOf returns the coordinator key of a share partition, which determines its partition of __share_group_state.
 func KeyOf(group string, topic wire.UUID, partition int32) string {
 	return group + ":" + topic.String() + ":" + strconv.Itoa(int(partition))
 }
 
-// ValidKey reports whether a key has the form of KeyOf.
+// ValidKey reports whether a key has the format produced by KeyOf.
 func ValidKey(key string) bool {
 	parts := strings.Split(key, ":")
-	if len(parts) < 3 { // a group's name may have colons
+	if len(parts) < 3 { // a group ID may contain colons
 		return false
 	}
 	id, number := parts[len(parts)-2], parts[len(parts)-1]
@@ -85,12 +83,11 @@ func ValidKey(key string) bool {
 	return err == nil && numberErr == nil && n >= 0 && len(key) > len(id)+len(number)+2
 }
 
-// PartitionFor returns the partition of __share_group_state whose leader has the state of the share
-// partition with that key.
+// PartitionFor returns the partition of __share_group_state that stores the share partition with the given key.
 func (c *Coordinator) PartitionFor(key string) int32 { return c.partitions.PartitionFor(key) }
 
-// Elected tells the coordinator that this broker leads the partition of __share_group_state in that
-// epoch, with that log.
+// Elected notifies the coordinator that this broker has become the leader of a partition of __share_group_state, whose
+// state it loads from log.
 func (c *Coordinator) Elected(number, epoch int32, log shard.Log) {
 	c.partitions.Elected(number, epoch, log)
 }
@@ -98,42 +95,42 @@ func (c *Coordinator) Elected(number, epoch int32, log shard.Log) {
 // Leads reports whether this broker has been elected for the partition.
 func (c *Coordinator) Leads(number int32) bool { return c.partitions.Leads(number) }
 
-// Resigned tells the coordinator that this broker no longer leads the partition.
+// Resigned notifies the coordinator that this broker no longer leads the partition.
 func (c *Coordinator) Resigned(number int32) { c.partitions.Resigned(number) }
 
-// Close answers everything that waits and returns when all shards have stopped.
+// Close fails all pending requests and waits for all shards to stop.
 func (c *Coordinator) Close() { c.partitions.Close() }
 
-// Initialize begins the state of share partitions, or begins it anew with a higher state epoch
+// Initialize creates the state of share partitions, or resets it if the state epoch is higher
 // (InitializeShareGroupState, version 0).
 func (c *Coordinator) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
 	return initializeResponse(c.run(q.GroupId, initializeItems(q), (*machine).initialize))
 }
 
-// Read returns the state to the leader of share partitions, and refuses the writes of earlier leaders from then on
+// Read returns the state of share partitions to their leader and fences writes from earlier leaders
 // (ReadShareGroupState, version 0).
 func (c *Coordinator) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
 	return readResponse(c.run(q.GroupId, readItems(q), (*machine).read))
 }
 
-// Write stores what became of records (WriteShareGroupState, versions 0–1; 1: the number of records that are done with).
+// Write stores the delivery state of records (WriteShareGroupState, versions 0–1; version 1 adds
+// DeliveryCompleteCount).
 func (c *Coordinator) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
 	return writeResponse(c.run(q.GroupId, writeItems(q), (*machine).write))
 }
 
-// Delete forgets share partitions (DeleteShareGroupState, version 0).
+// Delete deletes the state of share partitions (DeleteShareGroupState, version 0).
 func (c *Coordinator) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
 	return deleteResponse(c.run(q.GroupId, deleteItems(q), (*machine).delete))
 }
 
-// ReadSummary returns where share partitions begin, without single records
-// (ReadShareGroupStateSummary, versions 0–1; 1: the number of records that are done with).
+// ReadSummary returns the start offsets of share partitions, without per-record state (ReadShareGroupStateSummary,
+// versions 0–1; version 1 adds DeliveryCompleteCount).
 func (c *Coordinator) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
 	return summaryResponse(c.run(q.GroupId, summaryItems(q), (*machine).summary))
 }
 
-// run decides about each item on the loop of its partition and returns the results when they are
-// committed.
+// run processes each item on the loop of its partition and returns the results once they are committed.
 func (c *Coordinator) run(group string, items []item, decide func(m *machine, t *shard.Turn, k stateKey, it *item) item) []item {
 	waits := make([]*shard.Reply[item], len(items))
 	for i := range items {
@@ -141,14 +138,14 @@ func (c *Coordinator) run(group string, items []item, decide func(m *machine, t 
 		k := stateKey{group, it.topic, it.partition}
 		waits[i] = shard.Start(c.partitions, KeyOf(group, it.topic, it.partition), func(m *machine, t *shard.Turn, r *shard.Reply[item]) {
 			r.Value = decide(m, t, k, it)
-			t.Answer(r)
+			t.Respond(r)
 		})
 	}
 	results := make([]item, len(items))
 	for i, w := range waits {
 		result, code := w.Wait()
 		if code != wire.None {
-			result = items[i].refused(code, code.Error())
+			result = items[i].failed(code, code.Error())
 		}
 		result.topic, result.partition = items[i].topic, items[i].partition
 		results[i] = result

@@ -14,17 +14,17 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// world is a coordinator that leads the only partition of __share_group_state.
-type world struct {
+// coordinatorEnv is a coordinator that leads the only partition of __share_group_state.
+type coordinatorEnv struct {
 	*Coordinator
 	t     *testing.T
 	log   *shardtest.Log
 	epoch int32
-	gone  wire.UUID // a topic that the metadata do not have
+	gone  wire.UUID // a topic that is not in the metadata
 }
 
-func newWorld(t *testing.T, updatesPerSnapshot int) *world {
-	w := &world{t: t, log: shardtest.NewLog(), gone: wire.UUID{9}}
+func newCoordinatorEnv(t *testing.T, updatesPerSnapshot int) *coordinatorEnv {
+	w := &coordinatorEnv{t: t, log: shardtest.NewLog(), gone: wire.UUID{9}}
 	rt := shard.NewRuntime(nil)
 	w.Coordinator = New(Options{
 		Runtime: rt, Config: Config{UpdatesPerSnapshot: updatesPerSnapshot, WriteTimeoutMs: 5_000, SnapshotAfterMs: 300_000,
@@ -40,7 +40,7 @@ func newWorld(t *testing.T, updatesPerSnapshot int) *world {
 }
 
 // elect makes the coordinator load the log again.
-func (w *world) elect() {
+func (w *coordinatorEnv) elect() {
 	w.epoch++
 	w.log.Elect(w.epoch)
 	w.Elected(0, w.epoch, w.log)
@@ -58,13 +58,13 @@ func (m *machine) Snapshot() any {
 	return maps.Clone(all)
 }
 
-func (w *world) checkReplay() {
+func (w *coordinatorEnv) checkReplay() {
 	w.t.Helper()
 	p := w.partitions.All()[0]
 	shardtest.CheckReplay(w.t, p.Shard, w.log, p.Machine, newMachine(0, &w.o))
 }
 
-func (w *world) one(items []item) item {
+func (w *coordinatorEnv) one(items []item) item {
 	w.t.Helper()
 	if len(items) != 1 {
 		w.t.Fatalf("%d results, want 1", len(items))
@@ -72,27 +72,27 @@ func (w *world) one(items []item) item {
 	return items[0]
 }
 
-func (w *world) initialize(topic wire.UUID, stateEpoch int32, start int64) item {
+func (w *coordinatorEnv) initialize(topic wire.UUID, stateEpoch int32, start int64) item {
 	w.t.Helper()
 	return w.one(initializedItems(w.Initialize(initializeRequest("g", []item{{topic: topic, stateEpoch: stateEpoch, start: start}}))))
 }
 
-func (w *world) read(topic wire.UUID, leaderEpoch int32) item {
+func (w *coordinatorEnv) read(topic wire.UUID, leaderEpoch int32) item {
 	w.t.Helper()
 	return w.one(foundItems(w.Read(readRequest("g", []item{{topic: topic, leaderEpoch: leaderEpoch}}))))
 }
 
-func (w *world) write(it item) wire.ErrorCode {
+func (w *coordinatorEnv) write(it item) wire.ErrorCode {
 	w.t.Helper()
 	return w.one(writtenItems(w.Write(writeRequest("g", []item{it})))).code
 }
 
-func (w *world) summary(topic wire.UUID) []item {
+func (w *coordinatorEnv) summary(topic wire.UUID) []item {
 	return summarizedItems(w.ReadSummary(summaryRequest("g", []item{{topic: topic}})))
 }
 
 func TestStateOfSharePartition(t *testing.T) {
-	w, topic := newWorld(t, 2), wire.UUID{1}
+	w, topic := newCoordinatorEnv(t, 2), wire.UUID{1}
 	expect := func(what string, got, want wire.ErrorCode) {
 		t.Helper()
 		if got != want {
@@ -148,10 +148,10 @@ func TestStateOfSharePartition(t *testing.T) {
 	}
 }
 
-// A group that is deleted and comes back does not get what a leader still writes of the time before.
-func TestStateThatBeginsAgain(t *testing.T) {
+// A recreated group must not receive a leader's late writes for the deleted group.
+func TestReinitializedStateFencesOldWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, topic := newWorld(t, 3), wire.UUID{1}
+		w, topic := newCoordinatorEnv(t, 3), wire.UUID{1}
 		expect := func(what string, got, want wire.ErrorCode) {
 			t.Helper()
 			if got != want {
@@ -186,10 +186,10 @@ func TestStateThatBeginsAgain(t *testing.T) {
 	})
 }
 
-// TestOldStatesAreDeleted checks that the log keeps only what a load needs.
+// TestOldStatesAreDeleted checks that the log retains only the records needed for a load.
 func TestOldStatesAreDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, busy, idle, gone := newWorld(t, 3), wire.UUID{1}, wire.UUID{2}, wire.UUID{3}
+		w, busy, idle, gone := newCoordinatorEnv(t, 3), wire.UUID{1}, wire.UUID{2}, wire.UUID{3}
 		for _, topic := range []wire.UUID{idle, busy, gone} {
 			if code := w.initialize(topic, 1, 0).code; code != wire.None {
 				t.Fatal(code)

@@ -9,16 +9,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// DeadLetterWriter writes to the topic for records that a group has given up (KIP-1191).
+// DeadLetterWriter writes undeliverable records to a group's dead-letter topic (KIP-1191).
 type DeadLetterWriter interface {
-	// WriteDeadLetters appends a batch to the partition of the topic that gets the letters of the source's
-	// partition. It returns nil when the batch is committed, and blocks until then. A retriable wire.ErrorCode asks for
-	// another try; any other error
-	// means that this topic will never take the batch.
+	// WriteDeadLetters appends a batch to the partition of topic that corresponds to the source partition, and blocks
+	// until the batch is committed. After a retriable wire.ErrorCode the caller retries; any other error is permanent
+	// for this batch.
 	WriteDeadLetters(topic string, source int32, batch []byte) error
 }
 
-// Headers of dead letters, as Kafka has them.
+// Headers of dead-letter records, as in Kafka.
 const (
 	headerTopic         = "__dlq.errors.topic"
 	headerPartition     = "__dlq.errors.partition"
@@ -28,54 +27,54 @@ const (
 	headerMessage       = "__dlq.errors.message"
 )
 
-// Reasons in headerMessage, in Kafka's words.
+// Values of headerMessage, as in Kafka.
 const (
 	byMember = "Offset rejected by client."
 	byLimit  = "Offset delivery count exceeded the threshold."
 )
 
 const (
-	// lettersAtOnce is how many records go into one batch, lettersBytes how many bytes of them.
-	lettersAtOnce = 500
-	lettersBytes  = 512 << 10
-	// Pauses between two tries.
+	// maxDeadLetterRecords and maxDeadLetterBytes limit the size of one dead-letter batch.
+	maxDeadLetterRecords = 500
+	maxDeadLetterBytes   = 512 << 10
+	// Bounds of the retry backoff.
 	firstLetterPause = 100 * time.Millisecond
 	lastLetterPause  = 30 * time.Second
 )
 
-// sendDeadLettersLocked begins to send what was given up. A record that must go there is archiving in
-// the coordinator's log until it has arrived, so that a later leader goes on: it may arrive twice, but
-// never not at all.
+// sendDeadLettersLocked starts sending archiving records to the dead-letter topic. They stay in the archiving state in
+// the coordinator's log until they are written, so that a new leader resumes. Delivery to the dead-letter topic is at
+// least once.
 func (p *partition) sendDeadLettersLocked() {
-	if _, found := p.nextLettersLocked(); found && !p.burying {
-		p.burying = p.l.start(p.bury)
+	if _, found := p.nextLettersLocked(); found && !p.deadLettering {
+		p.deadLettering = p.l.start(p.runDeadLetters)
 	}
 }
 
-// nextLettersLocked returns the first records to send. The coordinator must know them, or nobody would
-// after a crash.
-func (p *partition) nextLettersLocked() (stretch, bool) {
+// nextLettersLocked returns the next range to send. Its archiving state must already be persisted, because it could
+// otherwise be redelivered after a crash.
+func (p *partition) nextLettersLocked() (offsetRange, bool) {
 	if p.closed != nil {
-		return stretch{}, false
+		return offsetRange{}, false
 	}
-	for _, s := range p.r.stretches {
+	for _, s := range p.r.ranges {
 		if s.state == archiving && !s.unwritten && !s.writing {
-			s.last = min(s.last, s.first+lettersAtOnce-1)
+			s.last = min(s.last, s.first+maxDeadLetterRecords-1)
 			return s, true
 		}
 	}
-	return stretch{}, false
+	return offsetRange{}, false
 }
 
-// bury sends dead letters until there are none.
-func (p *partition) bury() {
+// runDeadLetters sends dead letters until none are left.
+func (p *partition) runDeadLetters() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for {
 		s, found := p.nextLettersLocked()
 		if !found {
-			p.burying = false
-			p.restLocked()
+			p.deadLettering = false
+			p.closeIfIdleLocked()
 			return
 		}
 		var (
@@ -84,9 +83,9 @@ func (p *partition) bury() {
 		)
 		p.unlocked(func() { last, sent = p.send(s) })
 		if !sent || p.closed != nil {
-			continue // it is over
+			continue // the partition is closed
 		}
-		p.r.change(s.first, last, func(s *stretch) {
+		p.r.change(s.first, last, func(s *offsetRange) {
 			if s.state == archiving {
 				s.state, s.unwritten = archived, true
 			}
@@ -96,12 +95,12 @@ func (p *partition) bury() {
 	}
 }
 
-// send sends records until they have arrived, or can never arrive, and returns the last of them. It is
-// false if the partition ended before.
-func (p *partition) send(s stretch) (last int64, sent bool) {
+// send retries until the records are written or fail permanently, and returns the last offset handled. sent is false if
+// the partition was closed first.
+func (p *partition) send(s offsetRange) (last int64, sent bool) {
 	c := p.config()
 	if c.DeadLetters == "" {
-		return s.last, true // the group has no such topic any more
+		return s.last, true // the dead-letter topic is no longer configured
 	}
 	now := wallMs()
 	letters, last, err := p.letters(s, c, now)
@@ -119,7 +118,7 @@ func (p *partition) send(s stretch) (last int64, sent bool) {
 		case tooLarge && last > s.first:
 			s.last = s.first + (last-s.first)/2
 		case tooLarge && c.CopyDeadLetters:
-			c.CopyDeadLetters = false // with the headers the record does not fit
+			c.CopyDeadLetters = false // the record is too large with the added headers
 		case code.Retriable():
 			if !p.sleep(pause) {
 				return last, false
@@ -132,12 +131,13 @@ func (p *partition) send(s stretch) (last int64, sent bool) {
 		letters, last, err = p.letters(s, c, now)
 	}
 	p.l.o.Metrics.LostLetters.Inc()
-	p.l.o.Log.Error("records that a share group gave up cannot be written to its dead-letter topic", "group", p.key.group,
-		"topic", p.source.Topic(), "partition", p.key.number, "first", s.first, "last", last, "deadLetters", c.DeadLetters, "err", err)
+	p.l.o.Log.Error("Failed to write records to the share group's dead-letter topic; skipping them", "group", p.key.group,
+		"topic", p.source.Topic(), "partition", p.key.number, "firstOffset", s.first, "lastOffset", last,
+		"deadLetterTopic", c.DeadLetters, "err", err)
 	return last, true
 }
 
-// sleep returns false if the partition ended meanwhile.
+// sleep waits for d and returns false if the partition is closed first.
 func (p *partition) sleep(d time.Duration) bool {
 	over, timer := p.l.o.Runtime.After(d)
 	defer timer.Stop()
@@ -150,9 +150,9 @@ func (p *partition) sleep(d time.Duration) bool {
 	}
 }
 
-// letters makes a batch of dead letters, and returns the last offset in it. Without copies they say
-// only where the records are.
-func (p *partition) letters(s stretch, c *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
+// letters builds a batch of dead-letter records and returns the last source offset in it. Unless copying is enabled,
+// the records contain only headers that point to the originals.
+func (p *partition) letters(s offsetRange, c *GroupConfig, nowMs int64) (b []byte, last int64, err error) {
 	records := map[int64]batch.Record{}
 	if c.CopyDeadLetters {
 		if s.last, err = p.readRecords(s.first, s.last, records); err != nil {
@@ -160,12 +160,12 @@ func (p *partition) letters(s stretch, c *GroupConfig, nowMs int64) (b []byte, l
 		}
 	}
 	reason := byLimit
-	if s.rejected || s.count < c.Deliveries { // a new leader knows only the count
+	if s.rejected || s.count < c.Deliveries { // rejected is not persisted, so a new leader infers it from the count
 		reason = byMember
 	}
 	builder := batch.NewBuilder(batch.NoProducer())
 	for offset := s.first; offset <= s.last; offset++ {
-		r := records[offset] // no key and no value if the log has it no more
+		r := records[offset] // null key and value if the record has been deleted from the log
 		headers := append(slices.Clip(r.Headers),
 			batch.RecordHeader{Key: headerTopic, Value: []byte(p.source.Topic())},
 			batch.RecordHeader{Key: headerPartition, Value: strconv.AppendInt(nil, int64(p.key.number), 10)},
@@ -178,13 +178,13 @@ func (p *partition) letters(s stretch, c *GroupConfig, nowMs int64) (b []byte, l
 	return builder.Build(nil), s.last, nil
 }
 
-// readRecords reads the records of [first, last], or fewer if they are large, and returns the last
-// offset that it got to.
+// readRecords reads the records in [first, last], stopping early at the size limit, and returns the last offset
+// covered.
 func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) (int64, error) {
 	log := p.source.Log()
 	next := max(first, log.StartOffset())
 	for bytes := 0; next <= last; {
-		slice, err := log.Read(next, lettersBytes, log.EndOffset(), true)
+		slice, err := log.Read(next, maxDeadLetterBytes, log.EndOffset(), true)
 		if err != nil {
 			return last, err
 		}
@@ -197,7 +197,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 			return last, err
 		}
 		err = batch.ForEach(b, func(h batch.Header, raw []byte) error {
-			if h.IsControl() || h.BaseOffset > last || bytes >= lettersBytes {
+			if h.IsControl() || h.BaseOffset > last || bytes >= maxDeadLetterBytes {
 				return nil
 			}
 			r, err := batch.NewReader(raw, batch.OutputCap(len(raw)))
@@ -206,7 +206,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 			}
 			for r.Next() {
 				rec := r.Record()
-				if rec.Offset < next || rec.Offset > last || bytes >= lettersBytes {
+				if rec.Offset < next || rec.Offset > last || bytes >= maxDeadLetterBytes {
 					continue
 				}
 				into[rec.Offset], next = rec, rec.Offset+1
@@ -217,7 +217,7 @@ func (p *partition) readRecords(first, last int64, into map[int64]batch.Record) 
 		if err != nil {
 			return last, err
 		}
-		if bytes >= lettersBytes {
+		if bytes >= maxDeadLetterBytes {
 			return next - 1, nil
 		}
 		next = max(next, slice.NextOffset)

@@ -1,30 +1,37 @@
-// Package share is what share groups (KIP-932) know of records. The Coordinator keeps the state
-// of share partitions in __share_group_state, in Kafka's own records: the leader of a partition of
-// that topic is the coordinator of the share partitions whose keys, group:topicId:partition, hash
-// to it. The Persister asks the coordinators, wherever they are.
+// Package share implements record delivery and delivery state for share groups (KIP-932). Group membership is handled
+// by package group. The package has three components:
 //
-// The Leader gives records to the members. It keeps, for each partition that this broker leads, which
-// of the records that are in flight was delivered to whom (records.go), and writes to the coordinators
-// what became of them (writer.go). A record's life:
+//   - The Coordinator stores the state of share partitions in __share_group_state, in Kafka's record formats. The
+//     leader of a partition of that topic coordinates the share partitions whose keys, group:topicId:partition, hash to
+//     it.
+//   - The Persister is the client that routes requests to the right coordinator.
+//   - The Leader delivers records to members. For each partition that this broker leads, it tracks the in-flight
+//     records (records.go) and persists their state through the Persister (writer.go).
 //
-//	ShareFetch        fetch.go        a member's session looks for partitions with records
-//	                  claim.go        batches are read, acquire.go locks what is available of them
-//	ShareAcknowledge  results.go      acknowledge.go applies what the member says
-//	                  writer.go       the member is answered when the coordinator knows it
-//	                  partition.go    or the lock ends, and the record is available again
-//	                  dead_letters.go or it is given up, and goes to the group's dead-letter topic
+// The package makes no authorization decisions and opens no files or connections.
 //
-// Invariants. Only replay changes what a coordinator knows. Leader epoch and state epoch of a share
-// partition never fall, nor does its start offset within a state epoch. A write by an earlier leader
-// or for an earlier state epoch is refused. A record is held by one member at a time. It is skipped only
-// when it was accepted, given up, or is no record for the group; nothing that was accepted and answered
-// comes again. Nothing polls: whatever makes records available wakes the first fetch that waits.
+// # Record life cycle
 //
-// Concurrency. The methods of Coordinator and Persister block and may be called from any number of
-// goroutines. Everything about a partition of __share_group_state runs on the loop of its shard. The
-// Leader has a mutex for each partition in a group, which is not held while anything is read or sent,
-// and one timer for all its locks.
+//	ShareFetch        fetch.go         a member's session looks for partitions with available records
+//	                  claim.go         batches are read, and acquire.go locks their available records
+//	ShareAcknowledge  results.go       acknowledge.go applies the member's acknowledgements
+//	                  writer.go        the response is sent once the coordinator has stored them
+//	lock timeout      partition.go     the record becomes available again
+//	reject or limit   dead_letters.go  the record is archived and sent to the dead-letter topic
 //
-// It does not know the members of groups (that is the room group), authorises nobody and opens
-// neither files nor connections.
+// # Invariants
+//
+//   - Only replay modifies a coordinator's state.
+//   - A share partition's leader epoch and state epoch never decrease, nor does its start offset within a state epoch.
+//   - Writes from an earlier leader or for an earlier state epoch are rejected.
+//   - A record is acquired by at most one member at a time.
+//   - An offset is skipped only if it was accepted or archived, or has no deliverable record. A record is never
+//     redelivered after its acceptance was confirmed to the member.
+//   - There is no polling: any event that makes records available wakes the first waiting fetch.
+//
+// # Concurrency
+//
+// The methods of Coordinator and Persister block and are safe for concurrent use. All work for a partition of
+// __share_group_state runs on its shard's loop. The Leader has one mutex and one lock-expiry timer per share partition.
+// The mutex is never held during I/O.
 package share

@@ -6,33 +6,33 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Fetch is the answer to a ShareFetch.
+// Fetch is the result of a ShareFetch request.
 type Fetch struct {
 	Parts []FetchedPart
-	// LockMs is how long the member may work on the records.
+	// LockMs is the acquisition lock duration.
 	LockMs int32
-	// Waited is how long there was nothing to deliver.
+	// Waited is how long the request waited for records.
 	Waited time.Duration
 
-	indexes map[place]int // of Parts
+	indexes map[topicPartition]int // index into Parts, by partition
 }
 
-// FetchedPart is what a member gets of one partition, and what became of its earlier results.
+// FetchedPart holds a member's records from one partition and the result of its acknowledgements for that partition.
 type FetchedPart struct {
 	Topic  wire.UUID
 	Number int32
 	Err    error
-	// ResultErr is the error of the member's results, nil if it sent none.
+	// ResultErr is the acknowledgement error. It is nil if the acknowledgements succeeded or there were none.
 	ResultErr error
-	// Records are whole batches, of which the member may work on the Acquired ones only. They must be
-	// released.
+	// Records holds complete batches, of which the member may only process the Acquired ranges. The caller must release
+	// it.
 	Records  Records
 	Acquired []Acquired
 }
 
-// Fetch begins or continues a member's session (KIP-932), takes its results, and locks records for
-// it. It waits for records as long as the member wants. conn is the connection that the session ends
-// with; mayRead tells whether the member may read a topic.
+// Fetch opens or continues a member's share session, applies its acknowledgements, and acquires records for it
+// (KIP-932). It waits up to MaxWaitMs for records. The session is closed when conn closes. mayRead reports whether the
+// member is authorized to read a topic.
 func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topic string) bool) (*Fetch, error) {
 	key, err := keyOf(req.GroupId, req.MemberId)
 	if err != nil {
@@ -57,7 +57,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 				results = append(results, l.acknowledge(s, t.TopicId, p.PartitionIndex, resultsOf(p.AcknowledgementBatches, req.IsRenewAck), mayRead))
 			}
 			if req.ShareSessionEpoch != finalEpoch && s.add(t.TopicId, p.PartitionIndex) {
-				out.part(t.TopicId, p.PartitionIndex) // the response confirms it, even without records
+				out.part(t.TopicId, p.PartitionIndex) // a newly added partition appears in the response even without records
 			}
 		}
 	}
@@ -84,8 +84,7 @@ func (l *Leader) Fetch(conn Conn, req *wire.ShareFetchRequest, mayRead func(topi
 	return out, nil
 }
 
-// recordLimit is the acquire mode of members that never want more records than they asked for
-// (KIP-1206).
+// recordLimit is the acquire mode in which MaxRecords is a strict limit (KIP-1206).
 const recordLimit = 1
 
 func checkFetch(req *wire.ShareFetchRequest) error {
@@ -97,17 +96,17 @@ func checkFetch(req *wire.ShareFetchRequest) error {
 	}
 	switch {
 	case req.IsRenewAck && (req.MaxBytes != 0 || req.MinBytes != 0 || req.MaxRecords != 0 || req.MaxWaitMs != 0):
-		return wire.InvalidRequest // KIP-1222: such a request gets no records
+		return wire.InvalidRequest // a renewal must not fetch records (KIP-1222)
 	case req.ShareAcquireMode < 0 || req.ShareAcquireMode > recordLimit:
 		return wire.InvalidRequest
 	case req.ShareSessionEpoch == firstEpoch && results:
-		return wire.InvalidRequest // nothing was delivered in this session
+		return wire.InvalidRequest // a new session has nothing to acknowledge
 	}
 	return nil
 }
 
-// sessionFor returns the session of a fetch, with mu held. Who gets none because there are too many
-// is told so after the wait, or it would ask at once again.
+// sessionFor returns the session of a fetch, with its mu held. If the session limit is reached, the error is delayed by
+// MaxWaitMs to prevent a tight retry loop.
 func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchRequest) (*session, error) {
 	if req.ShareSessionEpoch != firstEpoch {
 		return l.resume(key, req.ShareSessionEpoch)
@@ -125,28 +124,28 @@ func (l *Leader) sessionFor(conn Conn, key sessionKey, req *wire.ShareFetchReque
 	return s, err
 }
 
-// part returns the place for a partition in the answer.
+// part returns the response entry for a partition, adding it if necessary.
 func (f *Fetch) part(topic wire.UUID, number int32) *FetchedPart {
-	i, ok := f.indexes[place{topic, number}]
+	i, ok := f.indexes[topicPartition{topic, number}]
 	if !ok {
 		if f.indexes == nil {
-			f.indexes = map[place]int{}
+			f.indexes = map[topicPartition]int{}
 		}
 		i = len(f.Parts)
-		f.indexes[place{topic, number}] = i
+		f.indexes[topicPartition{topic, number}] = i
 		f.Parts = append(f.Parts, FetchedPart{Topic: topic, Number: number})
 	}
 	return &f.Parts[i]
 }
 
-// Release gives the files back.
+// Release releases the log segments that the records refer to.
 func (f *Fetch) Release() {
 	for i := range f.Parts {
 		f.Parts[i].Records.Release()
 	}
 }
 
-// fetching looks for records that a member may have.
+// fetching is the state of one ShareFetch while it looks for records.
 type fetching struct {
 	l       *Leader
 	s       *session
@@ -156,39 +155,39 @@ type fetching struct {
 	waiter  waiter
 
 	strict    bool
-	records   int64 // that the member still wants
-	bytes     int   // that the answer may still get
+	records   int64 // remaining record limit
+	bytes     int   // remaining byte limit
 	minBytes  int
-	batchSize int64 // see portion
+	batchSize int64 // see acquireLimits
 	awaited   []*partition
 }
 
-// run looks until there is something, or the time is over.
-func (f *fetching) run(most time.Duration) {
-	if f.look(most <= 0) || most <= 0 {
+// run polls the partitions until there is a response or maxWait has elapsed.
+func (f *fetching) run(maxWait time.Duration) {
+	if f.poll(maxWait <= 0) || maxWait <= 0 {
 		return
 	}
 	rt := f.l.o.Runtime
 	begin := rt.Monotonic()
-	over, timer := rt.After(most)
+	over, timer := rt.After(maxWait)
 	defer timer.Stop()
-	defer f.s.conn.WatchPeer(func() { f.l.desert(f.s) })()
+	defer f.s.conn.WatchPeer(func() { f.l.abandon(f.s) })()
 	defer f.leave()
 	defer func() { f.out.Waited = rt.Monotonic() - begin }()
 	for {
-		if f.await(); f.look(false) {
+		if f.await(); f.poll(false) {
 			return
 		}
 		if f.await() {
-			continue // a partition is being loaded, and may have been ready before it could wake anybody
+			continue // a newly loaded partition may have become ready before this fetch registered with it
 		}
-		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || isClosed(f.s.deserted) })
+		rt.Park(func() bool { return len(f.waiter.ch) > 0 || len(over) > 0 || isClosed(f.s.abandoned) })
 		last := false
 		select {
 		case <-f.waiter.ch:
 		case <-over:
 			last = true
-		case <-f.s.deserted:
+		case <-f.s.abandoned:
 			return
 		case <-f.s.conn.Stopping():
 			return
@@ -196,7 +195,7 @@ func (f *fetching) run(most time.Duration) {
 		*f.c = f.l.o.Group(f.s.key.group) // the settings may have changed
 		f.out.LockMs = int32(f.c.LockMs)
 		if last {
-			f.look(true)
+			f.poll(true)
 			return
 		}
 	}
@@ -211,7 +210,7 @@ func isClosed(ch <-chan struct{}) bool {
 	}
 }
 
-// await makes all partitions of the session wake this fetch; false if they do already.
+// await registers this fetch with all partitions of the session and reports whether any registration is new.
 func (f *fetching) await() (added bool) {
 	for _, q := range f.s.parts {
 		if q.p != nil && q.awaited != q.p {
@@ -223,7 +222,7 @@ func (f *fetching) await() (added bool) {
 	return added
 }
 
-// leave undoes await. If records came while this fetch took others, the next ones are woken.
+// leave undoes await. If this fetch has an unconsumed wakeup, it is passed on to the next waiting fetches.
 func (f *fetching) leave() {
 	woken := false
 	select {
@@ -232,19 +231,19 @@ func (f *fetching) leave() {
 	default:
 	}
 	for _, p := range f.awaited {
-		p.desert(&f.waiter, woken)
+		p.removeWaiter(&f.waiter, woken)
 	}
 	for _, q := range f.s.parts {
 		q.awaited = nil
 	}
 }
 
-// look reads the partitions once, and reports whether the member has to be answered. last says that
-// there is no time left to wait for more bytes.
-func (f *fetching) look(last bool) (done bool) {
+// poll reads the partitions once and reports whether the response should be sent. last means that there is no time left
+// to wait for MinBytes.
+func (f *fetching) poll(last bool) (done bool) {
 	var claims []claim
 	bytes, served := 0, false
-	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // partitions share the answer's bytes
+	limit := max(f.bytes/max(len(f.s.parts), 1), 1) // split the byte limit evenly among the partitions
 	for _, q := range f.s.parts {
 		if q.unwanted || f.records <= 0 || f.bytes <= 0 {
 			continue
@@ -260,12 +259,12 @@ func (f *fetching) look(last bool) (done bool) {
 		if err != nil {
 			if code := clientError(err); code != nil {
 				f.out.part(q.topic, q.number).Err = code
-				done = done || q.told != code
-				q.told = code
+				done = done || q.lastErr != code
+				q.lastErr = code
 			}
 			continue
 		}
-		q.told = nil
+		q.lastErr = nil
 		if !ok {
 			continue
 		}
@@ -287,12 +286,12 @@ func (f *fetching) look(last bool) (done bool) {
 		c.p.unclaim(&f.waiter, true)
 	}
 	if served {
-		f.s.takeTurns()
+		f.s.rotate()
 	}
 	return done || served
 }
 
-// resolve returns the partition behind a part of the session. While it is loaded it has no records.
+// resolve returns the share partition for a session entry. A partition that is still loading yields no records.
 func (f *fetching) resolve(q *part) (*partition, error) {
 	source, err := f.l.o.Find(q.topic, q.number)
 	if source != nil && !f.mayRead(source.Topic()) {
@@ -302,7 +301,7 @@ func (f *fetching) resolve(q *part) (*partition, error) {
 		return nil, err
 	}
 	if q.p != nil {
-		over := q.p.over()
+		over := q.p.closeReason()
 		if over == nil {
 			return q.p, nil
 		}
@@ -316,18 +315,17 @@ func (f *fetching) resolve(q *part) (*partition, error) {
 	return q.p, err
 }
 
-// over returns why the partition is over, nil if it is not.
-func (p *partition) over() error {
+// closeReason returns the error with which the partition was closed, or nil if it is open.
+func (p *partition) closeReason() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.closed
 }
 
-// clientError returns the error of a partition as clients understand it; nil if they should simply
-// ask again.
+// clientError returns the partition error to report to the client, or nil if the client should simply fetch again.
 func clientError(err error) error {
 	switch err {
-	case wire.CoordinatorNotAvailable, wire.OffsetNotAvailable, errStateOver, wire.InvalidRequest:
+	case wire.CoordinatorNotAvailable, wire.OffsetNotAvailable, errStateReset, wire.InvalidRequest:
 		return nil
 	}
 	return err

@@ -6,27 +6,26 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// item is one share partition in a request or a response about its state. Not every message has
-// all fields.
+// item is one share partition in a state request or response. Each message type uses a subset of the fields.
 type item struct {
 	topic     wire.UUID
 	partition int32
 
 	stateEpoch, leaderEpoch int32
 	start                   int64
-	complete                int32 // the records from start on that are done with, -1 if that is not known
+	complete                int32 // DeliveryCompleteCount, or -1 if unknown
 	runs                    runs
 
 	code    wire.ErrorCode
 	message *string
 }
 
-// refused is the response about a partition with an error.
-func (it *item) refused(code wire.ErrorCode, message string) item {
+// failed returns an error response for the item's partition.
+func (it *item) failed(code wire.ErrorCode, message string) item {
 	return item{topic: it.topic, partition: it.partition, code: code, message: &message}
 }
 
-// byTopic calls yield for each topic with its partitions. The messages hold them that way.
+// byTopic iterates over runs of items with the same topic, matching the structure of the messages.
 func byTopic(items []item) iter.Seq2[wire.UUID, []item] {
 	return func(yield func(wire.UUID, []item) bool) {
 		for from := 0; from < len(items); {
@@ -42,7 +41,7 @@ func byTopic(items []item) iter.Seq2[wire.UUID, []item] {
 	}
 }
 
-// each returns a row for each partition.
+// each maps items to message rows.
 func each[R any](items []item, row func(it *item) R) []R {
 	rows := make([]R, len(items))
 	for i := range items {

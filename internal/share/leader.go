@@ -10,53 +10,49 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Source is a partition whose records groups share; *replica.Partition is one.
+// Source is a topic partition that share groups read from. *replica.Partition implements it.
 type Source interface {
 	Topic() string
-	// Gone reports whether the partition has left this broker.
+	// Gone reports whether the partition has been removed from this broker.
 	Gone() bool
-	// Readable returns the leader epoch and the offsets [start, end) that clients may read. Its error
-	// is that of a partition which this broker does not lead. If it has an epoch nevertheless, nobody knows
-	// whether the broker still leads.
+	// Readable returns the leader epoch and the offsets [start, end) that clients may read. It returns an error if this
+	// broker is not the leader. An error together with a valid epoch means that the leadership is uncertain.
 	Readable(committedOnly bool) (epoch int32, start, end int64, err error)
-	// OffsetAt returns the first offset with that timestamp or one of ListOffsets' special ones.
+	// OffsetAt returns the first offset at or after timestamp, which may be one of the special ListOffsets values.
 	OffsetAt(timestamp int64, committedOnly bool) (int64, error)
 	Log() *commitlog.Log
 	// Read returns whole batches from offset up to the exclusive offset end: at least one, and otherwise
 	// at most maxBytes. With committedOnly it also returns their aborted transactions.
 	Read(offset int64, maxBytes int, end int64, committedOnly bool) (Records, []commitlog.AbortedTxn, error)
-	// Sent counts bytes that a member gets.
+	// Sent records the number of bytes sent to a member.
 	Sent(bytes int)
-	// Watch calls moved when there may be more to read, or when Readable's epoch changes.
+	// Watch calls moved whenever new records may be readable or the leader epoch changes.
 	Watch(moved func()) (stop func())
 }
 
-// StateStore are the share coordinators; *Persister is one. Both methods block for a few seconds at
-// most. The answer has a row for each partition that was asked; COORDINATOR_NOT_AVAILABLE means that
-// the outcome is unknown.
+// StateStore is the client for the share coordinators. *Persister implements it. Both methods block for at most a few
+// seconds and return a row for each requested partition. COORDINATOR_NOT_AVAILABLE means that the outcome is unknown.
 type StateStore interface {
 	Read(*wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse
 	Write(*wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse
 }
 
-// GroupConfig are the settings of one share group. They may change at any time.
+// GroupConfig holds the dynamic settings of one share group.
 type GroupConfig struct {
-	// LockMs is how long a member may work on a record (share.record.lock.duration.ms).
+	// LockMs is the acquisition lock duration (share.record.lock.duration.ms).
 	LockMs int64
-	// Deliveries is how often a record is delivered at most (share.delivery.count.limit).
+	// Deliveries is the maximum number of deliveries per record (share.delivery.count.limit).
 	Deliveries int16
 	// Locks is how many records of a partition may be in flight (share.partition.max.record.locks).
 	Locks int64
-	// Renew lets members hold records longer (share.renew.acknowledge.enable).
+	// Renew allows members to renew acquisition locks (share.renew.acknowledge.enable).
 	Renew bool
-	// CommittedOnly leaves out what belongs to open and aborted transactions
-	// (share.isolation.level).
+	// CommittedOnly excludes records of open and aborted transactions (share.isolation.level).
 	CommittedOnly bool
-	// Begin is the ListOffsets timestamp at which a new group begins (share.auto.offset.reset).
+	// Begin returns the ListOffsets timestamp at which a new group starts (share.auto.offset.reset).
 	Begin func(nowMs int64) int64
-	// DeadLetters is the topic for records that were given up, "" for none
-	// (errors.deadletterqueue.topic.name). With CopyDeadLetters they get there with key, value and
-	// headers (errors.deadletterqueue.copy.record.enable).
+	// DeadLetters is the dead-letter topic, or "" for none (errors.deadletterqueue.topic.name). With CopyDeadLetters,
+	// the original key, value and headers are copied to it (errors.deadletterqueue.copy.record.enable).
 	DeadLetters     string
 	CopyDeadLetters bool
 }
@@ -67,26 +63,26 @@ func (c *GroupConfig) policy() policy {
 
 // LeaderOptions configures a Leader.
 type LeaderOptions struct {
-	Runtime *shard.Runtime // its clock and goroutines
-	// Find returns a partition of this broker, or the error for the client.
+	Runtime *shard.Runtime // provides the clock and goroutines
+	// Find returns a local partition, or the error to report to the client.
 	Find   func(topic wire.UUID, partition int32) (Source, error)
 	States StateStore
 	Group  func(id string) GroupConfig
 	// MaxSessions limits the sessions (group.share.max.share.sessions).
 	MaxSessions int
-	// MaxBytes limits the records of one response (fetch.max.bytes).
+	// MaxBytes limits the size of the records in one response (fetch.max.bytes).
 	MaxBytes int
 	// DeadLetters writes to dead-letter topics.
 	DeadLetters DeadLetterWriter
-	Metrics     *metrics.Share // may be nil, as Log
+	Metrics     *metrics.Share // Metrics and Log may be nil
 	Log         *slog.Logger
 }
 
-// Leader delivers the records of the partitions that this broker leads to the members of share
-// groups, and keeps who has which.
+// Leader delivers records from the partitions that this broker leads to share group members, and tracks their
+// acquisition locks.
 type Leader struct {
 	o LeaderOptions
-	// running are the goroutines that read and write states.
+	// running tracks the background goroutines that read and write state.
 	running sync.WaitGroup
 
 	mu         sync.Mutex
@@ -96,7 +92,7 @@ type Leader struct {
 	closed     bool
 }
 
-// partitionKey names a partition in a group.
+// partitionKey identifies a share partition.
 type partitionKey struct {
 	group  string
 	topic  wire.UUID
@@ -114,11 +110,10 @@ func NewLeader(o LeaderOptions) *Leader {
 	return &Leader{o: o, partitions: map[partitionKey]*partition{}, sessions: map[sessionKey]*session{}, byConn: map[Conn][]*session{}}
 }
 
-// nowMs is the clock of locks, which no change of the wall clock moves.
+// nowMs returns the monotonic time used for lock deadlines.
 func (l *Leader) nowMs() int64 { return l.o.Runtime.MonotonicMs() }
 
-// Close ends all sessions and returns when nothing runs any more. Close the StateStore's connections
-// first.
+// Close closes all share partitions and waits for background work to stop. Close the StateStore's connections first.
 func (l *Leader) Close() {
 	l.mu.Lock()
 	l.closed = true
@@ -133,7 +128,7 @@ func (l *Leader) Close() {
 	l.running.Wait()
 }
 
-// start runs f on a goroutine of its own; false after Close.
+// start runs f on a new goroutine. It returns false if the Leader is closed.
 func (l *Leader) start(f func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -148,8 +143,8 @@ func (l *Leader) start(f func()) bool {
 	return true
 }
 
-// partition returns a partition of a group for one more session. If nobody has it yet, it is new and
-// being loaded.
+// partition returns a share partition and registers one more session with it. If it does not exist yet, it is created
+// and starts loading.
 func (l *Leader) partition(key partitionKey, source Source) (p *partition, isNew bool, err error) {
 	epoch, _, _, err := source.Readable(false)
 	if err != nil {
@@ -180,7 +175,7 @@ func (l *Leader) partition(key partitionKey, source Source) (p *partition, isNew
 	}
 }
 
-// existing returns a partition that has been loaded, nil if it has not.
+// existing returns the share partition, or nil if it is not open.
 func (l *Leader) existing(key partitionKey) *partition {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 )
 
 func TestMembersShare(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		for range 3 {
 			w.produce(10)
 		}
@@ -21,7 +21,7 @@ func TestMembersShare(t *testing.T) {
 		a.max, b.max = 15, 5
 		w.expect(a.poll(), "0-19:1 ") // whole batches
 		w.expect(b.poll(), "20-29:1 ")
-		w.expect(a.poll(result{0, 19, accept}), "") // after a second
+		w.expect(a.poll(result{0, 19, accept}), "") // returns after the one-second wait
 		w.expect(b.poll(result{20, 24, accept}, result{25, 29, release}), "25-29:2 ")
 		if all := w.l.Acquired(); len(all) != 1 || all[0].Records != 5 {
 			t.Errorf("members hold %+v", all)
@@ -33,10 +33,10 @@ func TestMembersShare(t *testing.T) {
 	})
 }
 
-// A fetch that waits is woken by new records, by released ones, by the end of a lock or a session, and
-// nothing polls: the clock of the test does not move for the first two.
+// A waiting fetch is woken by new records, released records, lock expiry and the end of a session. The test clock does
+// not advance for the first two, which proves that there is no polling.
 func TestWaitingFetchIsWoken(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		a, b := w.consumer("a"), w.consumer("b")
 		a.wait, b.wait = time.Hour, time.Hour
 		got := make(chan string, 1)
@@ -52,26 +52,26 @@ func TestWaitingFetchIsWoken(t *testing.T) {
 		poll()
 		w.produce(5)
 		expect(0, "0-4:1 ")
-		w.expect(b.say(result{0, 4, accept}), "")
+		w.expect(b.ack(result{0, 4, accept}), "")
 		w.produce(5)
 		w.expect(a.poll(), "5-9:1 ")
 		poll()
-		w.expect(a.say(result{6, 6, release}), "")
+		w.expect(a.ack(result{6, 6, release}), "")
 		expect(0, "6-6:2 ")
 		poll()
-		expect(30*time.Second, "5-5:2 6-6:3 7-9:2 ") // all locks have ended
+		expect(30*time.Second, "5-5:2 6-6:3 7-9:2 ") // all locks have expired
 		go func() { got <- a.poll() }()
 		synctest.Wait()
 		w.l.Disconnected(b)
-		expect(0, "5-5:3 6-6:4 ") // 6 comes for the fourth time, so that only half of the five come with it
+		expect(0, "5-5:3 6-6:4 ") // the fourth delivery of offset 6 is throttled to half of the original five records
 	})
 }
 
-func TestNextLeaderGoesOn(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+func TestNextLeaderResumes(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a := w.consumer("a")
-		a.wait = time.Second // it has to be loaded
+		a.wait = time.Second // allow time to load the state
 		w.expect(a.poll(), "0-9:1 ")
 		w.expect(a.poll(result{0, 1, accept}, result{4, 5, release}, result{6, 6, reject}), "4-5:2 ")
 		w.restart()
@@ -82,9 +82,9 @@ func TestNextLeaderGoesOn(t *testing.T) {
 	})
 }
 
-// A leader that was replaced without noticing can write nothing.
+// Writes from a leader that was replaced without noticing are fenced.
 func TestReplacedLeader(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -94,10 +94,10 @@ func TestReplacedLeader(t *testing.T) {
 	})
 }
 
-// A broker that no controller answers gives nobody records, because it may have been replaced. If it was not, its members
-// still have what they had.
+// A broker that cannot reach a controller delivers no records, because it may have been replaced. If it is still the
+// leader afterwards, its members keep their locks.
 func TestLeaderWithoutAController(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a, b := w.consumer("a"), w.consumer("b")
 		a.wait, b.wait = time.Second, time.Second
@@ -116,9 +116,9 @@ func TestLeaderWithoutAController(t *testing.T) {
 	})
 }
 
-// Altered offsets count from the next session on.
+// Altered offsets take effect with the next session.
 func TestAlteredOffsets(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		w.produce(10)
 		a, b := w.consumer("a"), w.consumer("b")
@@ -133,7 +133,7 @@ func TestAlteredOffsets(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -160,9 +160,9 @@ func TestSessions(t *testing.T) {
 	})
 }
 
-// A member that comes back does not wait for the end of what its lost connection has asked.
-func TestMemberComesBack(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+// A reconnecting member does not wait for the pending fetch on its old connection.
+func TestMemberReconnects(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -181,9 +181,9 @@ func TestMemberComesBack(t *testing.T) {
 	})
 }
 
-// A session ends with its connection, also if that ends while a fetch waits.
-func TestMemberGoesWhileItWaits(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+// A session ends when its connection closes, even while a fetch is waiting.
+func TestDisconnectDuringFetch(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a, b := w.consumer("a"), w.consumer("b")
 		a.wait, b.wait = time.Hour, time.Second
@@ -205,7 +205,7 @@ func TestMemberGoesWhileItWaits(t *testing.T) {
 }
 
 func TestCommittedRecordsOnly(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.CommittedOnly = true
 		o := batch.NoProducer()
 		o.ProducerID, o.ProducerEpoch, o.Transactional = 7, 0, true
@@ -215,19 +215,19 @@ func TestCommittedRecordsOnly(t *testing.T) {
 			w.appendBatch(batch.BuildMarker(7, 0, batch.EndTxnMarker{Commit: commit}, 1000))
 		}
 		o.BaseSequence = 20
-		w.append(o, 10) // open
+		w.append(o, 10) // an open transaction
 		a := w.consumer("a")
 		a.wait = time.Second
-		w.expect(a.poll(), "10-21:1 ") // with the markers around them, as Kafka does
+		w.expect(a.poll(), "10-21:1 ") // including the surrounding markers, as in Kafka
 		w.expect(a.poll(result{10, 10, gap}, result{11, 20, accept}, result{21, 21, gap}), "")
 		w.appendBatch(batch.BuildMarker(7, 0, batch.EndTxnMarker{Commit: true}, 1000))
 		w.expect(a.poll(), "22-32:1 ")
 	})
 }
 
-// A marker is handed out once. If nobody says that it is no record, it must not come back until it is given up.
-func TestMarkerComesOnce(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+// A marker is delivered only once, even if no member acknowledges it as a gap.
+func TestMarkerIsDeliveredOnce(t *testing.T) {
+	withLeader(t, func(w *leaderEnv) {
 		w.appendBatch(batch.BuildMarker(7, 0, batch.EndTxnMarker{}, 1000))
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -242,9 +242,9 @@ func TestMarkerComesOnce(t *testing.T) {
 	})
 }
 
-// Who wants no bytes gets no records (fetch.max.bytes=0).
+// A fetch with fetch.max.bytes=0 returns no records.
 func TestFetchBytes(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait, a.noBytes = time.Second, true
@@ -254,9 +254,9 @@ func TestFetchBytes(t *testing.T) {
 	})
 }
 
-// A fetch that waited gives out records under the settings of that moment.
+// A fetch that has waited uses the settings in effect when it acquires records.
 func TestSettingsChangeWhileAFetchWaits(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		a, b := w.consumer("a"), w.consumer("b")
 		a.wait, b.wait = time.Second, time.Second
 		got := make(chan *Fetch)
@@ -281,9 +281,9 @@ func TestSettingsChangeWhileAFetchWaits(t *testing.T) {
 	})
 }
 
-// A member is told at once that a topic is gone. If it asks on, it is told so once in each wait.
+// The first fetch after a topic deletion fails immediately. Later fetches return the error only after their wait time.
 func TestMemberOfADeletedTopic(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.produce(1)
@@ -303,7 +303,7 @@ func TestMemberOfADeletedTopic(t *testing.T) {
 }
 
 func TestDeadLetters(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters, w.c.CopyDeadLetters = "dlq", true
 		w.produce(4)
 		a := w.consumer("a")
@@ -314,7 +314,7 @@ func TestDeadLetters(t *testing.T) {
 		if n := w.dead.count(); n != 0 {
 			t.Fatalf("%d letters", n)
 		}
-		w.restart() // the next leader knows what has to be sent
+		w.restart() // the next leader resumes sending
 		w.dead.refuse = nil
 		b := w.consumer("b")
 		b.wait = time.Second
@@ -331,9 +331,10 @@ func TestDeadLetters(t *testing.T) {
 	})
 }
 
-// A letter says who gave the record up: a member, also at the last delivery, or the limit.
+// A dead letter states whether a member rejected the record, even on its last delivery, or the delivery limit was
+// reached.
 func TestReasonsOfDeadLetters(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters, w.c.Deliveries = "dlq", 1
 		w.produce(2)
 		a := w.consumer("a")
@@ -351,21 +352,21 @@ func TestReasonsOfDeadLetters(t *testing.T) {
 	})
 }
 
-// What the last member gave up is sent although nobody is left, and however long that takes.
+// Dead letters are still sent after the last member has left, however long that takes.
 func TestDeadLettersOfLastMember(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
-		w.dead.answer(wire.NotLeaderOrFollower)
-		w.expect(a.say(result{0, 1, reject}), "")
+		w.dead.failWith(wire.NotLeaderOrFollower)
+		w.expect(a.ack(result{0, 1, reject}), "")
 		if err := a.close(); err != nil {
 			t.Error(err)
 		}
 		time.Sleep(time.Minute)
-		w.dead.answer(nil)
+		w.dead.failWith(nil)
 		time.Sleep(time.Minute)
 		synctest.Wait()
 		if n := w.dead.count(); n != 2 {
@@ -377,16 +378,16 @@ func TestDeadLettersOfLastMember(t *testing.T) {
 	})
 }
 
-// A topic for small batches gets small ones, and a clock that is wrong costs no letter.
+// Batches are split to fit the dead-letter topic's size limit, and clock skew causes no loss.
 func TestDeadLettersFit(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"
 		w.dead.most, w.dead.undated = 3, true
 		w.produce(10)
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-9:1 ")
-		w.expect(a.say(result{0, 9, reject}), "")
+		w.expect(a.ack(result{0, 9, reject}), "")
 		time.Sleep(time.Second)
 		if n := w.dead.count(); n != 10 {
 			t.Errorf("%d letters, want 10", n)
@@ -394,22 +395,22 @@ func TestDeadLettersFit(t *testing.T) {
 	})
 }
 
-// A record becomes a dead letter when the coordinator knows that it was given up, not before: after a
-// crash it would come again.
+// A record is dead-lettered only after its archiving state is persisted. Otherwise it could be redelivered after a
+// crash.
 func TestDeadLetterAfterItsResult(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.DeadLetters = "dlq"
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "0-1:1 ")
-		w.dead.answer(wire.NotLeaderOrFollower)
-		w.expect(a.say(result{0, 0, reject}), "")
+		w.dead.failWith(wire.NotLeaderOrFollower)
+		w.expect(a.ack(result{0, 0, reject}), "")
 		w.states.slow(time.Second)
 		said := make(chan string, 1)
-		go func() { said <- a.say(result{1, 1, reject}) }()
+		go func() { said <- a.ack(result{1, 1, reject}) }()
 		synctest.Wait()
-		w.dead.answer(nil)
+		w.dead.failWith(nil)
 		time.Sleep(500 * time.Millisecond)
 		if n := w.dead.count(); n != 1 {
 			t.Errorf("%d letters, the coordinator knows of 1", n)
@@ -422,9 +423,9 @@ func TestDeadLetterAfterItsResult(t *testing.T) {
 	})
 }
 
-// Offsets without a record for the group hold nobody up, even if there are more than a member may lock.
+// A gap in the offsets must not block delivery, even if it is larger than the in-flight window.
 func TestLongGap(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.CommittedOnly, w.c.Locks = true, 10
 		o := batch.NoProducer()
 		o.ProducerID, o.ProducerEpoch, o.BaseSequence, o.Transactional = 7, 0, 0, true
@@ -441,9 +442,9 @@ func TestLongGap(t *testing.T) {
 	})
 }
 
-// The lag of a partition is known as soon as the group has a place in it.
+// The lag of a partition is known as soon as its start offset is set.
 func TestLagFromTheBeginning(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		a := w.consumer("a")
 		a.wait = time.Second
 		w.expect(a.poll(), "")
@@ -453,9 +454,9 @@ func TestLagFromTheBeginning(t *testing.T) {
 	})
 }
 
-// Locks can be renewed, by requests that get no records.
+// Locks can be renewed by requests that fetch no records.
 func TestRenew(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(2)
 		a := w.consumer("a")
 		a.wait = time.Second
@@ -468,7 +469,7 @@ func TestRenew(t *testing.T) {
 }
 
 func TestFetchIsLimitedByTheBrokersMaxBytes(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.l.o.MaxBytes = 1 // the first batch is always returned
 		w.produce(2)
 		w.produce(2)

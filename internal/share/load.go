@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// open reads the partition's state, on a goroutine.
+// open starts loading the partition's state in the background.
 func (p *partition) open() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -20,8 +20,8 @@ func (p *partition) open() {
 	}
 }
 
-// load asks the coordinator for the state. The question carries the leader epoch, so that no earlier
-// leader can write any more.
+// load reads the state from the coordinator. The request carries the leader epoch, which fences writes from earlier
+// leaders.
 func (p *partition) load() {
 	found, err := p.read()
 	var r *records
@@ -42,7 +42,7 @@ func (p *partition) load() {
 		w.wake()
 	}
 	p.sendDeadLettersLocked()
-	p.restLocked()
+	p.closeIfIdleLocked()
 }
 
 func (p *partition) read() (*wire.ReadShareGroupStateResponsePartitionResult, error) {
@@ -59,14 +59,13 @@ func (p *partition) read() (*wire.ReadShareGroupStateResponsePartitionResult, er
 	return found, nil
 }
 
-// begin makes the records' states from what the coordinator knows. If nobody has decided yet where
-// the group begins, that is decided and written before anybody gets a record: the next leader could
-// decide otherwise.
+// begin builds the in-flight state from the coordinator's response. If the start offset is not set yet, it is chosen
+// and persisted before any record is delivered, because a later leader could choose a different one.
 func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult) (*records, error) {
 	if found.StartOffset >= 0 {
-		known := make([]stretch, len(found.StateBatches))
+		known := make([]offsetRange, len(found.StateBatches))
 		for i, b := range found.StateBatches {
-			known[i] = stretch{first: b.FirstOffset, last: b.LastOffset, state: state(b.DeliveryState), count: b.DeliveryCount}
+			known[i] = offsetRange{first: b.FirstOffset, last: b.LastOffset, state: state(b.DeliveryState), count: b.DeliveryCount}
 		}
 		return newRecords(found.StartOffset, known), nil
 	}
@@ -80,7 +79,7 @@ func (p *partition) begin(found *wire.ReadShareGroupStateResponsePartitionResult
 	return newRecords(start, nil), p.store(req)
 }
 
-// check closes the partition if its state epoch is over. (Deleting and altering offsets raise it.)
+// check closes the partition if its state epoch has changed, which happens when offsets are deleted or altered.
 func (p *partition) check() {
 	found, err := p.read()
 	p.mu.Lock()
@@ -91,7 +90,7 @@ func (p *partition) check() {
 	case err != nil && !errors.Is(err, wire.CoordinatorNotAvailable):
 		p.closeLocked(err)
 	case err == nil && found.StateEpoch != p.stateEpoch:
-		p.closeLocked(errStateOver)
+		p.closeLocked(errStateReset)
 	default:
 		for _, w := range p.waiting {
 			w.wake()
@@ -99,10 +98,10 @@ func (p *partition) check() {
 	}
 }
 
-// errStateOver closes a partition whose state was altered; sessions go on with the new one.
-var errStateOver = wire.FencedStateEpoch
+// errStateReset closes a partition whose state was altered. Sessions continue with the new state.
+var errStateReset = wire.FencedStateEpoch
 
-// stateError turns a share coordinator's code into the one for members.
+// stateError maps a share coordinator's error code to the error for members.
 func stateError(code wire.ErrorCode) error {
 	switch code {
 	case wire.NotCoordinator, wire.CoordinatorNotAvailable, wire.CoordinatorLoadInProgress:
@@ -110,7 +109,7 @@ func stateError(code wire.ErrorCode) error {
 	case wire.FencedLeaderEpoch:
 		return wire.NotLeaderOrFollower
 	case wire.FencedStateEpoch:
-		return errStateOver
+		return errStateReset
 	}
 	return code
 }

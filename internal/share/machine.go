@@ -21,23 +21,23 @@ type machine struct {
 
 	// states is the replicated state. Only Replay changes it.
 	states map[stateKey]*partitionState
-	end    int64 // of the replayed log
-	// ended has the last epochs of states that were deleted not long ago. A state that begins again has a later
-	// one: a leader may still be writing what became of records before.
+	end    int64 // end offset of the replayed log
+	// ended holds the last epochs of recently deleted states. Reinitializing one requires a higher epoch, because a
+	// leader may still be writing with the old one.
 	ended map[stateKey]endedState
-	// endedBefore is the end of the log when ended was last looked through.
+	// endedBefore is the log end offset at the last cleanup of ended.
 	endedBefore int64
 
-	// kept is where the log begins since it was last shortened.
+	// kept is the log start offset after the last pruning.
 	kept int64
-	// missing are the topics that the metadata did not have when the log was last shortened.
+	// missing holds the topics that were absent from the metadata at the last pruning.
 	missing map[wire.UUID]bool
 }
 
-// endedState is a state that was deleted.
+// endedState is a deleted share partition state.
 type endedState struct {
 	epoch  int32
-	offset int64 // of the tombstone
+	offset int64 // offset of the tombstone
 }
 
 func newMachine(number int32, o *Options) *machine {
@@ -61,7 +61,7 @@ func (m *machine) Loaded(int64) {
 	if len(m.states) > 0 {
 		level = slog.LevelInfo
 	}
-	m.log.Log(context.Background(), level, "loaded the states of share partitions", "partitions", len(m.states))
+	m.log.Log(context.Background(), level, "Finished loading share partition state", "partitions", len(m.states))
 }
 
 // Unloaded implements shard.Machine.
@@ -71,48 +71,48 @@ func (m *machine) Unloaded(error) {
 	m.ended, m.endedBefore = map[stateKey]endedState{}, 0
 }
 
-// check returns why a request about a partition is refused whatever its state is, or nil.
+// check performs the validation that does not depend on the partition's state. It returns an error response, or nil.
 func (m *machine) check(it *item, epochs bool) *item {
-	var refusal item
+	var failure item
 	switch {
 	case it.topic.IsZero():
-		refusal = it.refused(wire.InvalidRequest, "The topic id cannot be null.")
+		failure = it.failed(wire.InvalidRequest, "The topic id cannot be null.")
 	case it.partition < 0:
-		refusal = it.refused(wire.InvalidRequest, "The partition id cannot be a negative number.")
+		failure = it.failed(wire.InvalidRequest, "The partition id cannot be a negative number.")
 	case epochs && it.leaderEpoch < 0:
-		refusal = it.refused(wire.InvalidRequest, "The leader epoch cannot be a negative number.")
+		failure = it.failed(wire.InvalidRequest, "The leader epoch cannot be a negative number.")
 	case epochs && it.stateEpoch < 0:
-		refusal = it.refused(wire.InvalidRequest, "The state epoch cannot be a negative number.")
+		failure = it.failed(wire.InvalidRequest, "The state epoch cannot be a negative number.")
 	default:
 		return nil
 	}
-	return &refusal
+	return &failure
 }
 
-// unknown returns the refusal for a partition that the metadata do not have, or nil.
+// unknown returns an error response if the partition is not in the metadata, or nil.
 func (m *machine) unknown(it *item) *item {
 	if m.o.Exists(it.topic, it.partition) {
 		return nil
 	}
-	refusal := it.refused(wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error())
-	return &refusal
+	failure := it.failed(wire.UnknownTopicOrPartition, wire.UnknownTopicOrPartition.Error())
+	return &failure
 }
 
-func fenced(it *item, code wire.ErrorCode) item { return it.refused(code, code.Error()) }
+func fenced(it *item, code wire.ErrorCode) item { return it.failed(code, code.Error()) }
 
 func (m *machine) initialize(t *shard.Turn, k stateKey, it *item) item {
-	if refusal := m.check(it, true); refusal != nil {
-		return *refusal
+	if failure := m.check(it, true); failure != nil {
+		return *failure
 	}
 	s := m.states[k]
 	if s != nil && s.stateEpoch > it.stateEpoch || s == nil && m.ended[k].epoch >= it.stateEpoch && m.ended[k].epoch > 0 {
 		return fenced(it, wire.FencedStateEpoch)
 	}
-	if refusal := m.unknown(it); refusal != nil {
-		return *refusal
+	if failure := m.unknown(it); failure != nil {
+		return *failure
 	}
 	if s != nil && s.stateEpoch == it.stateEpoch {
-		return item{} // asked again, because the answer was lost: what happened since stays
+		return item{} // a retry after a lost response; keep any later changes
 	}
 	next := partitionState{stateEpoch: it.stateEpoch, start: it.start, complete: unknownCount, createdMs: t.NowMs, writtenMs: t.NowMs}
 	if it.start >= 0 {
@@ -126,18 +126,18 @@ func (m *machine) initialize(t *shard.Turn, k stateKey, it *item) item {
 }
 
 func (m *machine) read(t *shard.Turn, k stateKey, it *item) item {
-	if refusal := m.check(it, true); refusal != nil {
-		return *refusal
+	if failure := m.check(it, true); failure != nil {
+		return *failure
 	}
 	s := m.states[k]
 	switch {
 	case s == nil:
-		return it.refused(wire.InvalidRequest, "Read operation on uninitialized share partition not allowed.")
+		return it.failed(wire.InvalidRequest, "Read operation on uninitialized share partition not allowed.")
 	case it.leaderEpoch < s.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
 	}
-	if refusal := m.unknown(it); refusal != nil {
-		return *refusal
+	if failure := m.unknown(it); failure != nil {
+		return *failure
 	}
 	found := item{stateEpoch: s.stateEpoch, start: s.start, runs: slices.Clone(s.runs)}
 	if it.leaderEpoch > s.leaderEpoch {
@@ -147,31 +147,31 @@ func (m *machine) read(t *shard.Turn, k stateKey, it *item) item {
 }
 
 func (m *machine) write(t *shard.Turn, k stateKey, it *item) item {
-	if refusal := m.check(it, true); refusal != nil {
-		return *refusal
+	if failure := m.check(it, true); failure != nil {
+		return *failure
 	}
 	s := m.states[k]
 	switch {
 	case s == nil:
-		return it.refused(wire.InvalidRequest, "Write operation on uninitialized share partition not allowed.")
+		return it.failed(wire.InvalidRequest, "Write operation on uninitialized share partition not allowed.")
 	case it.leaderEpoch < s.leaderEpoch:
 		return fenced(it, wire.FencedLeaderEpoch)
-	case it.stateEpoch != s.stateEpoch: // a higher one is of a group that was deleted
+	case it.stateEpoch != s.stateEpoch: // a higher epoch belongs to a deleted group
 		return fenced(it, wire.FencedStateEpoch)
 	}
-	if refusal := m.unknown(it); refusal != nil {
-		return *refusal
+	if failure := m.unknown(it); failure != nil {
+		return *failure
 	}
 	t.Append(m.change(t, k, s, it))
 	return item{}
 }
 
-// change returns the record of a change: the change alone, or after many of them the whole state.
+// change returns the record for a state change: an update or, after UpdatesPerSnapshot updates, a snapshot.
 func (m *machine) change(t *shard.Turn, k stateKey, s *partitionState, it *item) shard.Record {
 	complete := it.complete
 	switch {
 	case it.start < s.start:
-		complete = s.complete // from before the start moved
+		complete = s.complete // the request's count refers to an older start offset
 	case it.start == s.start:
 		complete = max(complete, s.complete)
 	}
@@ -190,8 +190,8 @@ func (m *machine) change(t *shard.Turn, k stateKey, s *partitionState, it *item)
 }
 
 func (m *machine) delete(t *shard.Turn, k stateKey, it *item) item {
-	if refusal := m.check(it, false); refusal != nil {
-		return *refusal
+	if failure := m.check(it, false); failure != nil {
+		return *failure
 	}
 	if m.states[k] != nil {
 		t.Append(tombstone(k))
@@ -200,11 +200,11 @@ func (m *machine) delete(t *shard.Turn, k stateKey, it *item) item {
 }
 
 func (m *machine) summary(_ *shard.Turn, k stateKey, it *item) item {
-	if refusal := m.check(it, false); refusal != nil {
-		return *refusal
+	if failure := m.check(it, false); failure != nil {
+		return *failure
 	}
-	if refusal := m.unknown(it); refusal != nil {
-		return *refusal
+	if failure := m.unknown(it); failure != nil {
+		return *failure
 	}
 	s := m.states[k]
 	if s == nil {
@@ -213,16 +213,16 @@ func (m *machine) summary(_ *shard.Turn, k stateKey, it *item) item {
 	return item{stateEpoch: s.stateEpoch, leaderEpoch: s.leaderEpoch, start: s.start, complete: s.complete}
 }
 
-// cloned is the key without the request's memory, for a map.
+// cloned returns a copy of the key that does not alias the request buffer.
 func cloned(k stateKey) stateKey {
 	k.group = strings.Clone(k.group)
 	return k
 }
 
 const (
-	// noOffset is the start of a share partition that nobody has read from yet: the group's
-	// share.auto.offset.reset decides.
+	// noOffset is the start offset of a share partition that has not been consumed yet. The leader resolves it using
+	// share.auto.offset.reset.
 	noOffset = -1
-	// unknownCount stands for a number of records that is not known.
+	// unknownCount is the DeliveryCompleteCount if it is unknown.
 	unknownCount = -1
 )

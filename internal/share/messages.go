@@ -2,8 +2,8 @@ package share
 
 import "github.com/brolga-io/brolga/internal/wire"
 
-// The five APIs ask about any partitions of one group. Each is here with how its messages hold
-// items.
+// Each of the five share state APIs addresses a set of partitions of one group. This file converts their requests and
+// responses to and from items.
 
 func initializeItems(q *wire.InitializeShareGroupStateRequest) []item {
 	var items []item

@@ -8,9 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// partition is a partition in one group, in one leader epoch of this broker. Its mutex is taken
-// before that of the Leader and that of the source, and never held while something is read, written
-// or sent.
+// partition is a share partition during one leader epoch of this broker. Its mutex is acquired before those of the
+// Leader and the source, and is never held during I/O.
 type partition struct {
 	l      *Leader
 	key    partitionKey
@@ -18,32 +17,33 @@ type partition struct {
 	epoch  int32
 
 	mu sync.Mutex
-	// r is nil until the state was read from the coordinator.
+	// r is nil until the state has been read from the coordinator.
 	r          *records
 	stateEpoch int32
-	// closed is why the partition is over: another leader, another state epoch, a deleted topic.
+	// closed is the reason why the partition was closed, such as a leader change, a state epoch change or topic
+	// deletion.
 	closed error
-	// checking is set while the coordinator is asked whether the state epoch is still this one.
+	// checking is set while the state epoch is being verified with the coordinator.
 	checking bool
 	sessions int
-	stop     func() // the watch of the source
+	stop     func() // stops watching the source
 
-	// reading is set while a fetch reads, which only one may do at a time. missed is set if another
-	// one wanted to.
+	// reading is set while a fetch holds the claim. missed is set if another fetch tried to claim the partition in the
+	// meantime.
 	reading, missed bool
 	waiting         []*waiter // in order of arrival
 
-	timer shard.Timer // goes off when the first lock ends
-	alarm int64       // when the timer goes off, noDeadline if it is not set
+	timer shard.Timer // fires when the earliest lock expires
+	alarm int64       // when the timer fires, or noDeadline if it is not set
 
-	writing bool
-	changes uint64 // number of the last change
-	written uint64 // the last change that the coordinator knows
-	answers []answer
-	// burying is set while records are sent to the dead-letter topic. ended is closed with the
-	// partition.
-	burying bool
-	ended   chan struct{}
+	writing     bool
+	changes     uint64 // sequence number of the last change
+	written     uint64 // sequence number of the last persisted change
+	pendingAcks []pendingAck
+	// deadLettering is set while records are being sent to the dead-letter topic. ended is closed when the partition is
+	// closed.
+	deadLettering bool
+	ended         chan struct{}
 }
 
 // waiter is a fetch that waits for records.
@@ -58,7 +58,7 @@ func (w *waiter) wake() {
 	}
 }
 
-// enter adds a session; false if the partition is over or has another leader epoch.
+// enter adds a session. It returns false if the partition is closed or has a different leader epoch.
 func (p *partition) enter(epoch int32) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -67,13 +67,13 @@ func (p *partition) enter(epoch int32) bool {
 	}
 	p.sessions++
 	if p.r != nil && !p.checking {
-		// Somebody may have altered the offsets while an earlier member's connection was still open.
+		// The offsets may have been altered while an earlier member's connection was still open.
 		p.checking = p.l.start(p.check)
 	}
 	return true
 }
 
-// leave ends what a session has here.
+// leave removes a session and releases the records that its member has acquired.
 func (p *partition) leave(m *member) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,18 +84,18 @@ func (p *partition) leave(m *member) {
 			p.changedLocked()
 		}
 	}
-	p.restLocked()
+	p.closeIfIdleLocked()
 }
 
-// restLocked forgets the partition if nobody needs it and no dead letters are left to send. The next
-// session asks the coordinator.
-func (p *partition) restLocked() {
-	if p.sessions == 0 && !p.writing && !p.burying && p.closed == nil {
+// closeIfIdleLocked closes the partition if it has no sessions, pending writes or dead letters. The next session
+// reloads it from the coordinator.
+func (p *partition) closeIfIdleLocked() {
+	if p.sessions == 0 && !p.writing && !p.deadLettering && p.closed == nil {
 		p.closeLocked(wire.NotLeaderOrFollower)
 	}
 }
 
-// unlocked runs f, which may block, without the lock that the caller has.
+// unlocked releases p.mu, runs f, which may block, and reacquires p.mu.
 func (p *partition) unlocked(f func()) {
 	p.mu.Unlock()
 	defer p.mu.Lock()
@@ -117,26 +117,26 @@ func (p *partition) config() *GroupConfig {
 	return &c
 }
 
-// close ends the partition. Whoever waits for a result gets the error.
-func (p *partition) close(why error) {
+// close closes the partition and fails pending acknowledgements with reason.
+func (p *partition) close(reason error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.closeLocked(why)
+	p.closeLocked(reason)
 }
 
-func (p *partition) closeLocked(why error) {
+func (p *partition) closeLocked(reason error) {
 	if p.closed != nil {
 		return
 	}
-	p.closed, p.r = why, nil
+	p.closed, p.r = reason, nil
 	close(p.ended)
 	if p.timer != nil {
 		p.timer.Stop()
 	}
-	for _, a := range p.answers {
-		a.to <- why
+	for _, a := range p.pendingAcks {
+		a.to <- reason
 	}
-	p.answers = nil
+	p.pendingAcks = nil
 	for _, w := range p.waiting {
 		w.wake()
 	}
@@ -146,14 +146,14 @@ func (p *partition) closeLocked(why error) {
 	p.l.forget(p)
 }
 
-// moved is called when there may be more to read, or another leader.
+// moved is called when new records may be readable or the leader has changed.
 func (p *partition) moved() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.wakeLocked(nil)
 }
 
-// wakeLocked wakes the first fetch that waits, or the one after w.
+// wakeLocked wakes the waiting fetch after w, or the first one if w is nil.
 func (p *partition) wakeLocked(w *waiter) {
 	after := w == nil
 	for _, x := range p.waiting {
@@ -165,15 +165,15 @@ func (p *partition) wakeLocked(w *waiter) {
 	}
 }
 
-// await adds a fetch that found nothing. It must look once more afterwards.
+// await registers a fetch that found no records. The fetch must poll again afterwards to avoid a lost wakeup.
 func (p *partition) await(w *waiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = append(p.waiting, w)
 }
 
-// desert removes a fetch. If it was woken and did not look, the next one has to.
-func (p *partition) desert(w *waiter, woken bool) {
+// removeWaiter unregisters a fetch. If it has an unconsumed wakeup, the next fetch is woken instead.
+func (p *partition) removeWaiter(w *waiter, woken bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, x := range p.waiting {
@@ -187,14 +187,14 @@ func (p *partition) desert(w *waiter, woken bool) {
 	}
 }
 
-// changedLocked writes results, and lets others have what became available.
+// changedLocked persists the state change and wakes a waiting fetch.
 func (p *partition) changedLocked() {
 	p.writeLocked()
 	p.wakeLocked(nil)
 }
 
-// setAlarmLocked makes the timer go off when the first lock ends. There is one timer for all locks,
-// and it is left alone when they end earlier.
+// setAlarmLocked arms the timer for the earliest lock deadline. There is one timer for all locks, and it is not reset
+// when locks are released early.
 func (p *partition) setAlarmLocked() {
 	if p.r.deadlineMs >= p.alarm {
 		return
@@ -208,7 +208,7 @@ func (p *partition) setAlarmLocked() {
 	}
 }
 
-// expire gives back what members have held for too long.
+// expire releases the records whose acquisition locks have expired.
 func (p *partition) expire() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

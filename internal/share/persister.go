@@ -27,13 +27,12 @@ type PersisterOptions struct {
 	// Image returns the newest metadata image.
 	Image  func() *metadata.Image
 	Sender Sender
-	// Patience is how long a coordinator that moves or loads is asked again.
+	// Patience is how long requests are retried while a coordinator is moving or loading.
 	Patience time.Duration
 }
 
-// Persister asks the share coordinators, wherever they are. Its methods block. The responses have a
-// row for each partition of the request; COORDINATOR_NOT_AVAILABLE means that it is unknown whether
-// it was processed. Every request may be repeated.
+// Persister routes requests to the share coordinators. Its methods block and return a row for each requested partition.
+// COORDINATOR_NOT_AVAILABLE means that the outcome is unknown. All requests are idempotent.
 type Persister struct {
 	o      PersisterOptions
 	closed atomic.Bool
@@ -42,45 +41,45 @@ type Persister struct {
 // NewPersister returns a Persister.
 func NewPersister(o PersisterOptions) *Persister { return &Persister{o: o} }
 
-// Close ends the patience of all requests. Close the Sender first, so that none is under way.
+// Close stops all retries. Close the Sender first, so that no request is in flight.
 func (p *Persister) Close() { p.closed.Store(true) }
 
-// Initialize begins the state of share partitions.
+// Initialize creates or resets the state of share partitions.
 func (p *Persister) Initialize(q *wire.InitializeShareGroupStateRequest) *wire.InitializeShareGroupStateResponse {
 	return initializeResponse(p.run(q.GroupId, initializeItems(q), func(broker int32, items []item) ([]item, error) {
-		return ask(broker, initializeRequest(q.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
+		return roundTrip(broker, initializeRequest(q.GroupId, items), p.o.Sender.InitializeShareGroupState, initializedItems)
 	}))
 }
 
 // Read returns the state of share partitions to their leader.
 func (p *Persister) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGroupStateResponse {
 	return readResponse(p.run(q.GroupId, readItems(q), func(broker int32, items []item) ([]item, error) {
-		return ask(broker, readRequest(q.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
+		return roundTrip(broker, readRequest(q.GroupId, items), p.o.Sender.ReadShareGroupState, foundItems)
 	}))
 }
 
-// Write stores what became of records.
+// Write stores the delivery state of records.
 func (p *Persister) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShareGroupStateResponse {
 	return writeResponse(p.run(q.GroupId, writeItems(q), func(broker int32, items []item) ([]item, error) {
-		return ask(broker, writeRequest(q.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
+		return roundTrip(broker, writeRequest(q.GroupId, items), p.o.Sender.WriteShareGroupState, writtenItems)
 	}))
 }
 
-// Delete forgets share partitions.
+// Delete deletes the state of share partitions.
 func (p *Persister) Delete(q *wire.DeleteShareGroupStateRequest) *wire.DeleteShareGroupStateResponse {
 	return deleteResponse(p.run(q.GroupId, deleteItems(q), func(broker int32, items []item) ([]item, error) {
-		return ask(broker, deleteRequest(q.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
+		return roundTrip(broker, deleteRequest(q.GroupId, items), p.o.Sender.DeleteShareGroupState, deletedItems)
 	}))
 }
 
-// ReadSummary returns where share partitions begin.
+// ReadSummary returns the start offsets of share partitions.
 func (p *Persister) ReadSummary(q *wire.ReadShareGroupStateSummaryRequest) *wire.ReadShareGroupStateSummaryResponse {
 	return summaryResponse(p.run(q.GroupId, summaryItems(q), func(broker int32, items []item) ([]item, error) {
-		return ask(broker, summaryRequest(q.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
+		return roundTrip(broker, summaryRequest(q.GroupId, items), p.o.Sender.ReadShareGroupStateSummary, summarizedItems)
 	}))
 }
 
-func ask[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
+func roundTrip[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items func(*R) []item) ([]item, error) {
 	r, err := send(broker, q)
 	if err != nil {
 		return nil, err
@@ -88,19 +87,19 @@ func ask[Q, R any](broker int32, q *Q, send func(int32, *Q) (*R, error), items f
 	return items(r), nil
 }
 
-// Pauses before a coordinator is asked again.
+// Bounds of the retry backoff.
 const (
 	firstPause = 5 * time.Millisecond
 	lastPause  = 500 * time.Millisecond
 )
 
-// run sends the items to their coordinators, again while those say that they are not ready, and
-// returns the results in the items' order.
+// run sends the items to their coordinators, retrying while a coordinator is unavailable, and returns the results in
+// the order of the items.
 func (p *Persister) run(group string, items []item, send func(broker int32, items []item) ([]item, error)) []item {
 	results := make([]item, len(items))
 	open := make([]int, len(items)) // indexes of the items without a result
 	for i := range items {
-		results[i] = items[i].refused(wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
+		results[i] = items[i].failed(wire.CoordinatorNotAvailable, wire.CoordinatorNotAvailable.Error())
 		open[i] = i
 	}
 	begun := p.o.Runtime.Monotonic()
@@ -113,7 +112,7 @@ func (p *Persister) run(group string, items []item, send func(broker int32, item
 	}
 }
 
-// round asks all coordinators once, side by side, and returns the items that are still open.
+// round sends one request to each coordinator in parallel and returns the items that must be retried.
 func (p *Persister) round(group string, items, results []item, open []int, send func(broker int32, items []item) ([]item, error)) []int {
 	byBroker := map[int32][]int{}
 	var left []int
@@ -126,14 +125,14 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 	}
 	rests := make(chan []int, len(byBroker))
 	for _, broker := range slices.Sorted(maps.Keys(byBroker)) {
-		asked := byBroker[broker]
+		indexes := byBroker[broker]
 		exchange := func() {
-			part := make([]item, len(asked))
-			for n, i := range asked {
+			part := make([]item, len(indexes))
+			for n, i := range indexes {
 				part[n] = items[i]
 			}
-			answers, err := send(broker, part)
-			rests <- settle(items, results, asked, answers, err)
+			responses, err := send(broker, part)
+			rests <- settle(items, results, indexes, responses, err)
 		}
 		if len(byBroker) == 1 {
 			exchange()
@@ -148,23 +147,23 @@ func (p *Persister) round(group string, items, results []item, open []int, send 
 	return left
 }
 
-// settle stores the answers of one coordinator and returns the items that it has to be asked again.
-func settle(items, results []item, asked []int, answers []item, err error) (again []int) {
-	found := make(map[place]*item, len(answers))
-	for i := range answers {
-		found[place{answers[i].topic, answers[i].partition}] = &answers[i]
+// settle stores one coordinator's results and returns the items that must be retried.
+func settle(items, results []item, indexes []int, responses []item, err error) (again []int) {
+	found := make(map[topicPartition]*item, len(responses))
+	for i := range responses {
+		found[topicPartition{responses[i].topic, responses[i].partition}] = &responses[i]
 	}
-	for _, i := range asked {
-		answer := found[place{items[i].topic, items[i].partition}]
-		if err != nil || answer == nil {
+	for _, i := range indexes {
+		response := found[topicPartition{items[i].topic, items[i].partition}]
+		if err != nil || response == nil {
 			again = append(again, i)
 			continue
 		}
-		switch answer.code {
+		switch response.code {
 		case wire.NotCoordinator, wire.CoordinatorNotAvailable, wire.CoordinatorLoadInProgress:
 			again = append(again, i)
 		default:
-			results[i] = *answer
+			results[i] = *response
 		}
 	}
 	return again

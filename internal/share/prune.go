@@ -9,11 +9,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The log holds a snapshot of each share partition and the changes since. What snapshots have replaced
-// is deleted from its beginning, up to the oldest snapshot that is still needed. Share partitions that
-// change rarely get a new snapshot now and then, so that theirs is not in the way.
+// The log holds a snapshot of each share partition, followed by its updates. Pruning deletes the prefix of the log up
+// to the oldest snapshot that is still needed. Share partitions that rarely change get a new snapshot periodically, so
+// that they do not block pruning.
 
-// pruneKey and snapshotTimer are the timer keys of both.
+// pruneKey and snapshotTimer are the timer keys for pruning and for periodic snapshots.
 type (
 	pruneKey      struct{}
 	snapshotTimer struct{}
@@ -38,7 +38,7 @@ func (m *machine) needed() int64 {
 	return oldest
 }
 
-// prune deletes the records that nobody needs, once the snapshots that replaced them are committed.
+// prune deletes superseded records once the snapshots that replace them are committed.
 func (m *machine) prune(t *shard.Turn) {
 	needed := m.needed()
 	if needed <= m.kept {
@@ -49,15 +49,15 @@ func (m *machine) prune(t *shard.Turn) {
 			err = m.Shard.DeleteBefore(needed)
 		}
 		if err != nil {
-			m.log.Warn("cannot delete old states of share partitions; it will be tried again", "before", needed, "err", err)
+			m.log.Warn("Failed to prune old share partition state; will retry", "before", needed, "err", err)
 			return
 		}
 		m.kept = needed
 	})
 }
 
-// forgetTopics deletes the states of topics that are gone. This broker may just not know a topic yet, so
-// it has to be missing for a while.
+// forgetTopics deletes the state of deleted topics. This broker's metadata may be behind, so a topic must be missing in
+// two consecutive passes.
 func (m *machine) forgetTopics(t *shard.Turn) {
 	missing := map[wire.UUID]bool{}
 	for k := range m.states {
@@ -75,7 +75,8 @@ const (
 	// maxTombstones and maxSnapshotRuns limit the records of one batch.
 	maxTombstones   = 1_000
 	maxSnapshotRuns = 10_000
-	// tolerated is how many records a log may have that nobody needs, beside one for each share partition.
+	// tolerated is the number of obsolete records, in addition to one per share partition, that does not trigger new
+	// snapshots.
 	tolerated = 100
 )
 
@@ -86,8 +87,8 @@ func (m *machine) scheduleSnapshots() {
 	}))
 }
 
-// snapshotOld writes the whole state of share partitions whose last snapshot is old, if the log is much
-// longer than need be.
+// snapshotOld writes new snapshots for share partitions whose last snapshot is old, if the log is much longer than
+// necessary.
 func (m *machine) snapshotOld(t *shard.Turn) {
 	if m.end-m.needed() <= int64(2*len(m.states)+tolerated) {
 		return
@@ -95,13 +96,13 @@ func (m *machine) snapshotOld(t *shard.Turn) {
 	byAge := slices.SortedFunc(maps.Keys(m.states), func(a, b stateKey) int {
 		return cmp.Compare(m.states[a].snapshotOffset, m.states[b].snapshotOffset)
 	})
-	room := maxSnapshotRuns
+	allowed := maxSnapshotRuns
 	for _, k := range byAge {
 		s := m.states[k]
 		if t.NowMs-s.writtenMs < m.o.Config.SnapshotAfterMs {
 			continue
 		}
-		if room -= 1 + len(s.runs); room < 0 && len(t.Records) > 0 {
+		if allowed -= 1 + len(s.runs); allowed < 0 && len(t.Records) > 0 {
 			t.Then(func(err error) {
 				if err == nil {
 					m.Submit(nil, m.snapshotOld)

@@ -6,80 +6,79 @@ import (
 	"sort"
 )
 
-// state is what happens to a record in a group. The numbers are those of __share_group_state.
+// state is the delivery state of a record. The values are those stored in __share_group_state.
 type state int8
 
 const (
 	available    state = 0
-	acquired     state = 1 // locked by a member; never written
+	acquired     state = 1 // locked by a member; never persisted
 	acknowledged state = 2
-	archiving    state = 3 // given up, and not in the dead-letter topic yet (KIP-1191)
-	archived     state = 4 // given up, or not a record
+	archiving    state = 3 // undeliverable, but not yet written to the dead-letter topic (KIP-1191)
+	archived     state = 4 // undeliverable, or a gap
 )
 
-// over reports whether the record needs nothing any more.
-func (s state) over() bool { return s == acknowledged || s == archived }
+// terminal reports whether the record's delivery is complete.
+func (s state) terminal() bool { return s == acknowledged || s == archived }
 
-// stretch is a run of neighbouring records that share everything. Most stretches are as long as the
-// portion that a member got, so that memory is taken per portion and not per record.
-type stretch struct {
+// offsetRange is a contiguous range of records with identical state. Most ranges correspond to one acquisition, so
+// memory use grows with the number of acquisitions rather than records.
+type offsetRange struct {
 	first, last int64
-	// deadlineMs is when the lock of acquired records ends.
+	// deadlineMs is when the acquisition lock expires.
 	deadlineMs int64
-	// by is the member that holds acquired records.
-	by      *member
-	portion int32 // how many records were delivered together at first
-	count   int16 // how often the records were delivered
+	// owner is the member that has acquired the records.
+	owner   *member
+	portion int32 // number of records in the first delivery
+	count   int16 // delivery count
 	state   state
-	// unwritten says that the coordinator does not know this state.
+	// unwritten is set if this state has not been sent to the coordinator yet.
 	unwritten bool
-	// writing says that the coordinator is being told of a record that was given up, which must not become a
-	// dead letter before.
+	// writing is set while the archiving state is being persisted. The records must not be dead-lettered until then.
 	writing bool
-	// rejected says that a member gave the records up, not the limit of deliveries.
+	// rejected is set if a member rejected the records, as opposed to their reaching the delivery limit.
 	rejected bool
 }
 
-// member is a member of a group for as long as its session lasts.
+// member identifies a group member for the lifetime of its session.
 type member struct{ id string }
 
-func (s *stretch) like(t *stretch) bool {
-	return s.state == t.state && s.count == t.count && s.by == t.by && s.deadlineMs == t.deadlineMs &&
+func (s *offsetRange) like(t *offsetRange) bool {
+	return s.state == t.state && s.count == t.count && s.owner == t.owner && s.deadlineMs == t.deadlineMs &&
 		s.unwritten == t.unwritten && s.writing == t.writing && s.rejected == t.rejected
 }
 
-// records are the states of a partition's records in one group. They are a pure state machine: the
-// time is passed in, and nothing is read or written.
+// records holds the in-flight state of a share partition. It is a pure state machine: the time is passed in, and it
+// performs no I/O.
 //
-// Everything before start is over. The stretches cover all offsets from start to end, without holes
-// and in order. Nobody has got records from end on.
+// All offsets below start are complete. ranges covers the offsets from start to end, in order and without gaps. No
+// offset at or after end has been delivered.
 type records struct {
 	start, end int64
-	stretches  []stretch
-	// deadline is when the first lock ends, at the earliest: acknowledged records may have had it.
+	ranges     []offsetRange
+	// deadlineMs is a lower bound on the earliest lock deadline. It may belong to records that have since been
+	// acknowledged.
 	deadlineMs int64
-	// startWritten is the start that the coordinator knows.
+	// startWritten is the last start offset sent to the coordinator.
 	startWritten int64
-	writing      bool // some stretch is
+	writing      bool // some range has its writing flag set
 	// discarded counts the records that were rejected or reached the delivery limit since the state was loaded.
 	discarded int64
 }
 
-// noDeadline is later than everything.
+// noDeadline is later than any deadline.
 const noDeadline = math.MaxInt64
 
-// newRecords returns the state that begins at start, with what the coordinator knows of later
-// records.
-func newRecords(start int64, known []stretch) *records {
+// newRecords returns the state for the given start offset and the ranges stored by the coordinator.
+func newRecords(start int64, known []offsetRange) *records {
 	r := &records{start: start, end: start, startWritten: start, deadlineMs: noDeadline}
-	slices.SortFunc(known, func(a, b stretch) int { return int(min(max(a.first-b.first, -1), 1)) })
+	slices.SortFunc(known, func(a, b offsetRange) int { return int(min(max(a.first-b.first, -1), 1)) })
 	for _, s := range known {
 		if s.first = max(s.first, r.end); s.first > s.last {
 			continue
 		}
 		r.extend(s.first)
 		s.portion = int32(min(s.last-s.first+1, math.MaxInt32))
-		r.stretches = append(r.stretches, s)
+		r.ranges = append(r.ranges, s)
 		r.end = s.last + 1
 	}
 	r.tidy()
@@ -89,48 +88,48 @@ func newRecords(start int64, known []stretch) *records {
 // extend makes the offsets up to end available.
 func (r *records) extend(end int64) {
 	if end > r.end {
-		r.stretches = append(r.stretches, stretch{first: r.end, last: end - 1})
+		r.ranges = append(r.ranges, offsetRange{first: r.end, last: end - 1})
 		r.end = end
 	}
 }
 
-// find returns the index of the stretch with that offset, or len(r.stretches).
+// find returns the index of the range that contains offset, or len(r.ranges).
 func (r *records) find(offset int64) int {
-	return sort.Search(len(r.stretches), func(i int) bool { return r.stretches[i].last >= offset })
+	return sort.Search(len(r.ranges), func(i int) bool { return r.ranges[i].last >= offset })
 }
 
-// cut makes a stretch begin at the offset, and returns its index.
+// cut splits a range so that one begins at offset, and returns its index.
 func (r *records) cut(offset int64) int {
 	i := r.find(offset)
-	if i == len(r.stretches) || r.stretches[i].first >= offset {
+	if i == len(r.ranges) || r.ranges[i].first >= offset {
 		return i
 	}
-	tail := r.stretches[i]
+	tail := r.ranges[i]
 	tail.first = offset
-	r.stretches[i].last = offset - 1
-	r.stretches = slices.Insert(r.stretches, i+1, tail)
+	r.ranges[i].last = offset - 1
+	r.ranges = slices.Insert(r.ranges, i+1, tail)
 	return i + 1
 }
 
-// change calls f with the stretches of [first, last], which f may change. tidy must follow.
-func (r *records) change(first, last int64, f func(*stretch)) {
+// change calls f, which may modify its argument, for each range in [first, last]. The caller must call tidy afterwards.
+func (r *records) change(first, last int64, f func(*offsetRange)) {
 	if first, last = max(first, r.start), min(last, r.end-1); first > last {
 		return
 	}
 	from := r.cut(first)
 	to := r.cut(last + 1)
 	for i := from; i < to; i++ {
-		f(&r.stretches[i])
+		f(&r.ranges[i])
 	}
 }
 
-// tidy merges what became alike and moves the start over what is done.
+// tidy merges adjacent ranges with identical state and advances the start offset past completed records.
 func (r *records) tidy() {
-	list, n := r.stretches, 0
+	list, n := r.ranges, 0
 	for i := range list {
 		s := &list[i]
 		switch {
-		case n == 0 && s.state.over():
+		case n == 0 && s.state.terminal():
 			r.start = s.last + 1
 		case n > 0 && list[n-1].like(s):
 			list[n-1].last, list[n-1].portion = s.last, max(list[n-1].portion, s.portion)
@@ -142,64 +141,63 @@ func (r *records) tidy() {
 		}
 	}
 	clear(list[n:])
-	r.stretches = list[:n]
-	if n == 0 && cap(list) > keptStretches {
-		r.stretches = nil
+	r.ranges = list[:n]
+	if n == 0 && cap(list) > keptRanges {
+		r.ranges = nil
 	}
 }
 
-// keptStretches is the memory that a partition without records in flight keeps.
-const keptStretches = 64
+// keptRanges is the largest slice capacity that a partition with no in-flight records retains.
+const keptRanges = 64
 
-// startAt gives up what is before the offset, because the log has deleted it.
+// startAt advances the start offset to the log start offset, archiving any records below it.
 func (r *records) startAt(offset int64) {
 	if offset <= r.start {
 		return
 	}
-	r.change(r.start, offset-1, func(s *stretch) { s.state, s.by, s.unwritten = archived, nil, false })
+	r.change(r.start, offset-1, func(s *offsetRange) { s.state, s.owner, s.unwritten = archived, nil, false })
 	r.tidy()
 	if offset >= r.end {
 		r.start, r.end = offset, offset
 	}
 }
 
-// next returns the first offset that may be delivered; false if members hold as many records as
-// they may.
+// next returns the first deliverable offset. ok is false if the in-flight window is full.
 func (r *records) next(maxLocks int64) (offset int64, ok bool) {
-	for i := range r.stretches {
-		if r.stretches[i].state == available {
-			return r.stretches[i].first, true
+	for i := range r.ranges {
+		if r.ranges[i].state == available {
+			return r.ranges[i].first, true
 		}
 	}
 	return r.end, r.end-r.start < maxLocks
 }
 
-// release makes available again what the member holds, because its session has ended.
+// release releases all records that the member has acquired, because its session has ended.
 func (r *records) release(m *member, p policy) (changed bool) {
-	return r.giveBack(p, func(s *stretch) bool { return s.by == m })
+	return r.releaseIf(p, func(s *offsetRange) bool { return s.owner == m })
 }
 
-// expire ends the locks whose time is over.
+// expire releases the records whose locks have expired.
 func (r *records) expire(nowMs int64, p policy) (changed bool) {
 	if nowMs < r.deadlineMs {
 		return false
 	}
-	changed = r.giveBack(p, func(s *stretch) bool { return s.deadlineMs <= nowMs })
+	changed = r.releaseIf(p, func(s *offsetRange) bool { return s.deadlineMs <= nowMs })
 	r.deadlineMs = noDeadline
-	for i := range r.stretches {
-		if s := &r.stretches[i]; s.state == acquired {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == acquired {
 			r.deadlineMs = min(r.deadlineMs, s.deadlineMs)
 		}
 	}
 	return changed
 }
 
-func (r *records) giveBack(p policy, which func(*stretch) bool) (changed bool) {
-	for i := range r.stretches {
-		if s := &r.stretches[i]; s.state == acquired && which(s) {
+func (r *records) releaseIf(p policy, which func(*offsetRange) bool) (changed bool) {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == acquired && which(s) {
 			p.release(s)
 			r.countDiscarded(s)
-			s.by, changed = nil, true
+			s.owner, changed = nil, true
 		}
 	}
 	if changed {
@@ -208,16 +206,16 @@ func (r *records) giveBack(p policy, which func(*stretch) bool) (changed bool) {
 	return changed
 }
 
-// policy are the settings of a group that decide what becomes of a record.
+// policy holds the group settings that determine what happens to an undelivered record.
 type policy struct {
-	// deliveries is how often a record is delivered at most (share.delivery.count.limit).
+	// deliveries is the maximum number of deliveries per record (share.delivery.count.limit).
 	deliveries int16
-	// deadLetters says that records which are given up go to a dead-letter topic.
+	// deadLetters is set if undeliverable records go to a dead-letter topic.
 	deadLetters bool
 }
 
-// release ends a delivery without a result.
-func (p policy) release(s *stretch) {
+// release makes the records available again, or rejects them if they have reached the delivery limit.
+func (p policy) release(s *offsetRange) {
 	if s.count >= p.deliveries {
 		p.reject(s)
 		return
@@ -225,18 +223,18 @@ func (p policy) release(s *stretch) {
 	s.state, s.deadlineMs, s.unwritten = available, 0, true
 }
 
-func (p policy) reject(s *stretch) {
+func (p policy) reject(s *offsetRange) {
 	s.state, s.deadlineMs, s.unwritten = archived, 0, true
 	if p.deadLetters {
 		s.state = archiving
 	}
 }
 
-// takeUnwritten returns what the coordinator does not know yet. The locks are not written: what is
-// locked is available, with the deliveries before this one.
-func (r *records) takeUnwritten() (start int64, changed []stretch) {
-	for i := range r.stretches {
-		s := &r.stretches[i]
+// takeUnwritten returns the changes that have not been sent to the coordinator. Locks are not persisted: an acquired
+// record is written as available, with its previous delivery count.
+func (r *records) takeUnwritten() (start int64, changed []offsetRange) {
+	for i := range r.ranges {
+		s := &r.ranges[i]
 		if !s.unwritten {
 			continue
 		}
@@ -257,37 +255,37 @@ func (r *records) takeUnwritten() (start int64, changed []stretch) {
 	return r.start, changed
 }
 
-// wrote is called when the coordinator knows what takeUnwritten returned.
+// wrote is called once the changes returned by takeUnwritten are persisted.
 func (r *records) wrote() {
 	if !r.writing {
 		return
 	}
 	r.writing = false
-	for i := range r.stretches {
-		r.stretches[i].writing = false
+	for i := range r.ranges {
+		r.ranges[i].writing = false
 	}
 	r.tidy()
 }
 
-// changed reports whether there are results that the coordinator does not know.
+// changed reports whether there are changes that have not been sent to the coordinator.
 func (r *records) changed() bool {
-	return r.start != r.startWritten || slices.ContainsFunc(r.stretches, func(s stretch) bool { return s.unwritten })
+	return r.start != r.startWritten || slices.ContainsFunc(r.ranges, func(s offsetRange) bool { return s.unwritten })
 }
 
-// finished counts the records after the start that are over, for the group's lag.
+// finished returns the number of completed records after the start offset, which is used to compute the lag.
 func (r *records) finished() (n int64) {
-	for i := range r.stretches {
-		if s := &r.stretches[i]; s.state.over() {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state.terminal() {
 			n += s.last - s.first + 1
 		}
 	}
 	return n
 }
 
-// count returns how many records are in the state.
+// count returns the number of records in the given state.
 func (r *records) count(in state) (n int64) {
-	for i := range r.stretches {
-		if s := &r.stretches[i]; s.state == in {
+	for i := range r.ranges {
+		if s := &r.ranges[i]; s.state == in {
 			n += s.last - s.first + 1
 		}
 	}
@@ -295,7 +293,7 @@ func (r *records) count(in state) (n int64) {
 }
 
 // countDiscarded counts the records of s if the delivery that has just ended was their last.
-func (r *records) countDiscarded(s *stretch) {
+func (r *records) countDiscarded(s *offsetRange) {
 	if s.state == archiving || s.state == archived {
 		r.discarded += s.last - s.first + 1
 	}

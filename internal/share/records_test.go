@@ -12,11 +12,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// String shows the states of all records in flight, for example "5:A1 6-9:L2".
+// String formats the states of all in-flight records, for example "5:A1 6-9:L2".
 func (r *records) String() string {
 	letters := map[state]string{available: "A", acquired: "L", acknowledged: "D", archiving: "G", archived: "X"}
 	var b strings.Builder
-	for _, s := range r.stretches {
+	for _, s := range r.ranges {
 		fmt.Fprintf(&b, " %d-%d:%s%d", s.first, s.last, letters[s.state], s.count)
 	}
 	return fmt.Sprintf("[%d,%d)%s", r.start, r.end, b.String())
@@ -35,14 +35,14 @@ func (q *queue) get(m *member, n int64, strict bool) string {
 	if !ok {
 		return "locked"
 	}
-	a := q.r.acquire(m, from, portion{records: n, strict: strict, locks: 100, deadlineMs: q.now + 30}, q.p)
+	a := q.r.acquire(m, from, acquireLimits{records: n, strict: strict, locks: 100, deadlineMs: q.now + 30}, q.p)
 	for first := from - from%10; first < 200 && !a.full; first += 10 {
 		a.batch(batchSpan{first: first, last: first + 9})
 	}
 	return fmt.Sprint(a.done())
 }
 
-func (q *queue) say(m *member, kind resultKind, first, last int64) string {
+func (q *queue) ack(m *member, kind resultKind, first, last int64) string {
 	if err := q.r.acknowledge(m, []result{{first, last, kind}}, q.now, q.now+30, q.p); err != nil {
 		return err.Error()
 	}
@@ -60,46 +60,46 @@ func TestResults(t *testing.T) {
 	a, b := &member{"a"}, &member{"b"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 
-	q.expect(q.say(a, accept, 0, 0), errNothingGiven.Message)
+	q.expect(q.ack(a, accept, 0, 0), errNothingAcquired.Message)
 	q.expect(q.get(a, 1, false), "[{0 9 1}]") // a whole batch
 	q.expect(q.get(b, 3, true), "[{10 12 1}]")
-	q.expect(q.say(a, accept, 10, 12), errNotOwner.Message) // they are b's
-	q.expect(q.say(a, accept, 13, 13), errNotAcquired.Message)
-	q.expect(q.say(b, accept, 12, 20), errLastNotYet.Message)
-	q.expect(q.say(b, accept, 20, 21), errFirstNotYet.Message)
-	q.expect(q.say(a, accept, 3, 4), "[0,20) 0-2:L1 3-4:D1 5-9:L1 10-12:L1 13-19:A0")
-	q.expect(q.say(a, accept, 4, 4), errNotAcquired.Message) // again
-	q.expect(q.say(a, release, 4, 5), errNotAcquired.Message)
-	q.expect(q.say(a, accept, 0, 2), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // the start moves
-	q.expect(q.say(a, accept, 0, 1), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // over for long
-	q.expect(q.say(a, release, 6, 7), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-12:L1 13-19:A0")
-	q.expect(q.say(b, reject, 11, 11), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-10:L1 11-11:X1 12-12:L1 13-19:A0")
+	q.expect(q.ack(a, accept, 10, 12), errNotOwner.Message) // acquired by b
+	q.expect(q.ack(a, accept, 13, 13), errNotAcquired.Message)
+	q.expect(q.ack(b, accept, 12, 20), errLastNotYet.Message)
+	q.expect(q.ack(b, accept, 20, 21), errFirstNotYet.Message)
+	q.expect(q.ack(a, accept, 3, 4), "[0,20) 0-2:L1 3-4:D1 5-9:L1 10-12:L1 13-19:A0")
+	q.expect(q.ack(a, accept, 4, 4), errNotAcquired.Message) // duplicate acknowledgement
+	q.expect(q.ack(a, release, 4, 5), errNotAcquired.Message)
+	q.expect(q.ack(a, accept, 0, 2), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // the start offset advances
+	q.expect(q.ack(a, accept, 0, 1), "[5,20) 5-9:L1 10-12:L1 13-19:A0") // below the start offset
+	q.expect(q.ack(a, release, 6, 7), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-12:L1 13-19:A0")
+	q.expect(q.ack(b, reject, 11, 11), "[5,20) 5-5:L1 6-7:A1 8-9:L1 10-10:L1 11-11:X1 12-12:L1 13-19:A0")
 	q.expect(q.get(b, 3, true), "[{6 7 2} {13 13 1}]")
-	q.expect(q.say(a, release, 6, 6), errNotOwner.Message) // b has it now
+	q.expect(q.ack(a, release, 6, 6), errNotOwner.Message) // now acquired by b
 }
 
-func TestLockEnds(t *testing.T) {
+func TestLockExpires(t *testing.T) {
 	a, b := &member{"a"}, &member{"b"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 2}}
 	q.get(a, 10, false)
 	q.now = 20
-	q.say(a, renew, 5, 9)
+	q.ack(a, renew, 5, 9)
 	q.now = 30
-	q.expect(q.say(a, accept, 0, 0), errNotAcquired.Message) // too late, although nobody has looked
+	q.expect(q.ack(a, accept, 0, 0), errNotAcquired.Message) // the lock has expired, although the timer has not fired
 	q.r.expire(q.now, q.p)
 	q.expect(q.r.String(), "[0,10) 0-4:A1 5-9:L1")
 	q.expect(q.get(b, 5, true), "[{0 4 2}]")
 	q.now = 60
 	q.r.expire(q.now, q.p)
-	q.expect(q.r.String(), "[5,10) 5-9:A1") // the others are given up
+	q.expect(q.r.String(), "[5,10) 5-9:A1") // the other records are archived
 	q.expect(q.get(b, 5, true), "[{5 9 2}]")
 	q.r.release(b, q.p)
 	q.expect(q.r.String(), "[10,10)")
 }
 
-// What comes back is delivered in smaller portions: half of those that it had at first, and at last one
-// record. These are the numbers of Kafka's own tests.
-func TestPortionsOfKafka(t *testing.T) {
+// Redeliveries are throttled to half of the original size and finally to one record. The expected values match Kafka's
+// tests.
+func TestRedeliveryThrottlingMatchesKafka(t *testing.T) {
 	for _, c := range []struct {
 		deliveries int16
 		records    int64
@@ -114,7 +114,7 @@ func TestPortionsOfKafka(t *testing.T) {
 		var got []int64
 		for range c.want {
 			from, _ := r.next(2000)
-			a := r.acquire(m, from, portion{records: 1000, locks: 2000, deadlineMs: 30}, p)
+			a := r.acquire(m, from, acquireLimits{records: 1000, locks: 2000, deadlineMs: 30}, p)
 			if from < c.records {
 				a.batch(batchSpan{first: 0, last: c.records - 1})
 			}
@@ -128,7 +128,7 @@ func TestPortionsOfKafka(t *testing.T) {
 	}
 }
 
-func TestPortionsHalve(t *testing.T) {
+func TestRedeliverySizeHalves(t *testing.T) {
 	a := &member{"a"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	for _, want := range []string{"[{0 15 1}]", "[{0 15 2}]", "[{0 15 3}]", "[{0 7 4}]", "[{0 0 5}]", "[{1 1 5}]"} {
@@ -138,8 +138,8 @@ func TestPortionsHalve(t *testing.T) {
 	q.expect(q.r.String(), "[2,20) 2-7:A4 8-15:A3 16-19:A0")
 }
 
-// Records that were delivered apart and are delivered together since have the larger portion.
-func TestPortionsAfterMerge(t *testing.T) {
+// When separately delivered ranges are merged, throttling starts from the larger original size.
+func TestRedeliverySizeAfterMerge(t *testing.T) {
 	a, b := &member{"a"}, &member{"b"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	q.expect(q.get(a, 1, true), "[{0 0 1}]")
@@ -152,12 +152,12 @@ func TestPortionsAfterMerge(t *testing.T) {
 	}
 }
 
-// Who gets a smaller portion gets nothing else, however few records are left of it.
-func TestPortionIsTheLast(t *testing.T) {
+// A throttled redelivery includes no other records, however few throttled records remain.
+func TestThrottledRedeliveryEndsFetch(t *testing.T) {
 	a := &member{"a"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 5}}
 	q.expect(q.get(a, 10, true), "[{0 9 1}]")
-	q.say(a, accept, 1, 9)
+	q.ack(a, accept, 1, 9)
 	q.r.release(a, q.p)
 	for _, want := range []string{"[{0 0 2}]", "[{0 0 3}]"} {
 		q.expect(q.get(a, 1, true), want)
@@ -167,13 +167,13 @@ func TestPortionIsTheLast(t *testing.T) {
 	q.expect(q.get(a, 2, false), "[{10 19 1}]")
 }
 
-// The records that a member gets may be given up while the next headers are read.
-func TestGivenUpMeanwhile(t *testing.T) {
+// Acquired records may be archived while the next batch headers are being read.
+func TestArchivedDuringAcquire(t *testing.T) {
 	m := &member{"m"}
 	q := &queue{t: t, r: newRecords(0, nil), p: policy{deliveries: 2}}
 	q.get(m, 10, true)
 	q.r.release(m, q.p)
-	a := q.r.acquire(m, 0, portion{records: 30, locks: 100, deadlineMs: 30}, q.p)
+	a := q.r.acquire(m, 0, acquireLimits{records: 30, locks: 100, deadlineMs: 30}, q.p)
 	a.batch(batchSpan{first: 0, last: 9})
 	q.expect(fmt.Sprint(a.done()), "[{0 9 2}]")
 	q.r.expire(30, q.p)
@@ -182,20 +182,19 @@ func TestGivenUpMeanwhile(t *testing.T) {
 	q.expect(q.r.String(), "[20,20)")
 }
 
-func TestMostLocks(t *testing.T) {
+func TestMaxRecordLocks(t *testing.T) {
 	a := &member{"a"}
 	q := &queue{t: t, r: newRecords(5, nil), p: policy{deliveries: 5}}
 	q.expect(q.get(a, 1000, false), "[{5 104 1}]")
 	q.expect(q.get(a, 1, false), "locked")
-	q.say(a, accept, 6, 50)
-	q.expect(q.get(a, 1, false), "locked") // 5 holds up the rest
-	q.say(a, accept, 5, 5)
+	q.ack(a, accept, 6, 50)
+	q.expect(q.get(a, 1, false), "locked") // offset 5 keeps the window from advancing
+	q.ack(a, accept, 5, 5)
 	q.expect(q.get(a, 1, true), "[{105 105 1}]")
 }
 
-// TestRandomRecords compares the stretches with a list of single records, under everything that can
-// happen to them. No record is skipped, none is held twice, and what was written is enough to begin
-// anew.
+// TestRandomRecords compares the range-based state with a per-record model under random operations. No record may be
+// skipped or acquired twice, and the persisted state must be sufficient for recovery.
 func TestRandomRecords(t *testing.T) {
 	for seed := range uint64(100) {
 		w := newRandomRecords(t, seed)
@@ -212,7 +211,7 @@ func TestRandomRecords(t *testing.T) {
 type oneRecord struct {
 	state      state
 	count      int16
-	by         *member
+	owner      *member
 	deadlineMs int64
 }
 
@@ -224,9 +223,9 @@ type randomRecords struct {
 	now     int64
 	members []*member
 	log     [400]oneRecord
-	missing [400]bool // compaction has removed them
+	missing [400]bool // removed by compaction
 	written [400]oneRecord
-	start   int64 // as written
+	start   int64 // the persisted start offset
 }
 
 func newRandomRecords(t *testing.T, seed uint64) *randomRecords {
@@ -259,19 +258,19 @@ func (w *randomRecords) step() {
 	case 6:
 		if w.rnd.IntN(3) == 0 {
 			w.r.release(m, w.p)
-			w.end(func(o *oneRecord) bool { return o.by == m })
+			w.end(func(o *oneRecord) bool { return o.owner == m })
 		}
 	case 7:
 		w.write()
 	}
 }
 
-// end ends the deliveries of records that are held.
+// end releases the acquired records that match.
 func (w *randomRecords) end(which func(*oneRecord) bool) {
 	for i := range w.log {
 		if o := &w.log[i]; o.state == acquired && which(o) {
 			w.release(o)
-			o.by = nil
+			o.owner = nil
 		}
 	}
 }
@@ -295,7 +294,7 @@ func (w *randomRecords) acquire(m *member) {
 	if !ok || from >= int64(len(w.log)) {
 		return
 	}
-	want := portion{records: int64(1 + w.rnd.IntN(25)), strict: w.rnd.IntN(2) == 0, locks: 60, deadlineMs: w.now + 30}
+	want := acquireLimits{records: int64(1 + w.rnd.IntN(25)), strict: w.rnd.IntN(2) == 0, locks: 60, deadlineMs: w.now + 30}
 	a := w.r.acquire(m, from, want, w.p)
 	for first := from - from%10; first < int64(len(w.log)) && !a.full; first += 10 {
 		if !w.missing[first] {
@@ -312,7 +311,7 @@ func (w *randomRecords) acquire(m *member) {
 			if o.count != got.Count || o.count > w.p.deliveries {
 				w.t.Errorf("%d was delivered %d times, not %d of %d", i, o.count, got.Count, w.p.deliveries)
 			}
-			o.state, o.by, o.deadlineMs = acquired, m, want.deadlineMs
+			o.state, o.owner, o.deadlineMs = acquired, m, want.deadlineMs
 		}
 	}
 }
@@ -327,7 +326,7 @@ func (w *randomRecords) acknowledge(m *member) {
 	held := true
 	for i := first; i <= last; i++ {
 		o := &w.log[i]
-		held = held && o.state == acquired && o.by == m && w.now < o.deadlineMs
+		held = held && o.state == acquired && o.owner == m && w.now < o.deadlineMs
 	}
 	before := ""
 	if !held {
@@ -347,7 +346,7 @@ func (w *randomRecords) acknowledge(m *member) {
 	}
 	for i := first; i <= last; i++ {
 		o := &w.log[i]
-		if o.state != acquired || o.by != m {
+		if o.state != acquired || o.owner != m {
 			continue
 		}
 		switch kind {
@@ -363,7 +362,7 @@ func (w *randomRecords) acknowledge(m *member) {
 	}
 }
 
-// write does what the coordinator does with the results, and begins anew with them now and then.
+// write simulates persisting the changes, and occasionally reloads the state from them.
 func (w *randomRecords) write() {
 	start, changed := w.r.takeUnwritten()
 	if start < w.start {
@@ -378,18 +377,18 @@ func (w *randomRecords) write() {
 	if w.rnd.IntN(4) > 0 {
 		return
 	}
-	var known []stretch
+	var known []offsetRange
 	for i := start; i < int64(len(w.log)); i++ {
 		if o := &w.written[i]; o.count > 0 {
-			known = append(known, stretch{first: i, last: i, state: o.state, count: o.count})
+			known = append(known, offsetRange{first: i, last: i, state: o.state, count: o.count})
 		}
 	}
 	w.r = newRecords(start, known)
 	for i := range w.log {
 		if o := &w.log[i]; o.state == acquired {
-			*o = oneRecord{state: available, count: o.count - 1} // the new leader does not know about it
+			*o = oneRecord{state: available, count: o.count - 1} // locks are not persisted
 		} else {
-			o.by = nil
+			o.owner = nil
 		}
 	}
 }
@@ -397,19 +396,19 @@ func (w *randomRecords) write() {
 func (w *randomRecords) compare() {
 	r := w.r
 	for i := range min(r.start, int64(len(w.log))) {
-		if o := &w.log[i]; !o.state.over() && !w.missing[i] {
+		if o := &w.log[i]; !o.state.terminal() && !w.missing[i] {
 			w.t.Errorf("%d was skipped in state %d", i, o.state)
 		}
 	}
 	next := r.start
-	for _, s := range r.stretches {
+	for _, s := range r.ranges {
 		if s.first != next || s.last < s.first {
 			w.t.Errorf("a hole or an overlap before %d: %v", s.first, r)
 		}
 		next = s.last + 1
 		for i := s.first; i <= s.last; i++ {
 			if o := &w.log[i]; !w.missing[i] &&
-				(o.state != s.state || o.count != s.count || s.state == acquired && (o.by != s.by || o.deadlineMs != s.deadlineMs)) {
+				(o.state != s.state || o.count != s.count || s.state == acquired && (o.owner != s.owner || o.deadlineMs != s.deadlineMs)) {
 				w.t.Errorf("%d should be in state %d after %d deliveries", i, o.state, o.count)
 			}
 		}
@@ -419,22 +418,21 @@ func (w *randomRecords) compare() {
 	}
 }
 
-// TestMemoryOfLocks: records that are all locked one by one take at most 100 bytes each, that is 10 MB
-// for 100,000.
+// TestMemoryOfLocks verifies that individually locked records use at most 100 bytes each, or 10 MB for 100,000.
 func TestMemoryOfLocks(t *testing.T) {
 	const partitions, locks = 5, 2000
 	bytes := 0
 	for range partitions {
 		r := newRecords(0, nil)
 		for i := range int64(locks) {
-			a := r.acquire(&member{}, i, portion{records: 1, strict: true, locks: locks, deadlineMs: 30_000 + i}, policy{deliveries: 5})
+			a := r.acquire(&member{}, i, acquireLimits{records: 1, strict: true, locks: locks, deadlineMs: 30_000 + i}, policy{deliveries: 5})
 			a.batch(batchSpan{first: i, last: i})
 			a.done()
 		}
-		if len(r.stretches) != locks {
-			t.Fatalf("%d stretches", len(r.stretches))
+		if len(r.ranges) != locks {
+			t.Fatalf("%d stretches", len(r.ranges))
 		}
-		bytes += cap(r.stretches) * int(unsafe.Sizeof(stretch{}))
+		bytes += cap(r.ranges) * int(unsafe.Sizeof(offsetRange{}))
 	}
 	t.Logf("%d bytes", bytes)
 	if bytes > 100*partitions*locks {

@@ -5,18 +5,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Result is what became of a member's results for one partition.
+// Result is the outcome of a member's acknowledgements for one partition.
 type Result struct {
 	Topic  wire.UUID
 	Number int32
 	Err    error
 
-	outcome chan error // nil: Err is final
+	outcome chan error // nil if Err is final
 }
 
-// Acknowledge takes a member's results. It returns when they are written, so that no later leader
-// delivers what was accepted. mayRead tells whether the member may read a topic;
-// lockMs is how long renewed locks last.
+// Acknowledge applies a member's acknowledgements. It returns once they are persisted, so that no later leader
+// redelivers accepted records. mayRead reports whether the member is authorized to read a topic. lockMs is the duration
+// of renewed locks.
 func (l *Leader) Acknowledge(
 	req *wire.ShareAcknowledgeRequest, mayRead func(topic string) bool,
 ) (results []Result, lockMs int32, err error) {
@@ -54,13 +54,13 @@ func keyOf(group, member *string) (sessionKey, error) {
 	return sessionKey{*group, *member}, nil
 }
 
-// ackBatch is what a client says about neighbouring records: one type for all, or one for each.
+// ackBatch is an acknowledgement batch. It has either one type for all its records or one type per record.
 type ackBatch interface {
 	wire.ShareFetchRequestAcknowledgementBatch | wire.ShareAcknowledgeRequestAcknowledgementBatch
 }
 
-// resultsOf returns the results of a request; nil if they make no sense. Only some requests may renew
-// locks.
+// resultsOf converts acknowledgement batches to results, or returns nil if they are invalid. Renewals are only valid if
+// renews is set.
 func resultsOf[B ackBatch](batches []B, renews bool) []result {
 	results, next := make([]result, 0, len(batches)), int64(0)
 	for _, b := range batches {
@@ -88,7 +88,7 @@ func resultsOf[B ackBatch](batches []B, renews bool) []result {
 	return results
 }
 
-// acknowledge applies a member's results to a partition.
+// acknowledge applies a member's acknowledgements to a partition.
 func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results []result, mayRead func(string) bool) Result {
 	out := Result{Topic: topic, Number: number}
 	source, err := l.o.Find(topic, number)
@@ -104,7 +104,7 @@ func (l *Leader) acknowledge(s *session, topic wire.UUID, number int32, results 
 	case results == nil:
 		out.Err = wire.InvalidRequest
 	case p == nil:
-		out.Err = errNobodyReads
+		out.Err = errNoSharePartition
 	default:
 		out.outcome, out.Err = p.acknowledge(s.m, results)
 	}
@@ -119,7 +119,7 @@ func (p *partition) acknowledge(m *member, results []result) (outcome chan error
 	case p.closed != nil:
 		return nil, p.closed
 	case p.r == nil:
-		return nil, errNothingGiven
+		return nil, errNothingAcquired
 	}
 	renews := false
 	for _, q := range results {
@@ -138,10 +138,10 @@ func (p *partition) acknowledge(m *member, results []result) (outcome chan error
 	if p.r.changed() {
 		p.changedLocked()
 	}
-	return p.answerLocked(), nil
+	return p.awaitWriteLocked(), nil
 }
 
-// awaitResults waits until all results are written, for a few seconds at most.
+// awaitResults waits up to ackTimeout for all acknowledgements to be persisted.
 func (l *Leader) awaitResults(results []Result) {
 	var (
 		late <-chan struct{}
@@ -154,7 +154,7 @@ func (l *Leader) awaitResults(results []Result) {
 		}
 		if late == nil {
 			var timer shard.Timer
-			late, timer = l.o.Runtime.After(resultPatience)
+			late, timer = l.o.Runtime.After(ackTimeout)
 			defer timer.Stop()
 		}
 		l.o.Runtime.Park(func() bool { return over || len(r.outcome) > 0 || len(late) > 0 })

@@ -12,7 +12,7 @@ import (
 
 // TestRetentionDuringReadCommittedShareFetch starts retention while a fetch is reading the segment.
 func TestRetentionDuringReadCommittedShareFetch(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.c.CommittedOnly = true
 		log := w.source.log
 		conf := *log.Config()

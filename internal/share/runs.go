@@ -6,24 +6,23 @@ import (
 	"slices"
 )
 
-// run is a range of offsets whose records have the same state, in Kafka's numbers
-// (PersisterStateBatch).
+// run is a range of offsets with the same delivery state and count, like Kafka's PersisterStateBatch.
 type run struct {
 	first, last int64
 	state       int8
-	count       int16 // deliveries
+	count       int16 // delivery count
 }
 
-// outranks reports whether r is the newer information about a record that both ranges have: more
-// deliveries count first, then the later state. So it does not matter in which order they come.
+// outranks reports whether r supersedes o where they overlap. The higher delivery count wins, then the later state, so
+// the merge result does not depend on arrival order.
 func (r *run) outranks(o *run) bool {
 	return cmp.Or(cmp.Compare(r.count, o.count), cmp.Compare(r.state, o.state)) > 0
 }
 
-// runs are sorted, do not overlap, and neighbours differ.
+// runs is a sorted list of non-overlapping runs in which adjacent runs differ.
 type runs []run
 
-// push appends a part, which begins behind the last one.
+// push appends a run that starts after the last one, merging the two if possible.
 func (rs runs) push(first, last int64, like *run) runs {
 	if first > last {
 		return rs
@@ -35,13 +34,13 @@ func (rs runs) push(first, last int64, like *run) runs {
 	return append(rs, run{first, last, like.state, like.count})
 }
 
-// merge adds a range, which may overlap others. It changes rs.
+// merge adds a run that may overlap existing ones. It modifies rs in place.
 func (rs runs) merge(r run) runs {
-	r.first, r.last = max(r.first, 0), min(r.last, math.MaxInt64-1) // there are no others, and every end has a successor
+	r.first, r.last = max(r.first, 0), min(r.last, math.MaxInt64-1) // clamp to valid offsets, so that last+1 cannot overflow
 	if r.first > r.last {
 		return rs
 	}
-	// Everything that overlaps the range or touches it is replaced.
+	// Replace all runs that overlap or are adjacent to r.
 	from, _ := slices.BinarySearchFunc(rs, r.first, func(x run, first int64) int {
 		if x.last < first-1 {
 			return -1
@@ -77,7 +76,7 @@ func (rs runs) merge(r run) runs {
 	return slices.Replace(rs, from, to, parts...)
 }
 
-// from drops what lies before an offset; a negative one drops nothing. It changes rs.
+// from drops the offsets below start. A negative start drops nothing. It modifies rs in place.
 func (rs runs) from(start int64) runs {
 	n := 0
 	for n < len(rs) && rs[n].last < start {

@@ -11,40 +11,39 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Session epochs with a meaning (KIP-932).
+// Special share session epochs (KIP-932).
 const (
-	firstEpoch int32 = 0  // begins a session
-	finalEpoch int32 = -1 // ends it
+	firstEpoch int32 = 0  // opens a session
+	finalEpoch int32 = -1 // closes a session
 )
 
-// sessionKey names a session: a member has one with each broker.
+// sessionKey identifies a share session. A member has one session per broker.
 type sessionKey struct{ group, member string }
 
-// session is what a member has at this broker. It ends with its connection, and then the records that
-// the member holds are available again.
+// session is a member's share session on this broker. It ends when its connection closes, which releases the member's
+// acquired records.
 type session struct {
 	key sessionKey
 	m   *member
 
-	// mu is held for a whole request, also while that waits.
+	// mu is held for the whole duration of a request, including any wait.
 	mu    requestLock
 	epoch int32
 	ended bool
 	parts []*part // in the order in which the next fetch reads them
-	named map[place]*part
+	named map[topicPartition]*part
 
 	conn Conn
-	// deserted is closed when the connection has ended, or the member begins a new session, so that a fetch
-	// waits no longer.
-	deserted   chan struct{}
-	isDeserted bool // guarded by Leader.mu
+	// abandoned is closed when the connection closes or the member opens a new session. It aborts a waiting fetch.
+	abandoned   chan struct{}
+	isAbandoned bool // guarded by Leader.mu
 }
 
-// requestLock is a mutex that whoever has it may keep for long. Unlike a sync.Mutex it can be waited for
-// under a shard.Stepper.
+// requestLock is a mutex that may be held for a long time. Unlike sync.Mutex, it can be waited for under a
+// shard.Stepper.
 type requestLock struct {
 	rt   *shard.Runtime
-	free chan struct{} // has a value while nobody has the lock
+	free chan struct{} // holds a value while unlocked
 }
 
 func newRequestLock(rt *shard.Runtime) requestLock {
@@ -60,45 +59,45 @@ func (l requestLock) Lock() {
 
 func (l requestLock) Unlock() { l.free <- struct{}{} }
 
-// Conn is the connection of a member; *server.Conn is one. A session ends with it.
+// Conn is a member's connection. *server.Conn implements it.
 type Conn interface {
-	// WatchPeer calls gone, on any goroutine, if the other end closes the connection before stop is called.
+	// WatchPeer calls gone, on any goroutine, if the peer closes the connection before stop is called.
 	WatchPeer(gone func()) (stop func())
-	// Stopping is closed when the broker stops.
+	// Stopping returns a channel that is closed when the broker shuts down.
 	Stopping() <-chan struct{}
 }
 
-// place names a partition.
-type place struct {
+// topicPartition identifies a partition by topic ID.
+type topicPartition struct {
 	topic  wire.UUID
 	number int32
 }
 
-// part is a partition of a session.
+// part is a session's entry for one partition.
 type part struct {
-	place
-	// p is nil until the partition was found here.
+	topicPartition
+	// p is nil until the share partition has been resolved.
 	p *partition
-	// awaited is the partition that wakes the fetch under way.
+	// awaited is the share partition with which the current fetch is registered.
 	awaited *partition
-	// got is how many records the member got of it in this request.
+	// got is the number of records acquired from the partition in this request.
 	got int64
-	// tried is set if this request has begun to load the partition, which it does only once.
+	// tried is set if this request has started loading the partition, which it does at most once.
 	tried bool
-	// told is the error that the member has got for the partition. Who asks again is told again after the
-	// wait: some clients would ask thousands of times a second.
-	told error
-	// unwanted partitions are read no more, but the member holds records of them.
+	// lastErr is the last error reported for the partition. A repeated error is only returned after the fetch's wait
+	// time, because some clients would otherwise retry thousands of times per second.
+	lastErr error
+	// unwanted is set for a partition that was removed from the session while the member still has acquired records.
 	unwanted bool
 }
 
-// begin starts a session in the place of an earlier one.
+// begin opens a session, replacing any earlier session of the member.
 func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	l.mu.Lock()
 	old := l.sessions[key]
 	l.mu.Unlock()
 	if old != nil {
-		l.desert(old)
+		l.abandon(old)
 		old.mu.Lock()
 		l.end(old)
 		old.mu.Unlock()
@@ -109,13 +108,13 @@ func (l *Leader) begin(conn Conn, key sessionKey) (*session, error) {
 	case l.closed:
 		return nil, wire.NotLeaderOrFollower
 	case l.sessions[key] != nil:
-		return nil, wire.InvalidShareSessionEpoch // another connection of the same member was faster
+		return nil, wire.InvalidShareSessionEpoch // a concurrent request from the same member opened a session first
 	case len(l.sessions) >= l.o.MaxSessions:
 		return nil, wire.ShareSessionLimitReached
 	}
 	s := &session{
-		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[place]*part{},
-		deserted: make(chan struct{}),
+		mu: newRequestLock(l.o.Runtime), key: key, m: &member{id: key.member}, conn: conn, epoch: 1, named: map[topicPartition]*part{},
+		abandoned: make(chan struct{}),
 	}
 	s.mu.Lock()
 	l.sessions[key] = s
@@ -148,13 +147,13 @@ func (l *Leader) resume(key sessionKey, epoch int32) (*session, error) {
 	return s, nil
 }
 
-// desert ends the wait of a session's fetch, because nobody is there to get the answer.
-func (l *Leader) desert(s *session) {
+// abandon aborts the session's waiting fetch, because its client is gone.
+func (l *Leader) abandon(s *session) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if !s.isDeserted {
-		s.isDeserted = true
-		close(s.deserted)
+	if !s.isAbandoned {
+		s.isAbandoned = true
+		close(s.abandoned)
 	}
 }
 
@@ -185,21 +184,21 @@ func (l *Leader) Disconnected(conn Conn) {
 	sessions := slices.Clone(l.byConn[conn])
 	l.mu.Unlock()
 	for _, s := range sessions {
-		l.desert(s)
+		l.abandon(s)
 		s.mu.Lock()
 		l.end(s)
 		s.mu.Unlock()
 	}
 }
 
-// Counts returns how many sessions and partitions there are.
+// Counts returns the number of sessions and share partitions.
 func (l *Leader) Counts() metrics.ShareCounts {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return metrics.ShareCounts{Sessions: len(l.sessions), Partitions: len(l.partitions)}
 }
 
-// Acquired returns how many records members hold now, for each partition that a group reads here.
+// Acquired returns the number of currently acquired records for each share partition on this broker.
 func (l *Leader) Acquired() []metrics.AcquiredRecords {
 	l.mu.Lock()
 	partitions := slices.Collect(maps.Values(l.partitions))
@@ -215,28 +214,28 @@ func (l *Leader) Acquired() []metrics.AcquiredRecords {
 	return all
 }
 
-// add adds a partition to what the member reads, and reports whether it is new there.
+// add adds a partition to the session and reports whether it is new.
 func (s *session) add(topic wire.UUID, number int32) (added bool) {
-	at := place{topic, number}
+	at := topicPartition{topic, number}
 	if q := s.named[at]; q != nil {
 		added, q.unwanted = q.unwanted, false
 		return added
 	}
-	q := &part{place: at}
+	q := &part{topicPartition: at}
 	s.parts, s.named[at] = append(s.parts, q), q
 	return true
 }
 
-// drop removes a partition. The member may still hold records of it, and say what became of them.
+// drop removes a partition from the session. The member may still acknowledge records that it has acquired from it.
 func (s *session) drop(topic wire.UUID, number int32) {
-	if q := s.named[place{topic, number}]; q != nil {
+	if q := s.named[topicPartition{topic, number}]; q != nil {
 		q.unwanted = true
 	}
 }
 
-// takeTurns puts the partitions in order for the next fetch: those without records for the member first,
-// and of the others the one that gave it least.
-func (s *session) takeTurns() {
+// rotate orders the partitions for the next fetch to ensure fairness: those that returned no records come first,
+// followed by the others in order of increasing record count.
+func (s *session) rotate() {
 	var served []*part
 	rest := s.parts[:0]
 	for _, q := range s.parts {
@@ -253,7 +252,7 @@ func (s *session) takeTurns() {
 	}
 }
 
-// tidy leaves the partitions that the member neither wants nor holds.
+// tidy removes the dropped partitions from which the member has no acquired records.
 func (s *session) tidy() {
 	s.parts = slices.DeleteFunc(s.parts, func(q *part) bool {
 		q.tried = false
@@ -263,14 +262,14 @@ func (s *session) tidy() {
 		if q.p != nil {
 			q.p.leave(s.m)
 		}
-		delete(s.named, q.place)
+		delete(s.named, q.topicPartition)
 		return true
 	})
 }
 
-// holds reports whether the member has records of the partition.
+// holds reports whether the member has acquired any records of the partition.
 func (p *partition) holds(m *member) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.r != nil && slices.ContainsFunc(p.r.stretches, func(s stretch) bool { return s.state == acquired && s.by == m })
+	return p.r != nil && slices.ContainsFunc(p.r.ranges, func(s offsetRange) bool { return s.state == acquired && s.owner == m })
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Who got least comes first in the next fetch, so that no partition always gets what the others leave.
+// The partition that returned the fewest records is read first in the next fetch, so that none is starved.
 func TestPartitionsTakeTurns(t *testing.T) {
-	s := &session{named: map[place]*part{}}
+	s := &session{named: map[topicPartition]*part{}}
 	for i := range int32(4) {
 		s.add(testTopic, i)
 	}
@@ -28,7 +28,7 @@ func TestPartitionsTakeTurns(t *testing.T) {
 		for _, q := range s.parts {
 			q.got = c.got[q.number]
 		}
-		s.takeTurns()
+		s.rotate()
 		var order []int32
 		for _, q := range s.parts {
 			order = append(order, q.number)
@@ -39,8 +39,7 @@ func TestPartitionsTakeTurns(t *testing.T) {
 	}
 }
 
-// A client may name as many partitions as fit into a request. One session with many takes about as
-// long as many sessions with few.
+// A session can contain as many partitions as fit into a request, so its cost must be linear in their number.
 func TestManyPartitionsInSession(t *testing.T) {
 	l := NewLeader(LeaderOptions{
 		Runtime: shard.NewRuntime(nil),
@@ -85,9 +84,9 @@ func TestManyPartitionsInSession(t *testing.T) {
 	}
 }
 
-// A fetch may end a session as well as an acknowledgement, with results or without.
+// A fetch can close a session, with or without acknowledgements.
 func TestFetchEndsSession(t *testing.T) {
-	inWorld(t, func(w *leaderWorld) {
+	withLeader(t, func(w *leaderEnv) {
 		w.produce(10)
 		a, b := w.consumer("a"), w.consumer("b")
 		a.epoch = finalEpoch

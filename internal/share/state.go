@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// stateKey names a share partition: a partition as one share group reads it.
+// stateKey identifies a share partition, that is, a topic partition as consumed by one share group.
 type stateKey struct {
 	group     string
 	topic     wire.UUID
@@ -17,23 +17,23 @@ type stateKey struct {
 
 // partitionState is the stored state of a share partition.
 type partitionState struct {
-	// snapshotEpoch counts the snapshots. An update belongs to the snapshot with its number.
+	// snapshotEpoch counts the snapshots. An update applies to the snapshot with the same epoch.
 	snapshotEpoch int32
-	// stateEpoch is that of the group in which the state began. Altering offsets begins it anew.
+	// stateEpoch is the group epoch at which the state was initialized. Altering offsets reinitializes it.
 	stateEpoch  int32
-	leaderEpoch int32 // of the partition's newest leader that has read the state
-	start       int64 // before it, everything is done with; noOffset if nobody has decided yet
-	complete    int32 // the records from start on that are done with, unknownCount if that is not known
+	leaderEpoch int32 // epoch of the latest partition leader that has read the state
+	start       int64 // start offset; noOffset if not chosen yet
+	complete    int32 // number of completed records at or after start; unknownCount if unknown
 	runs        runs
 	createdMs   int64
 	writtenMs   int64
 
-	updates int // since the last snapshot
-	// snapshotOffset is where that is in the log. Older records are not needed.
+	updates int // number of updates since the last snapshot
+	// snapshotOffset is the log offset of the last snapshot. Earlier records for this share partition are obsolete.
 	snapshotOffset int64
 }
 
-// addRuns merges what became of records.
+// addRuns merges delivery state into s and drops the offsets below the start offset.
 func (s *partitionState) addRuns(more runs) {
 	for _, r := range more {
 		s.runs = s.runs.merge(r)
@@ -41,7 +41,7 @@ func (s *partitionState) addRuns(more runs) {
 	s.runs = s.runs.from(s.start)
 }
 
-// snapshot returns the record of the whole state (ShareSnapshot, version 0).
+// snapshot returns a ShareSnapshot record (version 0) with the whole state.
 func (s *partitionState) snapshot(k stateKey) shard.Record {
 	v := wire.ShareSnapshotValue{
 		SnapshotEpoch: s.snapshotEpoch, StateEpoch: s.stateEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start,
@@ -59,8 +59,7 @@ func snapshotKey(k stateKey) []byte {
 	return wire.AppendCoordinatorKey(nil, &wire.ShareSnapshotKey{GroupId: k.group, TopicId: k.topic, Partition: k.partition})
 }
 
-// update returns the record of a change (ShareUpdate, version 0), of which s has the new epochs,
-// offsets and runs.
+// update returns a ShareUpdate record (version 0) with the epochs, start offset and runs in s.
 func (s *partitionState) update(k stateKey) shard.Record {
 	v := wire.ShareUpdateValue{
 		SnapshotEpoch: s.snapshotEpoch, LeaderEpoch: s.leaderEpoch, StartOffset: s.start, DeliveryCompleteCount: s.complete,
@@ -80,13 +79,13 @@ func (s *partitionState) update(k stateKey) shard.Record {
 func tombstone(k stateKey) shard.Record { return shard.Record{Key: snapshotKey(k)} }
 
 // errBadRecord is returned for a record that does not match its type's format.
-var errBadRecord = errors.New("unreadable record")
+var errBadRecord = errors.New("malformed record")
 
-// apply applies one record and keeps none of its slices.
+// apply applies one record without retaining its slices.
 func (m *machine) apply(offset int64, r shard.Record) error {
 	key, err := wire.DecodeShareRecordKey(r.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
-		return nil // of a later release
+		return nil // written by a later release
 	}
 	if err != nil {
 		return fmt.Errorf("%w: key: %w", errBadRecord, err)
@@ -123,7 +122,7 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 		createdMs: v.CreateTimestamp, writtenMs: v.WriteTimestamp, snapshotOffset: offset,
 	}
 	if old := m.states[k]; old != nil {
-		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when a state begins anew
+		s.leaderEpoch = max(s.leaderEpoch, old.leaderEpoch) // Kafka writes 0 when it reinitializes a state
 	}
 	for _, b := range v.StateBatches {
 		s.runs = s.runs.merge(run{b.FirstOffset, b.LastOffset, b.DeliveryState, b.DeliveryCount})
@@ -132,8 +131,7 @@ func (m *machine) applySnapshot(offset int64, k stateKey, v *wire.ShareSnapshotV
 	delete(m.ended, k)
 }
 
-// applyUpdate applies a change. One without a snapshot is of a time before the log now begins: the
-// snapshot comes later.
+// applyUpdate applies an update. An update whose snapshot has been pruned is ignored, because a newer snapshot follows.
 func (m *machine) applyUpdate(k stateKey, v *wire.ShareUpdateValue) {
 	s := m.states[k]
 	if s == nil {

@@ -10,8 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Arbitrary records of __share_group_state cause no panic, and whatever they leave can be written as a
-// snapshot and read again.
+// FuzzReplay checks that arbitrary records cause no panic, and that the resulting state survives a snapshot round trip.
 func FuzzReplay(f *testing.F) {
 	k := stateKey{"g", wire.UUID{1}, 2}
 	known := partitionState{

@@ -6,21 +6,21 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// answer waits until a change is known to the coordinator.
-type answer struct {
+// pendingAck is an acknowledgement that is waiting for a change to be persisted.
+type pendingAck struct {
 	change uint64
 	to     chan error // capacity 1
 }
 
-// resultPatience is how long a member waits for its results to be written. Then it does not know
-// what became of them.
-const resultPatience = 5 * time.Second
+// ackTimeout is how long a member waits for its acknowledgements to be persisted. After a timeout their outcome is
+// unknown.
+const ackTimeout = 5 * time.Second
 
-// wallMs is the time for records.
+// wallMs returns the wall-clock time used for record timestamps.
 func wallMs() int64 { return time.Now().UnixMilli() }
 
-// writeLocked sends what has changed to the coordinator. One write is under way at a time; the next
-// takes everything that came meanwhile.
+// writeLocked schedules a write of the changes to the coordinator. One write is in flight at a time, and the next one
+// includes all changes made in the meantime.
 func (p *partition) writeLocked() {
 	p.changes++
 	if !p.writing && p.closed == nil {
@@ -28,14 +28,13 @@ func (p *partition) writeLocked() {
 	}
 }
 
-// answerLocked returns a channel that gets the outcome of the last change; nil if the coordinator
-// knows it.
-func (p *partition) answerLocked() chan error {
+// awaitWriteLocked returns a channel that receives the outcome of the last change, or nil if it is already persisted.
+func (p *partition) awaitWriteLocked() chan error {
 	if p.written == p.changes {
 		return nil
 	}
 	to := make(chan error, 1)
-	p.answers = append(p.answers, answer{p.changes, to})
+	p.pendingAcks = append(p.pendingAcks, pendingAck{p.changes, to})
 	return to
 }
 
@@ -59,22 +58,22 @@ func (p *partition) write() {
 		}
 		p.written = written
 		p.r.wrote()
-		rest := p.answers[:0]
-		for _, a := range p.answers {
+		rest := p.pendingAcks[:0]
+		for _, a := range p.pendingAcks {
 			if a.change <= written {
 				a.to <- nil
 			} else {
 				rest = append(rest, a)
 			}
 		}
-		p.answers = rest
+		p.pendingAcks = rest
 		p.sendDeadLettersLocked()
 	}
 	p.writing = false
-	p.restLocked()
+	p.closeIfIdleLocked()
 }
 
-func (p *partition) request(stateEpoch int32, start int64, changed []stretch) *wire.WriteShareGroupStateRequest {
+func (p *partition) request(stateEpoch int32, start int64, changed []offsetRange) *wire.WriteShareGroupStateRequest {
 	data := wire.WriteShareGroupStateRequestPartitionData{
 		Partition: p.key.number, StateEpoch: stateEpoch, LeaderEpoch: p.epoch, StartOffset: start, DeliveryCompleteCount: -1,
 		StateBatches: make([]wire.WriteShareGroupStateRequestStateBatch, len(changed)),
@@ -89,8 +88,8 @@ func (p *partition) request(stateEpoch int32, start int64, changed []stretch) *w
 	}}}
 }
 
-// store writes until the outcome is known. An error means that the partition is over: nothing is taken
-// back, but the state is read again.
+// store retries a write until its outcome is known. After an error the partition must be closed; instead of rolling
+// back, the next session reloads the state.
 func (p *partition) store(req *wire.WriteShareGroupStateRequest) error {
 	for {
 		resp := p.l.o.States.Write(req)

@@ -7,33 +7,32 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// addRequest adds partitions to a transaction, or asks whether they belong to it.
+// addRequest adds partitions to a transaction, or verifies that they belong to it.
 type addRequest struct {
 	txnRequest
-	partitions []Partition // ordered
+	partitions []Partition // sorted
 	verifyOnly bool
 	reply      *shard.Reply[[]wire.ErrorCode]
 }
 
-// Addition is a request to add partitions to a transaction. The first one begins the
-// transaction.
+// Addition is a request to add partitions to a transaction. The first addition begins the transaction.
 type Addition struct {
 	TransactionalID string
 	Producer        Producer
 	Partitions      []Partition
-	// VerifyOnly asks only whether the partitions belong to the transaction.
+	// VerifyOnly checks that the partitions belong to the transaction without adding them.
 	VerifyOnly bool
 }
 
-// AddPartitions adds partitions to a client's transaction and returns one code for all of
-// them. conn numbers the client's connection.
+// AddPartitions adds partitions to a client's transaction and returns one code for all of them. conn is the sequence
+// number of the client's connection.
 func (c *Coordinator) AddPartitions(conn uint64, add Addition) wire.ErrorCode {
 	_, code := c.startAdd(conn, true, add).Wait()
 	return code
 }
 
-// AddForLeaders adds or verifies partitions for their leaders, which hold back a producer's
-// batch until then (KIP-890). It returns a code for each partition.
+// AddForLeaders adds or verifies partitions on behalf of their leaders, which hold a producer's batch until they get
+// the result (KIP-890). It returns a code for each partition.
 func (c *Coordinator) AddForLeaders(adds []Addition) [][]wire.ErrorCode {
 	replies := make([]*shard.Reply[[]wire.ErrorCode], len(adds))
 	for i := range adds {
@@ -50,9 +49,9 @@ func (c *Coordinator) AddForLeaders(adds []Addition) [][]wire.ErrorCode {
 	return codes
 }
 
-func (c *Coordinator) startAdd(conn uint64, patient bool, add Addition) *shard.Reply[[]wire.ErrorCode] {
+func (c *Coordinator) startAdd(conn uint64, mayWait bool, add Addition) *shard.Reply[[]wire.ErrorCode] {
 	q := &addRequest{
-		txnRequest: txnRequest{id: add.TransactionalID, producer: add.Producer, conn: conn, mayWait: patient, spareID: noProducerID},
+		txnRequest: txnRequest{id: add.TransactionalID, producer: add.Producer, conn: conn, mayWait: mayWait, spareID: noProducerID},
 		partitions: add.Partitions, verifyOnly: add.VerifyOnly,
 	}
 	return shard.Start(c.partitions, q.id, func(m *machine, t *shard.Turn, r *shard.Reply[[]wire.ErrorCode]) {
@@ -72,7 +71,7 @@ func (m *machine) add(t *shard.Turn, q *addRequest) {
 		return
 	}
 	q.reply.Value = make([]wire.ErrorCode, len(q.partitions))
-	t.Answer(q.reply)
+	t.Respond(q.reply)
 	if q.verifyOnly {
 		for i, p := range q.partitions {
 			if tx.status != ongoing || !tx.has(p) {

@@ -10,11 +10,11 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// A complete transaction with both protocols.
+// TestCommitAndAbort runs a complete transaction with and without KIP-890 epoch bumps.
 func TestCommitAndAbort(t *testing.T) {
 	for _, bumps := range []bool{false, true} {
 		t.Run(fmt.Sprint("bumps=", bumps), func(t *testing.T) {
-			inWorld(t, func(w *world) {
+			withEnv(t, func(w *testEnv) {
 				p := w.init("x")
 				for _, commit := range []bool{true, false, true} {
 					w.wantCode("add", w.add("x", p, Partition{"a", 1}, Partition{"b", 0}), wire.None)
@@ -41,10 +41,10 @@ func TestCommitAndAbort(t *testing.T) {
 	}
 }
 
-// The last caller of InitProducerId becomes the producer. The open transaction of the previous
-// one is aborted, and it cannot do anything more.
+// The last caller of InitProducerId becomes the producer. The previous producer is fenced and its open transaction is
+// aborted.
 func TestInitProducerIDFencesPreviousProducer(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		old := w.init("x")
 		w.wantCode("add", w.add("x", old, Partition{"a", 0}), wire.None)
 		now := w.init("x")
@@ -64,7 +64,7 @@ func TestInitProducerIDFencesPreviousProducer(t *testing.T) {
 
 // A fenced producer can neither abort the transaction of its successor nor get a new epoch.
 func TestZombieDoesNotAbort(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		zombie := w.init("x")
 		now := w.init("x")
 		w.wantCode("add", w.add("x", now, Partition{"a", 0}), wire.None)
@@ -76,7 +76,7 @@ func TestZombieDoesNotAbort(t *testing.T) {
 
 // A client that missed the response to its InitProducerId gets the same producer again.
 func TestInitAgain(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
 		first, code := w.c.InitProducerID(1, "x", 60_000, p)
@@ -88,7 +88,7 @@ func TestInitAgain(t *testing.T) {
 }
 
 func TestTimeout(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 2}), wire.None)
 		w.advance(59 * time.Second)
@@ -110,8 +110,8 @@ func TestTimeout(t *testing.T) {
 
 // If the end of a transaction could not be recorded, the transaction still times out, even if
 // its producer never retries.
-func TestTimeoutAfterARefusedEnd(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestTimeoutAfterFailedEnd(t *testing.T) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 2}), wire.None)
 		w.advance(30 * time.Second)
@@ -127,13 +127,13 @@ func TestTimeoutAfterARefusedEnd(t *testing.T) {
 	})
 }
 
-// Markers are sent until every partition has one, even by the next coordinator. The next
-// transaction waits for them.
-func TestMarkersThatAreNotTaken(t *testing.T) {
-	inWorld(t, func(w *world) {
+// Markers are retried until every partition has one, even across a coordinator failover. The next transaction waits for
+// them.
+func TestMarkersAreRetried(t *testing.T) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}, Partition{"a", 1}), wire.None)
-		w.answer = func(p Partition) wire.ErrorCode {
+		w.respond = func(p Partition) wire.ErrorCode {
 			if p.Number == 1 {
 				return wire.NotLeaderOrFollower
 			}
@@ -152,7 +152,7 @@ func TestMarkersThatAreNotTaken(t *testing.T) {
 		w.failOver()
 		w.want("state", w.state("x"), fmt.Sprintf("PrepareCommit %d/1", p.ID))
 		w.mu.Lock()
-		w.lost, w.answer = false, nil
+		w.lost, w.respond = false, nil
 		w.mu.Unlock()
 		w.wantCode("add", w.add("x", p, Partition{"b", 0}), wire.None)
 		w.want("markers", w.taken(), []string{"a-0@1 true 1/2", "a-1@2 true 1/2"})
@@ -161,7 +161,7 @@ func TestMarkersThatAreNotTaken(t *testing.T) {
 
 // A deleted partition does not delay the end of a transaction.
 func TestDeletedTopic(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"b", 0}, Partition{"a", 0}), wire.None)
 		w.setTopics("a")
@@ -174,7 +174,7 @@ func TestDeletedTopic(t *testing.T) {
 
 // After the last epoch a new producer id is used, in all cases in which the epoch increases.
 func TestLastEpoch(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		renewed := func(what string, got Producer, old int64) {
 			t.Helper()
 			if got.ID == old || got.Epoch != 0 {
@@ -215,10 +215,10 @@ func TestLastEpoch(t *testing.T) {
 	})
 }
 
-// A new coordinator knows everything that brokers were told, and they are never told anything
-// that could still be lost.
+// Markers are sent only after the outcome is committed, so a new coordinator always knows the outcome that brokers have
+// seen.
 func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
 		w.log.Hold()
@@ -243,7 +243,7 @@ func TestEndIsCommittedBeforeItsMarkers(t *testing.T) {
 // Before KIP-890, consecutive transactions of a producer have the same epoch. A delayed
 // request on a connection that the producer has given up must not end the next transaction.
 func TestLateRequestOfAnOldConnection(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.c.AddPartitions(5, Addition{TransactionalID: "x", Producer: p, Partitions: []Partition{{"a", 0}}}), wire.None)
 		_, code := w.c.End(4, "x", p, false, false)
@@ -253,7 +253,7 @@ func TestLateRequestOfAnOldConnection(t *testing.T) {
 }
 
 func TestVerification(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		verify := func(partitions ...Partition) []wire.ErrorCode {
 			return w.c.AddForLeaders([]Addition{{TransactionalID: "x", Producer: p, Partitions: partitions, VerifyOnly: true}})[0]
@@ -271,7 +271,7 @@ func TestVerification(t *testing.T) {
 }
 
 func TestExpiredIDs(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		w.init("old")
 		w.advance(6 * 24 * time.Hour)
 		w.init("young")
@@ -287,7 +287,7 @@ func TestExpiredIDs(t *testing.T) {
 }
 
 func TestInvalidTransactionalIDsAndTimeoutsAreRejected(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		for _, ms := range []int32{0, -1, 900_001} {
 			_, code := w.c.InitProducerID(1, "x", ms, noProducer)
 			w.wantCode(fmt.Sprint(ms), code, wire.InvalidTransactionTimeout)
@@ -295,9 +295,9 @@ func TestInvalidTransactionalIDsAndTimeoutsAreRejected(t *testing.T) {
 	})
 }
 
-// Ending a transaction that does not exist (row 107 of test/lint/testdata/bad-input.md).
+// EndTxn without an open transaction is rejected.
 func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		for _, commit := range []bool{true, false} {
 			_, code := w.c.End(1, "x", p, commit, false)
@@ -314,11 +314,11 @@ func TestEndTxnWithoutTransactionIsRejected(t *testing.T) {
 	})
 }
 
-// A client that invents new transactional ids forever cannot use up the memory (row 110).
+// A client that keeps creating new transactional IDs cannot exhaust the broker's memory.
 func TestTransactionalIDsAreLimited(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		for first := 0; first < maxIDs; first += 1000 {
-			shard.Ask(w.c.partitions, "", func(_ *machine, t *shard.Turn) bool {
+			shard.Execute(w.c.partitions, "", func(_ *machine, t *shard.Turn) bool {
 				for i := range 1000 {
 					tx := &transaction{producer: Producer{1, 0}, previousID: -1, nextID: -1, timeoutMs: 1, startMs: -1}
 					t.Append(tx.record(fmt.Sprint("id-", first+i)))
@@ -330,7 +330,7 @@ func TestTransactionalIDsAreLimited(t *testing.T) {
 			_, code := w.c.InitProducerID(1, "one more", 60_000, noProducer)
 			w.wantCode("one too many", code, wire.CoordinatorNotAvailable)
 		}
-		w.want("warnings", strings.Count(w.logged.String(), "limit of transactional ids"), 1)
+		w.want("warnings", strings.Count(w.logged.String(), "transactional ID limit"), 1)
 		_, code := w.c.InitProducerID(1, "id-7", 60_000, noProducer)
 		w.wantCode("a known one", code, wire.None)
 	})
@@ -338,8 +338,8 @@ func TestTransactionalIDsAreLimited(t *testing.T) {
 
 // With a longer interval between the checks for timed-out transactions, a transaction is
 // aborted at the next check.
-func TestTimeoutAtTheNextLook(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestTimeoutAtNextCheck(t *testing.T) {
+	withEnv(t, func(w *testEnv) {
 		w.o.Config.AbortCheckMs = 10_000
 		w.failOver()
 		p, code := w.c.InitProducerID(1, "x", 12_000, noProducer)
@@ -354,7 +354,7 @@ func TestTimeoutAtTheNextLook(t *testing.T) {
 
 func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 	for _, epoch := range []int16{0, lastEpoch} {
-		inWorld(t, func(w *world) {
+		withEnv(t, func(w *testEnv) {
 			p := Producer{7, epoch}
 			w.put("x", &transaction{producer: p, previousID: noProducerID, nextID: noProducerID, timeoutMs: 60_000, startMs: -1})
 			w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
@@ -375,7 +375,7 @@ func TestProducerReinitializesAfterItsTransactionTimedOut(t *testing.T) {
 }
 
 func TestTimedOutProducerIsFencedByItsSuccessor(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		p := w.init("x")
 		w.wantCode("add", w.add("x", p, Partition{"a", 0}), wire.None)
 		w.advance(61 * time.Second)

@@ -14,7 +14,7 @@ type Description struct {
 	State      string
 	Producer   Producer
 	TimeoutMs  int32
-	StartMs    int64 // of the open or last transaction, -1 if there was none
+	StartMs    int64 // start of the current or last transaction; -1 if there was none
 	Partitions []Partition
 }
 
@@ -27,7 +27,7 @@ func (tx *transaction) describe(id string) Description {
 
 // Describe returns the state of a transactional id, or TRANSACTIONAL_ID_NOT_FOUND.
 func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
-	found, code := shard.Ask(c.partitions, id, func(m *machine, _ *shard.Turn) *transaction { return m.ids[id] })
+	found, code := shard.Execute(c.partitions, id, func(m *machine, _ *shard.Turn) *transaction { return m.ids[id] })
 	switch {
 	case code != wire.None:
 		return Description{}, code
@@ -41,13 +41,13 @@ func (c *Coordinator) Describe(id string) (Description, wire.ErrorCode) {
 type Filter struct {
 	States      []string
 	ProducerIDs []int64
-	// MinDurationMs selects transactions that have been open for longer; negative for all.
+	// MinDurationMs selects transactions that started more than this long ago. A negative value selects all.
 	MinDurationMs int64
-	// Matches filters by transactional id; nil for all.
+	// Matches filters by transactional ID. If nil, all IDs match.
 	Matches func(id string) bool
 }
 
-// UnknownStates returns the filter's states that do not exist.
+// UnknownStates returns the entries of States that are not valid state names.
 func (f *Filter) UnknownStates() []string {
 	var unknown []string
 	for _, s := range f.States {
@@ -82,7 +82,7 @@ func (c *Coordinator) List(f Filter) ([]Description, wire.ErrorCode) {
 					r.Value = append(r.Value, tx.describe(id))
 				}
 			}
-			t.Answer(r)
+			t.Respond(r)
 		})
 		waits = append(waits, r)
 	}

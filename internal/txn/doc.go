@@ -1,29 +1,32 @@
-// Package txn is the transaction coordinator. It decides which producer acts for a
-// transactional id, which partitions belong to its transaction, and how the transaction ends
-// (KIP-98, KIP-890). The leader of a partition of __transaction_state coordinates the
-// transactional ids that hash to it. Each partition has a shard. The package also allocates
-// producer ids, including those of idempotent producers.
+// Package txn implements the transaction coordinator (KIP-98, KIP-890). It tracks which producer owns a transactional
+// ID, which partitions belong to its transaction, and how the transaction ends. It also allocates producer IDs,
+// including those of idempotent producers.
 //
-// The life of a transaction:
+// The leader of a partition of __transaction_state coordinates the transactional IDs that hash to it, using one shard
+// per partition. The package reaches other brokers through Sender. It does not write to topic logs or store group
+// offsets.
 //
-//	InitProducerId   init.go     the id gets a new producer epoch, which fences the previous producer
-//	first batch      verify.go   the partition's leader asks before it accepts the batch
-//	                 add.go      the partition belongs to the transaction
-//	EndTxn           end.go      the decision is recorded before the client gets a response
-//	                 markers.go  every partition gets a marker, however long that takes
-//	                             the transaction is complete, and the next one may begin
+// # Transaction life cycle
 //
-// Invariants. The log, in Kafka's own record format, is the only source of the replicated
-// state (transaction in state.go), and only Replay changes it. Markers are sent only for a
-// committed decision, and a transaction is complete only when every partition has its marker.
-// Only the producer that current returns can change anything. A producer id is allocated once,
-// by one broker, for ever.
+//	InitProducerId   init.go     bumps the producer epoch, which fences the previous producer
+//	first batch      verify.go   the partition leader contacts the coordinator before appending
+//	                 add.go      the partition is added to the transaction
+//	EndTxn           end.go      the outcome is committed before the client gets a response
+//	                 markers.go  a marker is written to every partition, retrying indefinitely;
+//	                             the transaction is then complete and the next one may begin
 //
-// Concurrency. The methods of Coordinator and Verifier block and may be called from any number
-// of goroutines. Everything about a partition runs on the loop of its shard. An outbox sends
-// the requests to other brokers, with one goroutine for each lane to a broker that has something
-// queued. Lanes keep a partition that cannot commit from delaying others (marker_channel.go, verify.go).
+// # Invariants
 //
-// It deliberately does not know how brokers are reached (Sender), writes nothing to the logs
-// of topics, and keeps no offsets of groups.
+//   - The log, in Kafka's record format, is the only source of replicated state (see state.go), and only Replay
+//     modifies that state.
+//   - Markers are sent only after the outcome is committed to the log.
+//   - A transaction is complete only when every partition has its marker.
+//   - Only the current producer ID and epoch can modify a transaction.
+//   - A producer ID is never allocated twice.
+//
+// # Concurrency
+//
+// The methods of Coordinator and Verifier block and are safe for concurrent use. All work for a partition runs on its
+// shard's loop. An outbox sends requests to other brokers, using one goroutine for each lane that has queued requests.
+// Separate lanes prevent a partition that cannot commit from delaying others (see marker_channel.go and verify.go).
 package txn

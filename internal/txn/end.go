@@ -5,18 +5,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// endRequest is an EndTxn.
+// endRequest is an EndTxn request in progress.
 type endRequest struct {
 	txnRequest
 	commit bool
-	// bumps is set if the end raises the producer's epoch (EndTxn 5, KIP-890).
+	// bumps is set if ending the transaction bumps the producer epoch (EndTxn version 5, KIP-890).
 	bumps bool
 	reply *shard.Reply[Producer]
 }
 
-// End commits or aborts a producer's transaction. It returns when the decision is committed;
-// the markers are written afterwards. With bumps it returns the producer for the next
-// transaction. A client that missed the response may retry.
+// End commits or aborts a producer's transaction. It returns once the outcome is committed to the log; the markers are
+// written afterwards. If bumps is set, it returns the producer ID and epoch for the next transaction. A client that
+// missed the response may retry.
 func (c *Coordinator) End(conn uint64, id string, producer Producer, commit, bumps bool) (Producer, wire.ErrorCode) {
 	q := &endRequest{
 		txnRequest: txnRequest{id: id, producer: producer, conn: conn, mayWait: true, spareID: noProducerID}, commit: commit, bumps: bumps,
@@ -53,23 +53,23 @@ func (m *machine) end(t *shard.Turn, q *endRequest) {
 		next := tx.end(t.NowMs, q.commit, q.bumps, q.spareID)
 		m.decideEnd(t, q.id, next)
 		q.reply.Value = next.current()
-		t.Answer(q.reply)
+		t.Respond(q.reply)
 	case !q.bumps && tx.status != empty && tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
-		t.Answer(q.reply) // the client missed the response
+		t.Respond(q.reply) // the client missed the response
 	default:
 		q.reply.Fail(wire.InvalidTxnState)
 	}
 }
 
-// endRetried answers a retried EndTxn that has already raised the epoch.
+// endRetried handles a retry of an EndTxn that has already bumped the epoch.
 func (m *machine) endRetried(t *shard.Turn, q *endRequest, tx *transaction) {
 	switch {
 	case tx.status == ongoing:
 		q.reply.Fail(wire.ProducerFenced)
 	case tx.status.commits() == q.commit:
 		q.reply.Value = tx.current()
-		t.Answer(q.reply)
+		t.Respond(q.reply)
 	case tx.status.commits():
 		q.reply.Fail(wire.InvalidTxnState)
 	default:
@@ -77,9 +77,9 @@ func (m *machine) endRetried(t *shard.Turn, q *endRequest, tx *transaction) {
 	}
 }
 
-// end returns the transaction in its ending state. Without partitions there are no markers,
-// and it is complete at once. With bump the epoch rises, so that delayed requests cannot join
-// the next transaction; after the last epoch the producer id spare takes over.
+// end returns the transaction in the PrepareCommit or PrepareAbort state, or completed if it has no partitions. If bump
+// is set, the epoch is bumped so that delayed requests cannot join the next transaction. If the epoch is exhausted,
+// spare becomes the next producer ID.
 func (tx *transaction) end(nowMs int64, commit, bump bool, spare int64) *transaction {
 	next := *tx
 	next.updatedMs, next.bumped = nowMs, bump
@@ -112,8 +112,8 @@ func (tx *transaction) complete(nowMs int64) *transaction {
 	return &next
 }
 
-// decideEnd records the end of a transaction and sends the markers once the record is
-// committed. Markers of a decision that gets lost would leave the transaction half committed.
+// decideEnd records the outcome of a transaction and sends the markers once the record is committed. Sending them
+// earlier could leave the transaction partially committed if the record were lost.
 func (m *machine) decideEnd(t *shard.Turn, id string, next *transaction) {
 	t.Append(next.record(id))
 	m.Shard.Cancel(timeoutKey(id))
@@ -130,21 +130,20 @@ func (m *machine) decideEnd(t *shard.Turn, id string, next *transaction) {
 // timeoutKey is the timer key of an open transaction.
 type timeoutKey string
 
-// retryTimeoutMs is the pause before aborting a timed-out transaction is retried.
+// retryTimeoutMs is the delay before retrying the abort of a timed-out transaction.
 const retryTimeoutMs = 100
 
 // scheduleTimeout aborts the transaction after the delay if it is still open.
 func (m *machine) scheduleTimeout(id string, delayMs int64) {
 	nowMs := m.Runtime.MonotonicMs()
 	if every := m.o.Config.AbortCheckMs; every > 0 {
-		delayMs += every - 1 - (nowMs+delayMs+every-1)%every // the next look
+		delayMs += every - 1 - (nowMs+delayMs+every-1)%every // round up to the next check
 	}
 	m.softStateOf(id).timeoutMs = nowMs + delayMs
 	m.Shard.Schedule(timeoutKey(id), delayMs, m.Decision(nil, func(t *shard.Turn) { m.timeOut(t, id) }))
 }
 
-// retryTimeout retries because the end could not be recorded: the producer may never ask
-// again.
+// retryTimeout rearms the timeout after a failure to record the outcome, because the producer may never retry.
 func (m *machine) retryTimeout(id string) {
 	if tx := m.ids[id]; tx != nil && tx.status == ongoing {
 		m.scheduleTimeout(id, max(m.softStateOf(id).timeoutMs-m.Runtime.MonotonicMs(), retryTimeoutMs))
@@ -163,6 +162,6 @@ func (m *machine) timeOut(t *shard.Turn, id string) {
 			return
 		}
 	}
-	m.log.Info("a transaction ran out of time and is aborted", "transactionalId", id, "producerId", tx.producer.ID, "timeoutMs", tx.timeoutMs)
+	m.log.Info("Aborting timed-out transaction", "transactionalId", id, "producerId", tx.producer.ID, "timeoutMs", tx.timeoutMs)
 	m.decideEnd(t, id, tx.end(t.NowMs, false, true, spare))
 }

@@ -2,14 +2,13 @@ package txn
 
 import "github.com/brolga-io/brolga/internal/shard"
 
-// sweepIDs limits one step of the search for expired ids. Other requests run between two
-// steps.
+// sweepIDs is the number of transactional IDs checked in one step of expiration. Other requests run between steps.
 const sweepIDs = 1_000
 
-// sweepKey is the timer key of the search for expired ids.
+// sweepKey is the timer key for transactional ID expiration.
 type sweepKey struct{}
 
-// scheduleSweep schedules the next search.
+// scheduleSweep schedules the next expiration pass.
 func (m *machine) scheduleSweep() {
 	m.Shard.Schedule(sweepKey{}, m.o.Config.ExpirationCheckMs, m.Decision(nil, func(t *shard.Turn) {
 		for id := range m.ids {
@@ -19,8 +18,7 @@ func (m *machine) scheduleSweep() {
 	}))
 }
 
-// sweepSome deletes the expired ones among the next ids. A jump of the wall clock expires
-// nothing.
+// sweepSome deletes the expired IDs among the next sweepIDs. A forward jump of the wall clock does not expire IDs.
 func (m *machine) sweepSome(t *shard.Turn) {
 	nowMs := min(t.NowMs, m.Runtime.SteadyMs())
 	n := min(sweepIDs, len(m.sweep))

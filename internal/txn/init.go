@@ -5,17 +5,17 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// initRequest is an InitProducerId with a transactional id.
+// initRequest is an InitProducerId request with a transactional ID.
 type initRequest struct {
 	txnRequest
-	given     Producer // as the client sent it
+	given     Producer // the producer ID and epoch in the request
 	timeoutMs int32
 	reply     *shard.Reply[Producer]
 }
 
-// InitProducerID makes the caller the only producer of its transactional id. It fences the
-// previous one and aborts its open transaction. given is the producer id and epoch that the
-// client had; a stale client is refused (KIP-360).
+// InitProducerID makes the caller the only producer for its transactional ID. It fences the previous producer and
+// aborts its open transaction. given is the client's previous producer ID and epoch, which is rejected if it is stale
+// (KIP-360).
 func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, given Producer) (Producer, wire.ErrorCode) {
 	if timeoutMs <= 0 || int64(timeoutMs) > c.o.Config.MaxTimeoutMs {
 		return noProducer, wire.InvalidTransactionTimeout
@@ -31,17 +31,17 @@ func (c *Coordinator) InitProducerID(conn uint64, id string, timeoutMs int32, gi
 	})
 }
 
-// withID runs ask again with a new producer id if one turns out to be needed.
-func withID[T any](c *Coordinator, q *txnRequest, ask func() (T, wire.ErrorCode)) (T, wire.ErrorCode) {
-	value, code := ask()
+// withID calls attempt, and retries with a newly allocated producer ID if it returns errNeedsID.
+func withID[T any](c *Coordinator, q *txnRequest, attempt func() (T, wire.ErrorCode)) (T, wire.ErrorCode) {
+	value, code := attempt()
 	for code == errNeedsID {
 		id, err := c.o.IDs.Next()
 		if err != nil {
-			c.o.Log.Warn("no producer ids", "err", err)
+			c.o.Log.Warn("Failed to allocate a producer ID", "err", err)
 			return value, wire.CoordinatorLoadInProgress // clients retry
 		}
 		q.spareID = id
-		value, code = ask()
+		value, code = attempt()
 	}
 	return value, code
 }
@@ -56,7 +56,7 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 	if q.producer != noProducer && q.producer != tx.current() {
 		if q.given == a.renewed && a.renewal == tx.producer && tx.status == empty {
 			q.reply.Value = tx.producer
-			t.Answer(q.reply)
+			t.Respond(q.reply)
 			return
 		}
 		if !tx.isPreviousEpoch(q.producer) {
@@ -75,7 +75,7 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 	case tx.status == ongoing:
 		next := tx.end(t.NowMs, false, true, q.spareID)
 		if q.producer != noProducer {
-			q.producer = next.current() // the bump was for this request
+			q.producer = next.current() // this request caused the bump, so it must not be fenced by it
 		}
 		q.spareID = noProducerID
 		m.decideEnd(t, q.id, next)
@@ -88,9 +88,9 @@ func (m *machine) init(t *shard.Turn, q *initRequest) {
 	}
 }
 
-// resume gives the current epoch to a producer that missed the end of its last transaction, usually
-// an abort after the timeout. No other producer has initialized since: that would have cleared
-// bumped. The epoch does not rise again, so a delayed duplicate of the request fences nobody.
+// resume returns the current epoch to a producer that missed the end of its last transaction, usually an abort after a
+// timeout. No other producer can have initialized since, because that would have cleared bumped. The epoch is not
+// bumped again, so a delayed duplicate of the request cannot fence the producer.
 func (m *machine) resume(t *shard.Turn, q *initRequest, tx *transaction) {
 	next := *tx
 	next.timeoutMs, next.updatedMs = q.timeoutMs, t.NowMs
@@ -104,8 +104,8 @@ func (m *machine) initNew(t *shard.Turn, q *initRequest) {
 	switch {
 	case len(m.ids) >= maxIDs:
 		if m.limitWarnings.Allow() {
-			m.log.Warn("The partition has reached its limit of transactional ids, and new ones are rejected with COORDINATOR_NOT_AVAILABLE: "+
-				"make applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)
+			m.log.Warn("The partition has reached its transactional ID limit; new IDs are rejected with COORDINATOR_NOT_AVAILABLE. Make "+
+				"applications reuse their transactional.id, or lower transactional.id.expiration.ms", "limit", maxIDs, "transactionalId", q.id)
 		}
 		q.reply.Fail(wire.CoordinatorNotAvailable)
 	case q.spareID == noProducerID:
@@ -118,17 +118,17 @@ func (m *machine) initNew(t *shard.Turn, q *initRequest) {
 	}
 }
 
-// started answers with the new producer.
+// started records the new producer and responds with it.
 func (m *machine) started(t *shard.Turn, q *initRequest, next *transaction) {
 	a := m.softStateOf(q.id)
 	a.conn = max(a.conn, q.conn)
 	t.Append(next.record(q.id))
 	q.reply.Value = next.producer
-	t.Answer(q.reply)
+	t.Respond(q.reply)
 }
 
-// nextProducer returns the transaction with a new producer: the next epoch, or the next id after the
-// last epoch.
+// nextProducer returns the transaction with the epoch bumped, or with spare as the new producer ID if the epoch is
+// exhausted.
 func (tx *transaction) nextProducer(nowMs, spare int64) *transaction {
 	next := *tx
 	next.updatedMs = nowMs

@@ -15,7 +15,7 @@ const (
 	// waitMs is how long a request waits for the previous transaction to complete. Clients would
 	// retry, but some treat CONCURRENT_TRANSACTIONS as fatal.
 	waitMs = 1_000
-	// maxIDs limits the transactional ids of a partition: each uses memory until it expires.
+	// maxIDs limits the number of transactional IDs per partition, because each uses memory until it expires.
 	maxIDs = 100_000
 	// maxWaiting limits the requests that wait for one transactional id.
 	maxWaiting = 100
@@ -30,24 +30,24 @@ type machine struct {
 	markers *markerChannel
 	log     *slog.Logger
 
-	limitWarnings *ratelimit.Limiter // about maxIDs
+	limitWarnings *ratelimit.Limiter // rate-limits the warning about maxIDs
 
 	// ids is the replicated state. Only Replay changes it.
 	ids map[string]*transaction
 	// active holds the soft state of the transactional ids that have any.
 	active map[string]*softState
-	sweep  []string // ids still to visit in the search for expired ones
+	sweep  []string // IDs still to check in the current expiration pass
 }
 
 // softState is the soft state of a transactional id.
 type softState struct {
 	// conn is the newest connection from which the producer sent a request.
 	conn uint64
-	// renewed is the last producer that was given to InitProducerId, and renewal the one that it
-	// returned, for a client that missed the response.
+	// renewed is the producer in the last InitProducerId request, and renewal is the producer that it returned. They
+	// make a retry of that request idempotent.
 	renewed, renewal Producer
 	waiting          []*waitingRequest
-	timeoutMs        int64 // monotonic: when the open transaction is aborted
+	timeoutMs        int64 // monotonic time at which the open transaction is aborted
 	ending           *ending
 }
 
@@ -83,12 +83,12 @@ func (m *machine) Replay(_ int64, r shard.Record) error {
 	return nil
 }
 
-// Loaded implements shard.Machine. Open transactions get their full time-out again: their
-// producers may have had no coordinator to talk to. Markers are sent once the recorded
-// decision is known to be committed.
+// Loaded implements shard.Machine. The timeouts of open transactions restart, because their producers may have been
+// unable to reach a coordinator. Markers for prepared transactions are sent once the loaded log is known to be
+// committed.
 func (m *machine) Loaded(int64) {
 	var ending []string
-	for _, id := range slices.Sorted(maps.Keys(m.ids)) { // sorted, so that a simulation can repeat it
+	for _, id := range slices.Sorted(maps.Keys(m.ids)) { // sorted for deterministic simulation
 		switch tx := m.ids[id]; {
 		case tx.status == ongoing:
 			m.scheduleTimeout(id, int64(tx.timeoutMs))
@@ -107,7 +107,7 @@ func (m *machine) Loaded(int64) {
 		})
 	})
 	if len(m.ids) > 0 {
-		m.log.Info("loaded the transactional ids", "ids", len(m.ids), "ending", len(ending))
+		m.log.Info("Finished loading transactional IDs", "ids", len(m.ids), "ending", len(ending))
 	}
 }
 
@@ -131,8 +131,8 @@ func (m *machine) softStateOf(id string) *softState {
 	return a
 }
 
-// wait runs again when the ending transaction is complete. A request that does not wait, or
-// has waited too long, gets CONCURRENT_TRANSACTIONS, and the client retries.
+// wait calls again once the ending transaction is complete. A request that may not wait, or has waited too long, fails
+// with CONCURRENT_TRANSACTIONS, and the client retries.
 func (m *machine) wait(id string, q *txnRequest, f shard.Failer, again func(t *shard.Turn)) {
 	a, now := m.softStateOf(id), m.Runtime.MonotonicMs()
 	if q.untilMs == 0 {
@@ -173,9 +173,9 @@ func (m *machine) wake(id string) {
 // txnRequest is the common part of all requests about a transactional id.
 type txnRequest struct {
 	id       string
-	producer Producer // that the client says it is
-	// conn numbers the client's connection; later ones have higher numbers. 0 for requests of the
-	// new protocol, which are told apart by their epochs.
+	producer Producer // the producer ID and epoch in the request
+	// conn is the sequence number of the client's connection; newer connections have higher numbers. It is 0 for
+	// KIP-890 requests, whose epochs already distinguish transactions.
 	conn    uint64
 	mayWait bool
 	untilMs int64 // monotonic, set by the first wait
@@ -186,11 +186,12 @@ type txnRequest struct {
 // errNeedsID is the result of a request that needs a spare producer id and has none.
 const errNeedsID wire.ErrorCode = -1000
 
-// Stale is the result of a request on a connection that the producer has replaced. It was
-// delayed and may belong to a transaction that has ended (Jepsen, 2024).
+// Stale is the result of a request on a connection that the producer has since replaced. Such a request was delayed and
+// may belong to a transaction that has already ended, as described in the 2024 Jepsen analysis of the transaction
+// protocol.
 const Stale wire.ErrorCode = -1001
 
-// check returns why the producer may not act for its transactional id.
+// check returns an error code if the request's producer is not the current producer of its transactional ID.
 func (m *machine) check(tx *transaction, q *txnRequest) wire.ErrorCode {
 	switch current := m.currentOf(tx); {
 	case tx == nil || q.producer.ID != current.ID:

@@ -12,8 +12,8 @@ import (
 // marker delays everything that shares its request or queues behind it. Each broker therefore has
 // several lanes, with one connection and one request in flight each.
 const (
-	// regularLanes is the number of lanes for partitions that commit in time. A marker takes an idle
-	// one; markers are batched only if all are busy.
+	// regularLanes is the number of lanes for healthy partitions. A marker uses an idle lane if there is one, so
+	// markers are batched only when all lanes are busy.
 	regularLanes = 4
 	// stalledLane is the lane for partitions whose last marker timed out.
 	stalledLane = regularLanes
@@ -23,16 +23,16 @@ const (
 
 // markerChannel sends markers to partition leaders. It is safe for concurrent use.
 //
-// A request without a response may still be delivered, and its marker could then end the producer's
-// next transaction. A leader ignores it once it has seen a newer connection of the same lane. So
-// no marker goes to a broker while another of its lanes has such an abandoned request.
+// A request that got no response may still be delivered later, and its marker could then end the producer's next
+// transaction. A leader ignores such an abandoned request once it has seen a newer connection for the same lane.
+// Markers are therefore not sent on any other lane of that broker until the affected lane has completed a new request.
 type markerChannel struct {
 	rt     *shard.Runtime
 	sender Sender
 	outbox *outbox[*markerJob]
 
 	mu        sync.Mutex
-	stalled   map[Partition]int64 // until when, in monotonic ms
+	stalled   map[Partition]int64 // expiry of the stalled status, in monotonic ms
 	pruneMs   int64               // when expired entries of stalled are removed next
 	abandoned map[route]bool
 }
@@ -43,8 +43,8 @@ func newMarkerChannel(rt *shard.Runtime, sender Sender) *markerChannel {
 	return c
 }
 
-// add queues a marker for partitions that one broker leads. done gets the results of some
-// partitions at a time, on any goroutine.
+// add queues a marker for partitions that one broker leads. done may be called several times, on any goroutine, each
+// time with the results for a subset of the partitions.
 func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition, done func([]Partition, []wire.ErrorCode)) {
 	regular, stalled := &markerJob{marker: marker, done: done}, &markerJob{marker: marker, done: done}
 	c.mu.Lock()
@@ -64,7 +64,7 @@ func (c *markerChannel) add(broker int32, marker Marker, partitions []Partition,
 	}
 }
 
-// send sends the markers of any number of transactions, and reports their results.
+// send sends the markers of several transactions in one request and reports their results.
 func (c *markerChannel) send(to route, jobs []*markerJob) {
 	other, own := c.abandonedLanes(to)
 	if other == to {
@@ -76,7 +76,7 @@ func (c *markerChannel) send(to route, jobs []*markerJob) {
 		return
 	}
 	for _, j := range jobs {
-		c.outbox.add(other, j) // false only when the coordinator has stopped
+		c.outbox.add(other, j) // fails only if the coordinator has stopped
 	}
 }
 
@@ -111,7 +111,7 @@ func (c *markerChannel) finish(jobs []*markerJob, resp *wire.WriteTxnMarkersResp
 	for i, j := range jobs {
 		codes := make([]wire.ErrorCode, len(j.partitions))
 		for k, p := range j.partitions {
-			codes[k] = wire.NetworkException // unknown: sent again, and harmless if it was written
+			codes[k] = wire.NetworkException // outcome unknown; retrying is harmless
 			if resp != nil && i < len(resp.Markers) {
 				codes[k] = markerCode(&resp.Markers[i], p)
 			}

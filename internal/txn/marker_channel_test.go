@@ -13,7 +13,7 @@ import (
 
 // interceptedSender calls before for each marker request, which fails if it returns an error.
 type interceptedSender struct {
-	*world
+	*testEnv
 	before func(broker, lane int32, req *wire.WriteTxnMarkersRequest) error
 }
 
@@ -21,16 +21,16 @@ func (s interceptedSender) WriteTxnMarkers(broker, lane int32, req *wire.WriteTx
 	if err := s.before(broker, lane, req); err != nil {
 		return nil, err
 	}
-	return s.world.WriteTxnMarkers(broker, lane, req)
+	return s.testEnv.WriteTxnMarkers(broker, lane, req)
 }
 
-func (w *world) intercept(before func(broker, lane int32, req *wire.WriteTxnMarkersRequest) error) {
+func (w *testEnv) intercept(before func(broker, lane int32, req *wire.WriteTxnMarkersRequest) error) {
 	w.o.Sender = interceptedSender{w, before}
 	w.failOver()
 }
 
 // commit commits a transaction of a new producer, and lets its markers start.
-func (w *world) commit(id string, partitions ...Partition) {
+func (w *testEnv) commit(id string, partitions ...Partition) {
 	p := w.init(id)
 	w.wantCode("add", w.add(id, p, partitions...), wire.None)
 	_, code := w.c.End(1, id, p, true, true)
@@ -50,8 +50,8 @@ func hasTopic(req *wire.WriteTxnMarkersRequest, topic string) bool {
 }
 
 func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
-	inWorld(t, func(w *world) {
-		w.answer = func(p Partition) wire.ErrorCode {
+	withEnv(t, func(w *testEnv) {
+		w.respond = func(p Partition) wire.ErrorCode {
 			return map[string]wire.ErrorCode{"a": wire.RequestTimedOut}[p.Topic]
 		}
 		w.intercept(func(_, _ int32, req *wire.WriteTxnMarkersRequest) error {
@@ -70,7 +70,7 @@ func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
 			w.advance(37 * time.Millisecond)
 		}
 		w.mu.Lock()
-		w.answer = nil
+		w.respond = nil
 		w.mu.Unlock()
 		w.advance(3 * time.Second)
 		w.want("markers after the recovery", len(w.taken()), 51)
@@ -80,7 +80,7 @@ func TestStalledPartitionDoesNotDelayOtherMarkers(t *testing.T) {
 // A marker in a request without a response may still arrive. Its retry must not succeed on another
 // lane before the leader has seen a newer connection of the first lane.
 func TestAbandonedMarkerRequestsAreFencedBeforeOthersSucceed(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		var mu sync.Mutex
 		abandoned, begin := map[int32]bool{}, time.Now()
 		w.intercept(func(_, lane int32, req *wire.WriteTxnMarkersRequest) error {
@@ -108,7 +108,7 @@ func TestAbandonedMarkerRequestsAreFencedBeforeOthersSucceed(t *testing.T) {
 }
 
 func TestMarkerInFlightIsNotSentAgain(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withEnv(t, func(w *testEnv) {
 		begin := time.Now()
 		w.intercept(func(broker, _ int32, _ *wire.WriteTxnMarkersRequest) error {
 			if broker == 1 {

@@ -8,13 +8,13 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Pauses before refused markers are sent again.
+// Bounds of the backoff for retrying failed markers.
 const (
 	firstMarkerPauseMs = 20
 	lastMarkerPauseMs  = 1_000
 )
 
-// Marker is the end of a transaction, as it is written to each of its partitions.
+// Marker is a transaction's commit or abort marker, which is written to each of its partitions.
 type Marker struct {
 	Producer Producer
 	Commit   bool
@@ -25,13 +25,13 @@ type Marker struct {
 	Bumped bool
 }
 
-// ending is a transaction whose markers are being written. It is soft state: a new coordinator
-// starts over, and partitions that already have the marker say so.
+// ending is a transaction whose markers are being written. It is soft state: a new coordinator resends all markers, and
+// partitions that already have one report success.
 type ending struct {
 	marker    Marker
-	remaining []Partition // ordered
-	// inFlight are the remaining partitions that wait for a response. They are not sent again: a
-	// duplicate could arrive after the transaction is complete, and end the next one.
+	remaining []Partition // sorted
+	// inFlight holds the remaining partitions whose marker is awaiting a response. They are not resent, because a
+	// duplicate could arrive after the transaction is complete and end the next one.
 	inFlight map[Partition]bool
 	pauseMs  int64
 }
@@ -40,11 +40,11 @@ type ending struct {
 type markerJob struct {
 	marker     Marker
 	partitions []Partition
-	// done gets a code for each partition, on any goroutine.
+	// done is called with a code for each partition, on any goroutine.
 	done func(partitions []Partition, codes []wire.ErrorCode)
 }
 
-// writeMarkers starts to write the markers of an ended transaction.
+// writeMarkers starts writing the markers of a prepared transaction.
 func (m *machine) writeMarkers(id string) {
 	tx := m.ids[id]
 	if tx == nil || !tx.status.ending() {
@@ -74,7 +74,7 @@ func (m *machine) sendMarkers(id string, e *ending) {
 		byLeader[leader] = append(byLeader[leader], p)
 		return false
 	})
-	homeless := len(byLeader[noLeader]) > 0
+	leaderless := len(byLeader[noLeader]) > 0
 	delete(byLeader, noLeader)
 	for _, leader := range slices.Sorted(maps.Keys(byLeader)) {
 		for _, p := range byLeader[leader] {
@@ -84,7 +84,7 @@ func (m *machine) sendMarkers(id string, e *ending) {
 			m.Shard.Submit(m.Decision(nil, func(t *shard.Turn) { m.markersWritten(t, id, e, partitions, codes) }), nil)
 		})
 	}
-	if homeless {
+	if leaderless {
 		m.retryMarkers(id, e)
 	}
 	if len(e.remaining) == 0 {
@@ -92,13 +92,13 @@ func (m *machine) sendMarkers(id string, e *ending) {
 	}
 }
 
-// noLeader is the leader of a partition without one.
+// noLeader is the leader ID of an offline partition.
 const noLeader = -1
 
-// retryKey is the timer key of refused markers.
+// retryKey is the timer key for retrying failed markers.
 type retryKey string
 
-// retryMarkers sends the remaining markers again after a pause.
+// retryMarkers resends the remaining markers after a backoff.
 func (m *machine) retryMarkers(id string, e *ending) {
 	m.Shard.Schedule(retryKey(id), e.pauseMs, func(int64) shard.Result {
 		if a := m.active[id]; a != nil && a.ending == e {
@@ -121,11 +121,11 @@ func (m *machine) markersWritten(t *shard.Turn, id string, e *ending, partitions
 		switch codes[i] {
 		case wire.None:
 		case wire.TransactionCoordinatorFenced:
-			a.ending = nil // a newer coordinator writes them
+			a.ending = nil // a newer coordinator has taken over
 			return
 		case wire.InvalidProducerEpoch:
-			m.log.Error("a partition has a newer producer than the transaction that ends", "transactionalId", id,
-				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "of", p.Topic, "number", p.Number)
+			m.log.Error("Transaction marker rejected because the partition has a newer producer epoch", "transactionalId", id,
+				"producerId", e.marker.Producer.ID, "producerEpoch", e.marker.Producer.Epoch, "markerTopic", p.Topic, "markerPartition", p.Number)
 		default:
 			again = true
 			continue
@@ -156,7 +156,7 @@ func (m *machine) complete(t *shard.Turn, id string, e *ending) {
 			a.ending = nil
 		}
 	})
-	m.wake(id) // they run after this decision and wait for its commit
+	m.wake(id) // the woken requests run after this decision and wait for its commit
 }
 
 func markerCode(result *wire.WriteTxnMarkersResponseWritableTxnMarkerResult, p Partition) wire.ErrorCode {

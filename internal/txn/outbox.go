@@ -11,8 +11,8 @@ type route struct {
 	broker, lane int32
 }
 
-// outbox sends queued items to brokers, one request at a time per route: the next request
-// carries everything queued in the meantime. Idle routes cost nothing.
+// outbox sends queued items to brokers, with one request in flight per route. Each request carries all items queued
+// since the previous one. Idle routes use no resources.
 type outbox[T any] struct {
 	// send sends the items in one request. It blocks until the response arrives and reports each
 	// item's result.
@@ -36,8 +36,8 @@ func newOutbox[T any](rt *shard.Runtime, send func(to route, items []T)) *outbox
 	return &outbox[T]{send: send, rt: rt, queues: map[route]*queue[T]{}}
 }
 
-// pickLane returns the first idle one of a broker's first lanes. If all are busy, it returns
-// the one with the newest request, which is the least likely to be stuck.
+// pickLane returns the first idle route among lanes 0 to lanes-1 of a broker. If all are busy, it returns the one with
+// the most recent request, which is the least likely to be stuck.
 func (o *outbox[T]) pickLane(broker, lanes int32) route {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -55,7 +55,7 @@ func (o *outbox[T]) pickLane(broker, lanes int32) route {
 	return best
 }
 
-// add queues an item; false after close.
+// add queues an item. It returns false if the outbox is closed.
 func (o *outbox[T]) add(to route, item T) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -91,7 +91,7 @@ func (o *outbox[T]) run(to route, q *queue[T]) {
 	}
 }
 
-// close refuses new items and waits until all queued ones are answered.
+// close rejects new items and waits until all queued items have completed.
 func (o *outbox[T]) close() {
 	o.mu.Lock()
 	o.closed = true

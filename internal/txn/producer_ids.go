@@ -5,31 +5,30 @@ import (
 	"sync"
 )
 
-// Block is a range of producer ids that the controller gave to this broker.
+// Block is a range of producer IDs that the controller allocated to this broker.
 type Block struct {
 	First int64
 	Count int32
 }
 
-// ProducerIDs hands out producer ids.
+// ProducerIDs allocates producer IDs from blocks. It is safe for concurrent use.
 type ProducerIDs struct {
 	allocate func() (Block, error)
 
 	mu       sync.Mutex
 	next     int64
 	end      int64         // exclusive
-	fetching chan struct{} // closed when the running fetch ends; nil without one
-	err      error         // of the last call
+	fetching chan struct{} // closed when the current fetch ends; nil if none is in progress
+	err      error         // error of the last fetch
 }
 
-// NewProducerIDs returns a source that gets its blocks from allocate, which asks
-// the controller and may block.
+// NewProducerIDs returns an allocator that obtains its blocks by calling allocate, which may block.
 func NewProducerIDs(allocate func() (Block, error)) *ProducerIDs {
 	return &ProducerIDs{allocate: allocate}
 }
 
-// Next returns an unused producer id. It blocks while a block is fetched. Errors are the
-// controller's; the caller may retry.
+// Next returns an unused producer ID, waiting for a new block if necessary. It returns the controller's error if the
+// allocation fails; the caller may retry.
 func (p *ProducerIDs) Next() (int64, error) {
 	for {
 		p.mu.Lock()
@@ -81,7 +80,7 @@ func (p *ProducerIDs) lastError() error {
 func (p *ProducerIDs) fetch() error {
 	block, err := p.allocate()
 	if err == nil && (block.First < 0 || block.Count <= 0) {
-		err = fmt.Errorf("the controller gave the block %d+%d of producer ids", block.First, block.Count)
+		err = fmt.Errorf("invalid producer ID block from the controller: start %d, length %d", block.First, block.Count)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -54,7 +54,7 @@ func TestIDsAreUnique(t *testing.T) {
 	}
 }
 
-func TestFailureIsToldAndNotKept(t *testing.T) {
+func TestAllocationErrorIsNotCached(t *testing.T) {
 	b := &blocks{size: 2, fail: errors.New("no controller")}
 	ids := txn.NewProducerIDs(b.allocate)
 	if _, err := ids.Next(); !errors.Is(err, b.fail) {
@@ -66,7 +66,7 @@ func TestFailureIsToldAndNotKept(t *testing.T) {
 	}
 }
 
-func TestBadBlockIsRefused(t *testing.T) {
+func TestInvalidBlockIsRejected(t *testing.T) {
 	for _, block := range []txn.Block{{}, {First: -1, Count: 10}, {First: 5, Count: -1}} {
 		ids := txn.NewProducerIDs(func() (txn.Block, error) { return block, nil })
 		if id, err := ids.Next(); err == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// status is the state of a transactional id, with Kafka's numbers (TransactionState).
+// status is the state of a transactional ID. The values match Kafka's TransactionState.
 type status int8
 
 const (
@@ -35,13 +35,12 @@ func (s status) commits() bool { return s == prepareCommit || s == completeCommi
 const (
 	noProducerID    int64 = -1
 	noProducerEpoch int16 = -1
-	// lastEpoch is the last epoch that a producer gets. The one after it is the highest and only
-	// used for fencing; then the producer gets a new id.
+	// lastEpoch is the highest epoch that is given to a producer. The next value is reserved for fencing, after which
+	// the producer gets a new ID.
 	lastEpoch int16 = 32766
 )
 
-// Producer is a producer id and epoch, with which a client proves that it is the newest one of
-// its transactional id.
+// Producer is a producer ID and epoch. Together they identify the current owner of a transactional ID.
 type Producer struct {
 	ID    int64
 	Epoch int16
@@ -49,7 +48,7 @@ type Producer struct {
 
 var noProducer = Producer{noProducerID, noProducerEpoch}
 
-// Partition names a partition of a transaction.
+// Partition identifies a topic partition in a transaction.
 type Partition struct {
 	Topic  string
 	Number int32
@@ -66,22 +65,21 @@ func comparePartitions(a, b Partition) int {
 // creates a new one, which the replay of its record stores.
 type transaction struct {
 	producer Producer
-	// previousID is the producer id before the last change, nextID the one that takes over when
-	// the transaction completes; noProducerID for none.
+	// previousID is the previous producer ID, and nextID is the one that takes over when the transaction completes.
+	// Each is noProducerID if unset.
 	previousID, nextID int64
 	timeoutMs          int32
 	status             status
-	// bumped is set if the end of the last transaction raised the epoch, which its markers carry
-	// (KIP-890).
+	// bumped is set if ending the last transaction bumped the epoch. Its markers carry the bumped epoch (KIP-890).
 	bumped bool
 	// partitions are sorted, and empty unless a transaction is open or ending.
 	partitions []Partition
-	startMs    int64 // of the open or last transaction, -1 if there was none
+	startMs    int64 // start of the current or last transaction; -1 if there was none
 	updatedMs  int64
 }
 
-// current returns the producer that may act for the transactional id. While the markers after
-// the last epoch are being written, that is already the next id.
+// current returns the producer that owns the transactional ID. If the epoch is exhausted, this is already the next
+// producer ID while the markers are being written.
 func (tx *transaction) current() Producer {
 	if tx.status.ending() && tx.nextID != noProducerID {
 		return Producer{tx.nextID, 0}
@@ -89,7 +87,7 @@ func (tx *transaction) current() Producer {
 	return tx.producer
 }
 
-// isPreviousEpoch reports whether p is the producer whose EndTxn created the current one.
+// isPreviousEpoch reports whether p was the current producer before the last transaction's epoch bump.
 func (tx *transaction) isPreviousEpoch(p Producer) bool {
 	switch {
 	case !tx.bumped:
@@ -142,10 +140,9 @@ func tombstone(id string) shard.Record {
 }
 
 // errBadRecord is returned for a record that does not match its type's format.
-var errBadRecord = errors.New("unreadable record")
+var errBadRecord = errors.New("malformed record")
 
-// readRecord decodes a record. tx is nil if the record deletes the id; id is empty for records
-// of later releases.
+// readRecord decodes a record. tx is nil for a tombstone, and id is empty for an unknown record type.
 func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 	key, err := wire.DecodeTransactionRecordKey(r.Key)
 	if errors.Is(err, wire.ErrUnknownRecordType) {
@@ -160,18 +157,18 @@ func readRecord(r shard.Record) (id string, tx *transaction, err error) {
 	}
 	decoded, _, err := wire.DecodeTransactionRecordValue(key.RecordType(), r.Value)
 	if err != nil {
-		return "", nil, fmt.Errorf("%w: transactional id %q: %w", errBadRecord, id, err)
+		return "", nil, fmt.Errorf("%w: transactional ID %q: %w", errBadRecord, id, err)
 	}
 	tx, err = fromLog(decoded.(*wire.TransactionLogValue))
 	if err != nil {
-		return "", nil, fmt.Errorf("transactional id %q: %w", id, err)
+		return "", nil, fmt.Errorf("transactional ID %q: %w", id, err)
 	}
 	return id, tx, nil
 }
 
 func fromLog(v *wire.TransactionLogValue) (*transaction, error) {
 	if v.TransactionStatus < 0 || int(v.TransactionStatus) >= len(statusNames) {
-		return nil, fmt.Errorf("%w: state %d", errBadRecord, v.TransactionStatus)
+		return nil, fmt.Errorf("%w: unknown transaction state %d", errBadRecord, v.TransactionStatus)
 	}
 	tx := &transaction{
 		producer: Producer{v.ProducerId, v.ProducerEpoch}, previousID: v.PreviousProducerId, nextID: v.NextProducerId,

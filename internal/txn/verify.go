@@ -8,33 +8,33 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// firstVerifyPause is the pause before asking a coordinator again that is still ending the
-// previous transaction. It doubles up to VerifierOptions.Pause.
+// firstVerifyPause is the initial backoff while a coordinator is still ending the previous transaction. It doubles up
+// to VerifierOptions.Pause.
 const firstVerifyPause = time.Millisecond
 
-// Verifier asks transaction coordinators whether a producer's batch belongs to an open
-// transaction, for the partitions that this broker leads (KIP-890). Otherwise a late batch
-// could begin a transaction that nobody ends.
+// Verifier checks with the transaction coordinators that a producer's batch belongs to an open transaction, on behalf
+// of the partitions that this broker leads (KIP-890). Without this check, a late batch could create a hanging
+// transaction.
 type Verifier struct {
 	o      VerifierOptions
-	asking *outbox[*verification]
+	outbox *outbox[*verification]
 }
 
 // VerifierOptions configures a Verifier.
 type VerifierOptions struct {
-	Runtime *shard.Runtime // nil: goroutines and the real clock
+	Runtime *shard.Runtime // nil means goroutines and the system clock
 	// Image returns the newest metadata image.
 	Image  func() *metadata.Image
 	Sender Sender
-	// Pause is the longest pause between two attempts (add.partitions.to.txn.retry.backoff.ms).
-	// After Patience the client is told to retry (add.partitions.to.txn.retry.backoff.max.ms).
+	// Pause is the maximum backoff between attempts (add.partitions.to.txn.retry.backoff.ms). After GiveUpAfter, the
+	// retriable error is returned to the client (add.partitions.to.txn.retry.backoff.max.ms).
 	Pause, GiveUpAfter time.Duration
 }
 
-// verification is an Addition on its way to its coordinator.
+// verification is an Addition that is queued for, or in flight to, its coordinator.
 type verification struct {
 	Addition
-	answer chan []wire.ErrorCode // nil: unknown
+	result chan []wire.ErrorCode // receives nil if the outcome is unknown
 }
 
 // NewVerifier returns a Verifier.
@@ -43,21 +43,20 @@ func NewVerifier(o VerifierOptions) *Verifier {
 		o.Runtime = shard.NewRuntime(nil)
 	}
 	v := &Verifier{o: o}
-	v.asking = newOutbox(o.Runtime, v.send)
+	v.outbox = newOutbox(o.Runtime, v.send)
 	return v
 }
 
-// Close answers everything in progress and returns when everything has stopped. Close the
-// Sender first.
-func (v *Verifier) Close() { v.asking.close() }
+// Close waits for all verifications in progress to complete. Close the Sender first.
+func (v *Verifier) Close() { v.outbox.close() }
 
-// Ask adds the partitions to the transaction or, with VerifyOnly, asks whether they belong to
-// it. It blocks and returns a code for each partition. All codes are retriable, except those
-// that say that the producer has no such transaction.
+// Ask adds the partitions to the transaction or, with VerifyOnly, verifies that they belong to it. It blocks and
+// returns a code for each partition. All errors are retriable, except those indicating that the producer has no such
+// transaction.
 func (v *Verifier) Ask(add Addition) []wire.ErrorCode {
 	rt, pause := v.o.Runtime, firstVerifyPause
 	for begun := rt.MonotonicMs(); ; pause = min(2*pause, v.o.Pause) {
-		codes := v.ask(add)
+		codes := v.verifyOnce(add)
 		again := false
 		for _, code := range codes {
 			again = again || code == wire.ConcurrentTransactions
@@ -69,12 +68,12 @@ func (v *Verifier) Ask(add Addition) []wire.ErrorCode {
 	}
 }
 
-func (v *Verifier) ask(add Addition) []wire.ErrorCode {
-	q := &verification{Addition: add, answer: make(chan []wire.ErrorCode, 1)}
+func (v *Verifier) verifyOnce(add Addition) []wire.ErrorCode {
+	q := &verification{Addition: add, result: make(chan []wire.ErrorCode, 1)}
 	to, known := v.coordinatorOf(add.TransactionalID)
-	if known && v.asking.add(to, q) {
-		shard.Await(v.o.Runtime, q.answer)
-		if codes := <-q.answer; codes != nil {
+	if known && v.outbox.add(to, q) {
+		shard.Await(v.o.Runtime, q.result)
+		if codes := <-q.result; codes != nil {
 			return codes
 		}
 	}
@@ -97,12 +96,12 @@ func (v *Verifier) coordinatorOf(id string) (to route, known bool) {
 	return route{leader, number}, leader != noLeader
 }
 
-// send sends all queued questions to one coordinator.
-func (v *Verifier) send(to route, questions []*verification) {
+// send sends all queued verifications to one coordinator.
+func (v *Verifier) send(to route, pending []*verification) {
 	req := &wire.AddPartitionsToTxnRequest{
-		Transactions: make([]wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction, len(questions)),
+		Transactions: make([]wire.AddPartitionsToTxnRequestAddPartitionsToTxnTransaction, len(pending)),
 	}
-	for i, q := range questions {
+	for i, q := range pending {
 		out := &req.Transactions[i]
 		out.TransactionalId, out.ProducerId, out.ProducerEpoch = q.TransactionalID, q.Producer.ID, q.Producer.Epoch
 		out.VerifyOnly = q.VerifyOnly
@@ -111,16 +110,16 @@ func (v *Verifier) send(to route, questions []*verification) {
 		}
 	}
 	resp, err := v.o.Sender.AddPartitionsToTxn(to.broker, req)
-	for i, q := range questions {
+	for i, q := range pending {
 		if err != nil || resp.ErrorCode != wire.None || i >= len(resp.ResultsByTransaction) {
-			q.answer <- nil
+			q.result <- nil
 			continue
 		}
 		codes := make([]wire.ErrorCode, len(q.Partitions))
 		for k, p := range q.Partitions {
 			codes[k] = addedCode(&resp.ResultsByTransaction[i], p)
 		}
-		q.answer <- codes
+		q.result <- codes
 	}
 }
 

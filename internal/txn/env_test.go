@@ -26,9 +26,8 @@ func (m *machine) Snapshot() any {
 	return ids
 }
 
-// world is a coordinator in a synctest bubble, with one partition whose log is in memory, and
-// with brokers that accept markers.
-type world struct {
+// testEnv is a coordinator in a synctest bubble, with one in-memory partition and fake brokers that accept markers.
+type testEnv struct {
 	t     *testing.T
 	o     Options
 	c     *Coordinator
@@ -39,15 +38,15 @@ type world struct {
 
 	mu      sync.Mutex
 	image   *metadata.Image
-	markers []string                         // that brokers took
-	answer  func(p Partition) wire.ErrorCode // response to a marker; nil for success
+	markers []string                         // markers that brokers have accepted
+	respond func(p Partition) wire.ErrorCode // response to a marker; nil for success
 	lost    bool                             // brokers do not respond
 }
 
-func inWorld(t *testing.T, fn func(w *world)) {
+func withEnv(t *testing.T, fn func(w *testEnv)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, log: shardtest.NewLog()}
+		w := &testEnv{t: t, log: shardtest.NewLog()}
 		w.setTopics("a", "b")
 		next := int64(1000)
 		rt := shard.NewRuntime(nil)
@@ -73,7 +72,7 @@ func inWorld(t *testing.T, fn func(w *world)) {
 
 // setTopics creates the metadata image. Each topic has three partitions, led by brokers 1 to
 // 3.
-func (w *world) setTopics(names ...string) {
+func (w *testEnv) setTopics(names ...string) {
 	var records []wire.Record
 	for i, name := range names {
 		id := wire.UUID{byte(i + 1), byte(len(names))}
@@ -93,7 +92,7 @@ func (w *world) setTopics(names ...string) {
 	w.image = image
 }
 
-func (w *world) elect() {
+func (w *testEnv) elect() {
 	w.epoch++
 	w.log.Elect(w.epoch)
 	w.c.Elected(0, w.epoch, w.log)
@@ -101,7 +100,7 @@ func (w *world) elect() {
 }
 
 // failOver replaces the coordinator by another one.
-func (w *world) failOver() {
+func (w *testEnv) failOver() {
 	w.log.Depose()
 	w.c.Resigned(0)
 	synctest.Wait()
@@ -110,14 +109,14 @@ func (w *world) failOver() {
 	w.elect()
 }
 
-// advance lets time pass and runs everything that is due.
-func (w *world) advance(d time.Duration) {
+// advance advances the clock and runs everything that is due.
+func (w *testEnv) advance(d time.Duration) {
 	<-time.After(d)
 	synctest.Wait()
 }
 
 // WriteTxnMarkers implements Sender.
-func (w *world) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
+func (w *testEnv) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersRequest) (*wire.WriteTxnMarkersResponse, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.lost {
@@ -130,8 +129,8 @@ func (w *world) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersReques
 			row := wire.WriteTxnMarkersResponseWritableTxnMarkerTopicResult{Name: t.Name}
 			for _, p := range t.PartitionIndexes {
 				code := wire.None
-				if w.answer != nil {
-					code = w.answer(Partition{t.Name, p})
+				if w.respond != nil {
+					code = w.respond(Partition{t.Name, p})
 				}
 				if code == wire.None {
 					w.markers = append(w.markers, fmt.Sprintf("%s-%d@%d %v %d/%d",
@@ -149,12 +148,12 @@ func (w *world) WriteTxnMarkers(broker, _ int32, req *wire.WriteTxnMarkersReques
 }
 
 // AddPartitionsToTxn implements Sender.
-func (w *world) AddPartitionsToTxn(int32, *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error) {
+func (w *testEnv) AddPartitionsToTxn(int32, *wire.AddPartitionsToTxnRequest) (*wire.AddPartitionsToTxnResponse, error) {
 	return nil, errors.New("nobody asks")
 }
 
 // taken returns the markers that brokers have received since the last call, sorted.
-func (w *world) taken() []string {
+func (w *testEnv) taken() []string {
 	synctest.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -163,7 +162,7 @@ func (w *world) taken() []string {
 	return taken
 }
 
-func (w *world) state(id string) string {
+func (w *testEnv) state(id string) string {
 	w.t.Helper()
 	d, code := w.c.Describe(id)
 	if code != wire.None {
@@ -173,9 +172,9 @@ func (w *world) state(id string) string {
 }
 
 // put writes a state that an earlier coordinator may have left behind.
-func (w *world) put(id string, tx *transaction) {
+func (w *testEnv) put(id string, tx *transaction) {
 	w.t.Helper()
-	_, code := shard.Ask(w.c.partitions, id, func(_ *machine, t *shard.Turn) bool {
+	_, code := shard.Execute(w.c.partitions, id, func(_ *machine, t *shard.Turn) bool {
 		t.Append(tx.record(id))
 		return true
 	})
@@ -184,7 +183,7 @@ func (w *world) put(id string, tx *transaction) {
 	}
 }
 
-func (w *world) init(id string) Producer {
+func (w *testEnv) init(id string) Producer {
 	w.t.Helper()
 	p, code := w.c.InitProducerID(1, id, 60_000, noProducer)
 	if code != wire.None {
@@ -193,18 +192,18 @@ func (w *world) init(id string) Producer {
 	return p
 }
 
-func (w *world) add(id string, p Producer, partitions ...Partition) wire.ErrorCode {
+func (w *testEnv) add(id string, p Producer, partitions ...Partition) wire.ErrorCode {
 	return w.c.AddPartitions(1, Addition{TransactionalID: id, Producer: p, Partitions: partitions})
 }
 
-func (w *world) want(what string, got, want any) {
+func (w *testEnv) want(what string, got, want any) {
 	w.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		w.t.Errorf("%s: %v, want %v", what, got, want)
 	}
 }
 
-func (w *world) wantCode(what string, got, want wire.ErrorCode) {
+func (w *testEnv) wantCode(what string, got, want wire.ErrorCode) {
 	w.t.Helper()
 	if got != want {
 		w.t.Errorf("%s: %s, want %s", what, got.Name(), want.Name())

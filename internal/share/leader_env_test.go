@@ -17,9 +17,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// leaderWorld is a broker that leads one partition, with coordinators in memory. Time is that of
-// testing/synctest.
-type leaderWorld struct {
+// leaderEnv is a broker that leads one partition, with in-memory coordinators and a synctest clock.
+type leaderEnv struct {
 	t       *testing.T
 	l       *Leader
 	c       GroupConfig
@@ -27,7 +26,7 @@ type leaderWorld struct {
 	states  *fakeStates
 	dead    *fakeDeadLetters
 	stop    chan struct{}
-	deleted bool                          // the topic
+	deleted bool                          // the topic has been deleted
 	inject  *atomic.Pointer[vfs.Injector] // called before each file operation, if set
 }
 
@@ -35,8 +34,8 @@ var testTopic = wire.UUID{1}
 
 const topicName = "t"
 
-// inWorld runs a test with its own clock.
-func inWorld(t *testing.T, f func(w *leaderWorld)) {
+// withLeader runs a test in a synctest bubble.
+func withLeader(t *testing.T, f func(w *leaderEnv)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		fs, conf := vfs.NewMem(), commitlog.DefaultConfig()
@@ -57,7 +56,7 @@ func inWorld(t *testing.T, f func(w *leaderWorld)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &leaderWorld{
+		w := &leaderEnv{
 			t: t, source: &fakeSource{log: log, epoch: 3}, states: &fakeStates{stateEpoch: 1, start: -1}, dead: &fakeDeadLetters{},
 			stop: make(chan struct{}), inject: inject,
 		}
@@ -71,8 +70,8 @@ func inWorld(t *testing.T, f func(w *leaderWorld)) {
 	})
 }
 
-// start starts the broker, or starts it again.
-func (w *leaderWorld) start() {
+// start starts or restarts the broker.
+func (w *leaderEnv) start() {
 	w.l = NewLeader(LeaderOptions{
 		Runtime: shard.NewRuntime(nil),
 		Find: func(topic wire.UUID, number int32) (Source, error) {
@@ -85,8 +84,8 @@ func (w *leaderWorld) start() {
 	})
 }
 
-// restart is a crash: nothing is written any more.
-func (w *leaderWorld) restart() {
+// restart simulates a crash, in which pending writes are lost.
+func (w *leaderEnv) restart() {
 	w.states.cut(true)
 	w.l.Close()
 	w.states.cut(false)
@@ -95,9 +94,9 @@ func (w *leaderWorld) restart() {
 }
 
 // produce appends a batch of n records.
-func (w *leaderWorld) produce(n int) { w.append(batch.NoProducer(), n) }
+func (w *leaderEnv) produce(n int) { w.append(batch.NoProducer(), n) }
 
-func (w *leaderWorld) append(o batch.BuilderOptions, n int) {
+func (w *leaderEnv) append(o batch.BuilderOptions, n int) {
 	w.t.Helper()
 	b := batch.NewBuilder(o)
 	for i := range n {
@@ -106,7 +105,7 @@ func (w *leaderWorld) append(o batch.BuilderOptions, n int) {
 	w.appendBatch(b.Build(nil))
 }
 
-func (w *leaderWorld) appendBatch(b []byte) {
+func (w *leaderEnv) appendBatch(b []byte) {
 	w.t.Helper()
 	if _, err := w.source.log.Append(w.source.epoch, b, commitlog.AppendCheck{Origin: commitlog.Coordinator}); err != nil {
 		w.t.Fatal(err)
@@ -116,21 +115,21 @@ func (w *leaderWorld) appendBatch(b []byte) {
 
 // consumer is a member with a session.
 type consumer struct {
-	batchSize int32 // 0 for max
-	w         *leaderWorld
+	batchSize int32 // 0 means the same as max
+	w         *leaderEnv
 	id        string
 	epoch     int32
 	mode      int8
 	max       int32
 	wait      time.Duration
-	// noBytes asks for no records.
+	// noBytes sets MaxBytes to 0.
 	noBytes bool
 
 	mu   sync.Mutex
-	gone func() // what to call when the connection ends
+	gone func() // called when the connection closes
 }
 
-// Stopping implements Conn, as the consumer is its own connection.
+// Stopping implements Conn. The consumer acts as its own connection.
 func (c *consumer) Stopping() <-chan struct{} { return c.w.stop }
 
 // WatchPeer implements Conn.
@@ -144,8 +143,8 @@ func (c *consumer) WatchPeer(gone func()) func() {
 	return func() { set(nil) }
 }
 
-// hangUp closes the connection. While a request is served, the broker is told, and sees the end when the
-// request is over.
+// hangUp closes the connection. A request in progress is notified first, and the broker sees the disconnect after it
+// completes.
 func (c *consumer) hangUp() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,9 +153,9 @@ func (c *consumer) hangUp() {
 	}
 }
 
-func (w *leaderWorld) consumer(id string) *consumer { return &consumer{w: w, id: id, max: 500} }
+func (w *leaderEnv) consumer(id string) *consumer { return &consumer{w: w, id: id, max: 500} }
 
-// poll fetches, with results for records that the consumer got earlier.
+// poll fetches records and acknowledges earlier ones.
 func (c *consumer) poll(results ...result) string {
 	got, err := c.fetch(results...)
 	if err != nil {
@@ -181,7 +180,7 @@ func (c *consumer) poll(results ...result) string {
 	return out
 }
 
-// checkRecords: the bytes have everything that was acquired, and whole batches only.
+// checkRecords verifies that the response contains all acquired records, in complete batches.
 func (c *consumer) checkRecords(p *FetchedPart) {
 	b, err := p.Records.Bytes()
 	if err != nil {
@@ -230,8 +229,8 @@ func (c *consumer) fetch(results ...result) (*Fetch, error) {
 	return got, err
 }
 
-// say sends a result without asking for records.
-func (c *consumer) say(r result) string {
+// ack sends an acknowledgement without fetching records.
+func (c *consumer) ack(r result) string {
 	got, err := c.acknowledge(c.epoch, wire.ShareAcknowledgeRequestAcknowledgementBatch{
 		FirstOffset: r.first, LastOffset: r.last, AcknowledgeTypes: []int8{int8(r.kind)},
 	})
@@ -245,7 +244,7 @@ func (c *consumer) say(r result) string {
 	return ""
 }
 
-// close leaves, as a client does that says goodbye.
+// close closes the session gracefully.
 func (c *consumer) close() error {
 	_, err := c.acknowledge(finalEpoch)
 	return err
@@ -263,7 +262,7 @@ func (c *consumer) acknowledge(epoch int32, batches ...wire.ShareAcknowledgeRequ
 	return results, err
 }
 
-func (w *leaderWorld) expect(got, want string) {
+func (w *leaderEnv) expect(got, want string) {
 	w.t.Helper()
 	if got != want {
 		w.t.Errorf("got  %q\nwant %q", got, want)
@@ -276,7 +275,7 @@ type fakeSource struct {
 
 	mu    sync.Mutex
 	epoch int32
-	alone bool // no controller answers
+	alone bool // the controller is unreachable
 	watch map[int]func()
 	next  int
 }
@@ -392,7 +391,7 @@ func (s *fakeStates) Read(q *wire.ReadShareGroupStateRequest) *wire.ReadShareGro
 	}
 }
 
-// slow makes writes take that long.
+// slow delays each write.
 func (s *fakeStates) slow(delay time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -445,13 +444,13 @@ func (s *fakeStates) Write(q *wire.WriteShareGroupStateRequest) *wire.WriteShare
 type fakeDeadLetters struct {
 	mu      sync.Mutex
 	refuse  error
-	most    int  // records in a batch, 0 for any number
-	undated bool // the leader's clock counts as wrong
+	most    int  // maximum records per batch; 0 for no limit
+	undated bool // reject timestamps as invalid
 	letters []string
 }
 
-// answer makes the topic refuse letters, or take them again.
-func (d *fakeDeadLetters) answer(err error) {
+// failWith makes writes fail with err, or succeed again if err is nil.
+func (d *fakeDeadLetters) failWith(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.refuse = err
