@@ -17,16 +17,17 @@ import (
 )
 
 const (
-	// learnTimeout is how long a node without data asks for its cluster id, learnPause the pause between two rounds.
+	// learnTimeout is how long an unformatted node tries to learn its cluster ID, and learnPause is the delay between
+	// attempts.
 	learnTimeout = 3 * time.Second
 	learnPause   = 200 * time.Millisecond
-	// duplicateTimeout is how long the leader has to report another process under this node id before the start is
-	// rejected. The previous process of a restarted node is reported for one election timeout.
+	// duplicateTimeout is how long the leader must keep reporting another process with this node ID before startup
+	// fails. After a restart, the node's previous process is still reported for one election timeout.
 	duplicateTimeout = 5 * time.Second
-	// logInterval is the time between two log lines about missing controllers.
+	// logInterval is the interval between log messages about unreachable controllers.
 	logInterval = 10 * time.Second
-	// toControllers is the endpoint type of controllers (DescribeCluster, KIP-919), and describeClusterVersion a version
-	// that every release serves.
+	// toControllers is the DescribeCluster endpoint type for controllers (KIP-919). describeClusterVersion is a version
+	// that every release supports.
 	toControllers          = 2
 	describeClusterVersion = 2
 )
@@ -79,7 +80,8 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 	if err != nil && err != error(wire.NotController) {
 		return state, err
 	}
-	// Controllers of earlier releases, and those that only observe the quorum, have to be asked for the cluster id.
+	// Controllers of earlier releases, and controllers that are observers, only report the cluster ID through
+	// DescribeCluster.
 	req := &wire.DescribeClusterRequest{}
 	req.SetDefaults()
 	req.EndpointType = toControllers
@@ -95,14 +97,15 @@ func (o Options) query(address string) (quorum.PeerState, error) {
 }
 
 // checkJoin returns an error if a node without a metadata log must not join the controllers that have one. clusterID is
-// the node's, or "" if it has none yet. It is enough that one of them matches: the others may be misconfigured.
+// the node's cluster ID, or "" if it has none yet. One matching controller is enough, because the others may be
+// misconfigured.
 func (o Options) checkJoin(controllers []controller, clusterID string) (err error) {
 	configured := idsOf(o.Config.Voters())
 	for _, c := range slices.Backward(controllers) {
 		switch theirs := quorum.NodeIDs(c.Members); {
 		case !c.hasLog():
 		case clusterID != "" && c.ClusterID != clusterID:
-			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers are those of another cluster: the one at %s belongs to "+
+			err = fmt.Errorf("Node %d belongs to cluster %s, but the controllers belong to another cluster: the controller at %s belongs to "+
 				"cluster %s. To join them, empty the data directories (log.dirs) and use CLUSTER_ID=%[4]s or kafka-storage format "+
 				"--cluster-id %[4]s; otherwise correct the controllers' addresses", o.Config.NodeID(), clusterID, c.address, c.ClusterID)
 		case c.Detailed && len(configured) > 0 && !slices.Equal(theirs, configured):
@@ -134,8 +137,8 @@ func (o Options) awaitOwnNodeID(ctx context.Context, addresses []string) ([]cont
 	}
 }
 
-// learnClusterID asks the configured controllers for their cluster id; "" if none responds in time. It waits for
-// controllers that are starting for the first time.
+// learnClusterID queries the configured controllers for their cluster ID, and returns "" if none responds in time. It
+// keeps waiting while controllers are starting for the first time.
 func (o Options) learnClusterID(ctx context.Context) (string, error) {
 	for heard := time.Now(); ; {
 		controllers := o.queryControllers(o.configuredControllers())
@@ -144,7 +147,7 @@ func (o Options) learnClusterID(ctx context.Context) (string, error) {
 		}
 		for _, c := range controllers {
 			if c.ClusterID != "" && o.hasConfiguredVoters(c) {
-				o.Log.Info("Learned the cluster id from a controller", "clusterId", c.ClusterID, "controller", c.address)
+				o.Log.Info("Learned the cluster ID from a controller", "clusterId", c.ClusterID, "controller", c.address)
 				return c.ClusterID, nil
 			}
 			if c.ClusterID == "" {
@@ -157,12 +160,13 @@ func (o Options) learnClusterID(ctx context.Context) (string, error) {
 	}
 }
 
-// hasConfiguredVoters reports whether a controller has the node ids of controller.quorum.voters, as far as both are known.
+// hasConfiguredVoters reports whether a controller's members match controller.quorum.voters. It returns true if either
+// is unknown.
 func (o Options) hasConfiguredVoters(c controller) bool {
 	return !c.Detailed || len(o.Config.Voters()) == 0 || slices.Equal(quorum.NodeIDs(c.Members), idsOf(o.Config.Voters()))
 }
 
-// sleep waits, and returns false if the start is cancelled in the meantime.
+// sleep waits for d and returns false if ctx is canceled first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()

@@ -1,14 +1,18 @@
-// Package bootstrap determines which cluster a node belongs to before its quorum starts. It reads the cluster id from
-// the data directories, agrees on a new one with the other voters, or learns it from a controller. It also opens the
-// metadata directory and reads the initial voters and records that `kafka-storage format` has written, and plans how
-// the node takes part in the quorum.
+// Package bootstrap determines which cluster a node belongs to, before its quorum starts.
 //
-// Invariants. One configuration never leads to two clusters: only the voter with the lowest node id generates an id,
-// and only after all other voters have reported that they have no data. A directory that contains logs, or belongs to
-// another cluster or node, is never formatted. The configuration never changes the stored voters.
+// It reads the cluster ID from the data directories, agrees on a new one with the other voters, or learns it from a
+// controller. It also opens the metadata directory, reads the initial voters and records written by `kafka-storage
+// format`, and plans the node's role in the quorum. It does not format the directories in log.dirs; package logdir does
+// that if Identity.MayFormat allows it.
 //
-// Concurrency. Every function runs on the caller's goroutine and leaves nothing running when it returns.
+// # Invariants
 //
-// It does not take part in the quorum, and it formats no directory of log.dirs: package logdir does that
-// if Identity.MayFormat allows it.
+//   - One configuration never creates two clusters. Only the voter with the lowest node ID generates a cluster ID, and
+//     only after all other voters have reported that they have no data.
+//   - A directory that contains logs, or belongs to another cluster or node, is never formatted.
+//   - The configuration never changes the stored voters.
+//
+// # Concurrency
+//
+// Every function blocks its caller and leaves no goroutines running when it returns.
 package bootstrap

@@ -13,12 +13,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// On the first start of an unformatted cluster, the controllers in controller.quorum.voters agree on a cluster id.
+// On the first start of an unformatted cluster, the controllers in controller.quorum.voters agree on a cluster ID.
 //
-// Only the voter with the lowest node id generates one, and only after all other voters have responded that they have no
-// data. It stores the id before it reports it; the others adopt it from any node that has it. So one configuration never
-// leads to two clusters, even if voters are late, cut off or killed: without all voters there is no first start. A voter
-// that has lost its disk waits, unformatted, until the others have a leader.
+// Only the voter with the lowest node ID generates one, and only after all other voters have responded that they have
+// no data. It stores the ID before reporting it, and the others adopt it from any node that has it. Because the first
+// start requires all voters, one configuration never creates two clusters, even if voters are late, partitioned or
+// killed. A voter that has lost its disk stays unformatted until the others have a leader.
 
 // agreeOnClusterID waits until the cluster has an id.
 func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
@@ -40,7 +40,7 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 			return id, nil
 		}
 		if waitsFor != "" && time.Since(logged) >= logInterval {
-			o.Log.Warn("This node has no data, and waits: " + waitsFor)
+			o.Log.Warn("This node has no data and is waiting to join a cluster: " + waitsFor)
 			logged = time.Now()
 		}
 		if !sleep(ctx, learnPause) {
@@ -49,14 +49,15 @@ func (o Options) agreeOnClusterID(ctx context.Context) (string, error) {
 	}
 }
 
-// chooseClusterID returns the cluster id that follows from the other voters' responses, or what this node waits for.
+// chooseClusterID returns the cluster ID determined by the other voters' responses, or else a description of what this
+// node is waiting for.
 func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, waitsFor string) {
 	self := o.Config.NodeID()
 	for _, c := range controllers {
 		switch {
 		case !o.hasConfiguredVoters(c):
-			waitsFor = fmt.Sprintf("controller.quorum.voters names the controllers %v here and %v on controller %d: "+
-				"it has to be the same on all of them", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
+			waitsFor = fmt.Sprintf("controller.quorum.voters lists the controllers %v on this node but %v on controller %d; it must be the "+
+				"same on all controllers", idsOf(o.Config.Voters()), quorum.NodeIDs(c.Members), c.NodeID)
 		case c.ClusterID == "":
 		case c.LeaderID < 0 && (c.Rejoining || c.hasLog() && !c.Unseen(self)):
 			u.rejoining.Store(true)
@@ -64,7 +65,7 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 				"mount this node's disk. If a majority has lost its disks, run brolga quorum recover on a surviving controller",
 				c.address, c.ClusterID)
 		default:
-			o.Log.Info("Learned the cluster id from a controller", "clusterId", c.ClusterID, "controller", c.address)
+			o.Log.Info("Learned the cluster ID from a controller", "clusterId", c.ClusterID, "controller", c.address)
 			return c.ClusterID, ""
 		}
 	}
@@ -76,7 +77,7 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 		case i < 0:
 			missing = append(missing, fmt.Sprintf("%d (%s)", v.ID, addressOf(v)))
 		case controllers[i].NodeID != v.ID:
-			waitsFor = fmt.Sprintf("controller.quorum.voters names controller %d at %s, but controller %d is there",
+			waitsFor = fmt.Sprintf("controller.quorum.voters lists controller %d at %s, but that address belongs to controller %d",
 				v.ID, addressOf(v), controllers[i].NodeID)
 		}
 	}
@@ -85,18 +86,18 @@ func (o Options) chooseClusterID(controllers []controller, u *undecided) (id, wa
 		return "", waitsFor
 	case missing != nil && u.rejoining.Load():
 		return "", fmt.Sprintf("the controllers %s do not respond. If a majority has lost its disks, run brolga quorum recover on a "+
-			"surviving controller and start it; this node then joins it", strings.Join(missing, ", "))
+			"surviving controller and start it; this node will then join it", strings.Join(missing, ", "))
 	case missing != nil:
 		return "", fmt.Sprintf("the controllers %s of controller.quorum.voters do not respond, and the first start of a cluster needs "+
 			"all of them. To start without them, format every node: kafka-storage format --cluster-id <id> --config <file>",
 			strings.Join(missing, ", "))
 	}
-	u.rejoining.Store(false) // no voter has data any more
+	u.rejoining.Store(false) // no voter has data anymore
 	if idsOf(o.Config.Voters())[0] != self {
-		return "", "" // that voter is about to report the id
+		return "", "" // the voter with the lowest ID will generate the cluster ID
 	}
 	id = NewUUID().String()
-	o.Log.Info("All controllers of controller.quorum.voters are there and none has data: this is the first start of a new cluster",
+	o.Log.Info("All controllers in controller.quorum.voters are reachable and none has data: this is the first start of a new cluster",
 		"clusterId", id)
 	return id, ""
 }
@@ -129,7 +130,8 @@ func (u *undecided) Serve(c *server.Conn, frame []byte, out *server.Response) er
 		return err
 	}
 	if header.APIKey != wire.APIKeyRaftMessages || header.APIVersion != 0 {
-		return fmt.Errorf("request with API key %d version %d before the cluster has an id", header.APIKey, header.APIVersion)
+		return fmt.Errorf("received a request with API key %d version %d before the cluster ID was "+
+			"determined", header.APIKey, header.APIVersion)
 	}
 	state := u.state
 	state.Rejoining = u.rejoining.Load()

@@ -31,7 +31,7 @@ func NewUUID() wire.UUID {
 	}
 }
 
-// Options are what the functions of this package need to inspect a node's directories and query other controllers.
+// Options holds the dependencies needed to inspect a node's directories and query other controllers.
 type Options struct {
 	Config *config.Static
 	FS     vfs.FS
@@ -43,11 +43,11 @@ type Options struct {
 	// Serve opens the controller listeners and passes their requests to h until stop is called. It is used by a voter
 	// that waits for the cluster id.
 	Serve func(h server.Handler) (stop func(), err error)
-	// Authenticate handles the requests of such a connection until it is authenticated.
+	// Authenticate handles the requests on a connection accepted by Serve until it is authenticated.
 	Authenticate func(c *server.Conn, frame []byte, out *server.Response) error
 }
 
-// Identity says which cluster a node belongs to.
+// Identity describes which cluster a node belongs to.
 type Identity struct {
 	ClusterID string
 	// New means that no data directory is formatted yet.
@@ -68,12 +68,12 @@ func Identify(ctx context.Context, o Options) (Identity, error) {
 	return id, nil
 }
 
-// identities is what the data directories' identity files say.
+// identities summarizes the meta.properties files of the data directories.
 type identities struct {
-	clusterID string // "" if no directory has an identity
-	dir       string // a directory that has it
-	broken    error  // why another one could not be read
-	lostDir   string // a directory with logs but without an identity
+	clusterID string // empty if no directory is formatted
+	dir       string // a directory with that cluster ID
+	broken    error  // error from an unreadable directory
+	lostDir   string // a directory with logs but no meta.properties
 }
 
 func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
@@ -81,8 +81,8 @@ func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
 		meta, err := logdir.ReadMetaProperties(fsys, dir)
 		switch {
 		case err == nil && ids.clusterID != "" && meta.ClusterID != ids.clusterID:
-			return ids, fmt.Errorf("The data directory %s belongs to cluster %s, and another one of this node to cluster %s: "+
-				"start each cluster with its own directories (log.dirs)", dir, meta.ClusterID, ids.clusterID)
+			return ids, fmt.Errorf("The data directory %s belongs to cluster %s, but another data directory of this node belongs to cluster "+
+				"%s: start each cluster with its own directories (log.dirs)", dir, meta.ClusterID, ids.clusterID)
 		case err == nil:
 			ids.clusterID, ids.dir = meta.ClusterID, dir
 			continue
@@ -99,9 +99,9 @@ func readIdentities(fsys vfs.FS, dirs []string) (ids identities, err error) {
 	return ids, nil
 }
 
-// findClusterID returns the cluster id from the data directories, some of which may be
-// unreadable. If nothing is formatted yet, the id is the configured one; otherwise a
-// standalone node generates one, voters agree on one, and all other nodes ask the controllers.
+// findClusterID returns the cluster ID from the data directories, some of which may be unreadable. If none is
+// formatted, it uses the configured ID. Without one, a standalone node generates an ID, voters agree on one, and all
+// other nodes query the controllers.
 func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	dirs := o.Config.LogDirs()
 	given := o.ClusterID
@@ -110,17 +110,17 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	case err != nil:
 		return Identity{}, err
 	case ids.clusterID != "" && given != "" && ids.clusterID != given:
-		return Identity{}, fmt.Errorf("The data directory %s belongs to cluster %s, but CLUSTER_ID says %s: "+
-			"set CLUSTER_ID=%s to go on with its data, or start the new cluster with empty directories (log.dirs)",
+		return Identity{}, fmt.Errorf("The data directory %s belongs to cluster %s, but CLUSTER_ID is %s: set CLUSTER_ID=%s to keep using "+
+			"its data, or start the new cluster with empty directories (log.dirs)",
 			ids.dir, ids.clusterID, given, ids.clusterID)
 	case ids.clusterID != "":
 		return Identity{ClusterID: ids.clusterID}, nil
 	case ids.broken != nil:
 		return Identity{}, fmt.Errorf("No readable meta.properties files found: %w", ids.broken)
 	case ids.lostDir != "":
-		return Identity{}, fmt.Errorf("No readable meta.properties files found, but the data directory %s holds logs: "+
-			"bring its meta.properties back, or write a new one with kafka-storage format --cluster-id <id> --config <file> "+
-			"if you know that the logs are of that cluster and this node", ids.lostDir)
+		return Identity{}, fmt.Errorf("No readable meta.properties files found, but the data directory %s holds logs: restore its "+
+			"meta.properties or, if you are sure that the logs belong to this node and cluster, write a new one with kafka-storage format "+
+			"--cluster-id <id> --config <file>", ids.lostDir)
 	case given != "":
 		return Identity{ClusterID: given, New: true}, nil
 	case isWholeQuorum(o.Config):
@@ -132,8 +132,8 @@ func (o Options) findClusterID(ctx context.Context) (Identity, error) {
 	if id, err := o.learnClusterID(ctx); id != "" || err != nil {
 		return Identity{ClusterID: id, New: true}, err
 	}
-	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller tells its cluster's id (tried %s). "+
-		"Format the data directory %s first: kafka-storage format --cluster-id <id> --config <file>, the same id on every node",
+	return Identity{}, fmt.Errorf("No readable meta.properties files found, and no controller reported a cluster ID (tried %s). Format "+
+		"the data directory %s first with kafka-storage format --cluster-id <id> --config <file>, using the same ID on every node",
 		strings.Join(o.configuredControllers(), ", "), filepath.Clean(dirs[0]))
 }
 
@@ -155,7 +155,7 @@ func isWholeQuorum(cfg *config.Static) bool {
 	return cfg.Alone() || len(v) == 1 && v[0].ID == cfg.NodeID()
 }
 
-// ownDirs returns all directories with an identity, each once.
+// ownDirs returns the data directories and the metadata directory, without duplicates.
 func (o Options) ownDirs() []string {
 	dirs := slices.Concat(o.Config.LogDirs(), []string{o.Config.MetadataLogDir()})
 	slices.Sort(dirs)

@@ -11,20 +11,21 @@ import (
 	"github.com/brolga-io/brolga/internal/vfs"
 )
 
-// TestIdentifyStandaloneNode checks the identity of a node with the data directories a and b, by what a contains.
+// TestIdentifyStandaloneNode checks the identity of a node with the data directories a and b, for various contents of
+// a.
 func TestIdentifyStandaloneNode(t *testing.T) {
 	const stored, other = "MkU3OEVBNTcwNTJENDM2Qg", "q1Sh-9_ISia_zwGINzRvyQ"
 	for name, c := range map[string]struct {
 		formatted, logs bool
 		configured      string
-		want            Identity // an empty ClusterID stands for a generated one
+		want            Identity // an empty ClusterID means a generated one
 		wantErr         string
 	}{
 		"empty":                      {want: Identity{New: true, MayFormat: true}},
 		"empty with a configured id": {configured: other, want: Identity{ClusterID: other, New: true, MayFormat: true}},
 		"formatting was interrupted": {formatted: true, want: Identity{ClusterID: stored, MayFormat: true}},
 		"used":                       {formatted: true, logs: true, want: Identity{ClusterID: stored}},
-		"another cluster":            {formatted: true, configured: other, wantErr: "but CLUSTER_ID says " + other},
+		"another cluster":            {formatted: true, configured: other, wantErr: "but CLUSTER_ID is " + other},
 		"logs without an identity":   {logs: true, wantErr: "holds logs"},
 	} {
 		t.Run(name, func(t *testing.T) {

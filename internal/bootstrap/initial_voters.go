@@ -26,7 +26,7 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
 	voters, err := decodeVoters(data)
 	if err != nil {
@@ -39,7 +39,7 @@ func FormattedVoters(fsys vfs.FS, metadataDir string) ([]quorum.Member, error) {
 func decodeVoters(data []byte) (voters []quorum.Member, err error) {
 	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
 		if !batch.CheckCRC(raw) {
-			return errors.New("a batch fails its checksum")
+			return errors.New("batch checksum mismatch")
 		}
 		if !h.IsControl() {
 			return nil

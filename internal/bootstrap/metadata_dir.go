@@ -37,7 +37,7 @@ func OpenMetadataDir(o Options, id Identity, dirs []logdir.DirInfo) (_ MetadataD
 		}
 	}
 	if err := o.FS.MkdirAll(path, 0o750); err != nil {
-		return MetadataDir{}, fmt.Errorf("make metadata.log.dir: %w", err)
+		return MetadataDir{}, fmt.Errorf("failed to create metadata.log.dir: %w", err)
 	}
 	lock, err := o.FS.Lock(filepath.Join(path, ".lock"))
 	if err != nil {

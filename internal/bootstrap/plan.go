@@ -11,7 +11,8 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// Plan is how a node takes part in the quorum. The fields of a member are those of quorum.Options.
+// Plan describes how a node takes part in the quorum. Except for Observer, its fields correspond to those of
+// quorum.Options.
 type Plan struct {
 	// Observer means that the node is not one of the initial or static voters. It fetches the committed log. If it is a
 	// controller, that log may show that it has been added to the quorum.
@@ -22,9 +23,10 @@ type Plan struct {
 	Static, Rejoin bool
 }
 
-// PlanQuorum decides how the node takes part in the quorum. The stored membership decides, never the configuration: it is
-// an error if the two differ, unless an explicit command has changed the membership. A node without a metadata log
-// queries the other controllers first. PlanQuorum changes no file, and its errors explain what to do.
+// PlanQuorum decides how the node takes part in the quorum. The stored membership takes precedence over the
+// configuration, and a difference between them is an error unless an explicit command has changed the membership. A
+// node without a metadata log queries the other controllers first. PlanQuorum modifies no files, and its errors explain
+// what to do.
 func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (Plan, error) {
 	if !o.Config.HasRole(config.RoleController) {
 		return Plan{Observer: true, Static: true, Voters: ConfiguredVoters(o.Config)}, o.checkBroker(id.ClusterID)
@@ -40,7 +42,7 @@ func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (P
 	switch {
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID) && o.Config.Alone():
 		return Plan{}, fmt.Errorf("Node %d has a copy of another quorum's metadata log and cannot run standalone: configure "+
-			"controller.quorum.bootstrap.servers, or make it a quorum of its own with brolga quorum recover", o.Config.NodeID())
+			"controller.quorum.bootstrap.servers, or make it a single-node quorum with brolga quorum recover", o.Config.NodeID())
 	case stored.RaftID == quorum.JoinedRaftID(dir.ID):
 		if len(o.Config.Voters()) > 0 && stored.Members != nil && !stored.Mode.Explicit() {
 			return Plan{}, o.votersChanged(quorum.NodeIDs(stored.Members))
@@ -53,8 +55,8 @@ func PlanQuorum(ctx context.Context, o Options, id Identity, dir MetadataDir) (P
 	return o.planMember(stored, formatted)
 }
 
-// checkBroker returns an error if the controllers that respond are of another cluster or, for a broker without a metadata
-// log, have other voters. If none responds, the broker's copy of the log finds the mismatch later.
+// checkBroker returns an error if the responding controllers belong to another cluster or, for a broker without a
+// metadata log, have different voters. If none responds, a mismatch is detected later, when the broker fetches the log.
 func (o Options) checkBroker(clusterID string) error {
 	if !logdir.HoldsMetadataLog(o.FS, o.Config.MetadataLogDir()) {
 		return o.checkJoin(o.queryControllers(o.configuredControllers()), clusterID)
@@ -65,15 +67,15 @@ func (o Options) checkBroker(clusterID string) error {
 		case state.ClusterID == clusterID:
 			return nil
 		case state.ClusterID != "" && state.LeaderID >= 0:
-			err = fmt.Errorf("broker %d belongs to cluster %s, but the controllers are those of another cluster (%s at %s): "+
-				"point log.dirs to the right directory, or controller.quorum.voters to the right controllers",
+			err = fmt.Errorf("broker %d belongs to cluster %s, but the controllers belong to another cluster (%s at %s): point log.dirs to "+
+				"the correct directory, or controller.quorum.voters to the correct controllers",
 				o.Config.NodeID(), clusterID, state.ClusterID, address)
 		}
 	}
 	return err
 }
 
-// planMember is the plan of a controller that has taken part in the quorum as one of its first voters.
+// planMember returns the plan for a controller that has taken part in the quorum as an initial voter.
 func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Plan, error) {
 	cfg, self := o.Config, o.Config.NodeID()
 	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(cfg), Static: !stored.Mode.Dynamic && formatted == nil}
@@ -94,7 +96,8 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 			return Plan{}, o.votersChanged(quorum.NodeIDs(members))
 		}
 		if members == nil && (len(configured) == 0 || len(configured) == 1 && (stored.HadPeers || stored.Rejoining)) {
-			return Plan{}, fmt.Errorf("Node %d has begun to join a static quorum of several controllers: restore controller.quorum.voters", self)
+			return Plan{}, fmt.Errorf("Node %d has already started joining a static quorum of several controllers: restore "+
+				"controller.quorum.voters", self)
 		}
 		return p, nil
 	}
@@ -112,7 +115,8 @@ func (o Options) planMember(stored quorum.Stored, formatted []quorum.Member) (Pl
 	return p, nil
 }
 
-// planFresh is the plan of a controller without a metadata log: on the first start of a cluster, or with a new disk.
+// planFresh returns the plan for a controller without a metadata log, either on the cluster's first start or after a
+// disk replacement.
 func (o Options) planFresh(ctx context.Context, id Identity, dir MetadataDir, formatted []quorum.Member) (Plan, error) {
 	self := o.Config.NodeID()
 	p := Plan{RaftID: quorum.InitialRaftID(self), Voters: ConfiguredVoters(o.Config), Static: true}
@@ -166,7 +170,7 @@ func (o Options) warnOfOutdatedVoters(members []quorum.Member) {
 	}
 }
 
-// votersChanged is the error for a static quorum whose stored voters are not the configured ones.
+// votersChanged returns the error for a static quorum whose stored voters differ from the configured ones.
 func (o Options) votersChanged(stored []int32) error {
 	configured := fmt.Sprintf("controller.quorum.voters lists %v", idsOf(o.Config.Voters()))
 	if len(o.Config.Voters()) == 0 {
@@ -174,7 +178,7 @@ func (o Options) votersChanged(stored []int32) error {
 	}
 	mistake := ""
 	if slices.Equal(stored, []int32{o.Config.NodeID()}) {
-		mistake = ". If this node has begun a cluster of its own by mistake, move its data directories aside and start it with empty ones"
+		mistake = ". If this node has created a separate cluster by mistake, move its data directories aside and start it with empty ones"
 	}
 	return fmt.Errorf("The metadata log in %s belongs to a static quorum with the voters %v, but %s. Editing the configuration does not "+
 		"change a quorum. Restore the previous setting; then, to add or remove voters, run kafka-features upgrade --feature "+
@@ -185,21 +189,21 @@ func (o Options) votersChanged(stored []int32) error {
 // Explain adds advice for the operator to an error of package quorum. Other errors are returned as they are.
 func Explain(o Options, err error) error {
 	path := MetadataDir{Path: o.Config.MetadataLogDir()}.LogPath()
-	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again: it keeps its partitions and copies the metadata", path)
+	rejoin := fmt.Sprintf("rename %s to %[1]s.old and start this node again; it will keep its partitions and fetch the metadata", path)
 	advice := ""
 	switch {
 	case errors.Is(err, quorum.ErrOtherCluster):
 		advice = "Check the controllers' addresses and this node's log.dirs. To join that cluster instead, empty the data directories and " +
-			"use its cluster id. If this node has the only remaining data of its cluster, run brolga quorum recover"
+			"use its cluster ID. If this node has the only remaining data of its cluster, run brolga quorum recover"
 	case errors.Is(err, quorum.ErrMajorityLost):
-		advice = "This node has not changed its metadata log. If the other disks are merely not mounted, mount them and restart all " +
-			"controllers. Otherwise, to keep this node's data, stop the other controllers and run brolga quorum recover on this one. " +
-			"If instead the others have the right data, " + rejoin
+		advice = "This node has not changed its metadata log. If the other disks are only unmounted, mount them and restart all " +
+			"controllers. Otherwise, to keep this node's data, stop the other controllers and run brolga quorum recover on this one. If " +
+			"the other controllers have the correct data, " + rejoin
 	case errors.Is(err, quorum.ErrSuperseded):
 		advice = "To join the recovered quorum, " + rejoin
 	case errors.Is(err, quorum.ErrNoSource), errors.Is(err, quorum.ErrDiverged):
 		advice = "If the controllers have lost metadata, stop them and run brolga quorum recover with the newest log, which may be this " +
-			"node's. If they have the right data, " + rejoin
+			"node's. If they have the correct data, " + rejoin
 	case errors.Is(err, quorum.ErrDuplicateNode):
 		advice = fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data "+
 			"directories", o.Config.NodeID())

@@ -7,8 +7,9 @@ import (
 	"github.com/brolga-io/brolga/internal/logdir"
 )
 
-// Preflight checks that the node's directories are brolga's, and that a controller would not start with an empty metadata
-// log in place of its real one, which would turn every partition into a stray. It changes no file.
+// Preflight checks that the node's directories were not written by Apache Kafka, and that a controller is not about to
+// start with an empty metadata log in place of its real one, which would turn every partition into a stray. It modifies
+// no files.
 func Preflight(o Options) error {
 	if err := logdir.CheckNotKafka(o.FS, o.ownDirs()); err != nil {
 		return err
@@ -22,7 +23,7 @@ func Preflight(o Options) error {
 	}
 	for _, dir := range o.Config.LogDirs() {
 		if _, err := logdir.ReadMetaProperties(o.FS, dir); err != nil {
-			continue // reported with the identity
+			continue // Identify reports this error
 		}
 		if logdir.HoldsMetadataLog(o.FS, dir) {
 			return fmt.Errorf("The metadata log is in %s, but the configuration expects it in %s: set metadata.log.dir=%s", dir, home, dir)

@@ -12,15 +12,14 @@ import (
 )
 
 const (
-	// bootstrapName is the file in which `kafka-storage format` stores the first records of a new
-	// cluster: feature levels and users.
+	// bootstrapName is the file in which `kafka-storage format` stores a new cluster's bootstrap records: feature
+	// levels and SCRAM credentials.
 	bootstrapName = "bootstrap.checkpoint"
-	// maxBootstrapBytes limits its size; a real one has a few hundred bytes.
+	// maxBootstrapBytes limits the size of the file, which is normally a few hundred bytes.
 	maxBootstrapBytes = 16 << 20
 )
 
-// Records returns the first records with which this cluster was formatted, if there
-// are any.
+// Records returns the bootstrap records with which the directory was formatted, or nil if there are none.
 func Records(fsys vfs.FS, dir string) ([]wire.Record, error) {
 	path := filepath.Join(dir, bootstrapName)
 	data, err := vfs.ReadFile(fsys, path, maxBootstrapBytes)
@@ -28,15 +27,15 @@ func Records(fsys vfs.FS, dir string) ([]wire.Record, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", path, err)
+		return nil, fmt.Errorf("failed to read %s: %w", path, err)
 	}
 	var records []wire.Record
 	err = batch.ForEach(data, func(h batch.Header, raw []byte) error {
 		if h.IsControl() {
-			return nil // the frame of a snapshot that Kafka wrote
+			return nil // the header or footer of a snapshot written by Kafka
 		}
 		if !batch.CheckCRC(raw) {
-			return errors.New("a batch fails its checksum")
+			return errors.New("batch checksum mismatch")
 		}
 		r, err := batch.NewReader(raw, maxBootstrapBytes)
 		if err != nil {

@@ -109,7 +109,7 @@ var rejectedStarts = []struct {
 	{"reordered directories", "set metadata.log.dir=", func(v *volume) { v.set("log.dirs=$/b,$/a") }},
 	{"node id", "belongs to node 1", func(v *volume) { v.set("node.id=7") }},
 	{"node id: second directory", "belongs to node 7", func(v *volume) { v.replace("b/meta.properties", "node.id=1", "node.id=7") }},
-	{"cluster id", "but CLUSTER_ID says", func(v *volume) {
+	{"cluster id", "but CLUSTER_ID is", func(v *volume) {
 		v.clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 	}},
 	{"cluster id: second directory", "belongs to cluster", func(v *volume) {

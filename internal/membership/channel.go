@@ -10,8 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Timeouts of requests to the controller: for a heartbeat, for a broker's other requests, and for a
-// forwarded client request.
+// Timeouts for requests to the controller: heartbeats, a broker's other requests, and forwarded client requests.
 const (
 	HeartbeatTimeout = time.Second
 	RequestTimeout   = 5 * time.Second
@@ -22,12 +21,12 @@ const (
 // process, otherwise through its controller listener.
 type Channel struct {
 	Self   int32
-	Local  *controller.Controller // nil if this node is no controller
+	Local  *controller.Controller // nil if this node is not a controller
 	Leader func() int32           // node id of the active controller, -1 if unknown
-	// Address is where the active controller listens, false if unknown.
+	// Address returns the active controller's address, or false if it is unknown.
 	Address func() (string, bool)
-	// Heartbeats carries registrations and heartbeats only, so that nothing delays them. When
-	// it breaks, the controller checks whether this process is dead.
+	// Heartbeats carries only registrations and heartbeats, so that other requests cannot delay them. If it breaks, the
+	// controller checks whether this process is dead. Requests carries all other requests.
 	Heartbeats, Requests *peer.Conn
 }
 
@@ -36,18 +35,19 @@ func (c *Channel) caller(version int16) controller.Caller {
 	return controller.Caller{Principal: auth.Anonymous, Version: version, Broker: c.Self, InProcess: true}
 }
 
-// NewestVersion is the version that is spoken unless the other node is of an earlier release:
-// peer.Conn finds out.
+// NewestVersion returns the highest supported version of a request. peer.Conn negotiates a lower one if the other node
+// runs an earlier release.
 func NewestVersion(req wire.Request) int16 {
 	api, ok := wire.LookupAPI(req.APIKey())
 	if !ok {
-		panic(fmt.Sprintf("BUG: no API has the key %d", req.APIKey()))
+		panic(fmt.Sprintf("BUG: unknown API key %d", req.APIKey()))
 	}
 	return api.MaxVersion
 }
 
-// askController calls the controller in this process, or sends the request to it.
-func askController[Q wire.Request, R any, PR interface {
+// callController calls the active controller directly if it is in this process, and sends the request over conn
+// otherwise.
+func callController[Q wire.Request, R any, PR interface {
 	*R
 	wire.Message
 }](c *Channel, conn *peer.Conn, req Q, local func(controller.Caller, Q) (PR, error)) (PR, error) {
@@ -63,39 +63,39 @@ func askController[Q wire.Request, R any, PR interface {
 }
 
 func (c *Channel) register(req *wire.BrokerRegistrationRequest) (*wire.BrokerRegistrationResponse, error) {
-	return askController(c, c.Heartbeats, req, c.Local.BrokerRegistration)
+	return callController(c, c.Heartbeats, req, c.Local.BrokerRegistration)
 }
 
 func (c *Channel) heartbeat(req *wire.BrokerHeartbeatRequest) (*wire.BrokerHeartbeatResponse, error) {
-	return askController(c, c.Heartbeats, req, c.Local.BrokerHeartbeat)
+	return callController(c, c.Heartbeats, req, c.Local.BrokerHeartbeat)
 }
 
 // AlterPartition sends the request to the active controller, which may be this node.
 func (c *Channel) AlterPartition(req *wire.AlterPartitionRequest) (*wire.AlterPartitionResponse, error) {
-	return askController(c, c.Requests, req, c.Local.AlterPartition)
+	return callController(c, c.Requests, req, c.Local.AlterPartition)
 }
 
 // AllocateProducerIDs sends the request to the active controller, which may be this node.
 func (c *Channel) AllocateProducerIDs(req *wire.AllocateProducerIdsRequest) (*wire.AllocateProducerIdsResponse, error) {
-	return askController(c, c.Requests, req, c.Local.AllocateProducerIDs)
+	return callController(c, c.Requests, req, c.Local.AllocateProducerIDs)
 }
 
 // AssignDirs sends the request to the active controller, which may be this node.
 func (c *Channel) AssignDirs(req *wire.AssignReplicasToDirsRequest) (*wire.AssignReplicasToDirsResponse, error) {
-	return askController(c, c.Requests, req, c.Local.AssignReplicasToDirs)
+	return callController(c, c.Requests, req, c.Local.AssignReplicasToDirs)
 }
 
 // AlterConfigs sends the request to the active controller, which may be this node.
 func (c *Channel) AlterConfigs(req *wire.IncrementalAlterConfigsRequest) (*wire.IncrementalAlterConfigsResponse, error) {
-	return askController(c, c.Requests, req, c.Local.IncrementalAlterConfigs)
+	return callController(c, c.Requests, req, c.Local.IncrementalAlterConfigs)
 }
 
 func (c *Channel) registerController(req *wire.ControllerRegistrationRequest) (*wire.ControllerRegistrationResponse, error) {
-	return askController(c, c.Requests, req, c.Local.ControllerRegistration)
+	return callController(c, c.Requests, req, c.Local.ControllerRegistration)
 }
 
-// Close ends requests that are under way.
+// Close aborts requests in progress.
 func (c *Channel) Close() {
-	_ = c.Heartbeats.Close() // nothing is lost with it
+	_ = c.Heartbeats.Close() // a close error loses no data
 	_ = c.Requests.Close()
 }

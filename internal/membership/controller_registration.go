@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ControllerRegistrar tells the cluster where this controller is reached and what it
-// supports (KIP-919). One registration is enough for the life of a process.
+// ControllerRegistrar registers this controller's endpoints and supported features with the cluster (KIP-919). One
+// registration lasts for the lifetime of the process.
 type ControllerRegistrar struct {
 	log     *slog.Logger
 	channel *Channel
@@ -20,10 +20,10 @@ type ControllerRegistrar struct {
 	done chan struct{}
 }
 
-// controllerRegistrationPause is the pause between two attempts.
+// controllerRegistrationPause is the delay between registration attempts.
 const controllerRegistrationPause = 500 * time.Millisecond
 
-// Run asks until an image shows the registration.
+// Run retries the registration until it appears in the metadata image.
 func (r *ControllerRegistrar) Run() {
 	defer close(r.done)
 	for {
@@ -40,8 +40,8 @@ func (r *ControllerRegistrar) Run() {
 				err = resp.ErrorCode
 			}
 			if err != nil {
-				r.log.Debug("The active controller did not register this one", "err", err)
-				changed = nil // nothing that is committed meanwhile makes a difference
+				r.log.Debug("Controller registration failed; retrying", "err", err)
+				changed = nil // wait for the retry delay, even if the metadata changes
 			}
 		}
 		select {
@@ -59,7 +59,7 @@ func (r *ControllerRegistrar) Close() {
 	<-r.done
 }
 
-// NewControllerRegistrar returns a ControllerRegistrar for the request that is not running yet.
+// NewControllerRegistrar returns a ControllerRegistrar for the request. Call Run to start it.
 func NewControllerRegistrar(
 	log *slog.Logger, c *Channel, image metadataView, request wire.ControllerRegistrationRequest,
 ) *ControllerRegistrar {

@@ -1,15 +1,19 @@
-// Package membership brings a node into its cluster and keeps it there. A broker registers,
-// sends heartbeats and shuts down in order (KIP-631). A controller registers (KIP-919) and
-// keeps its entry in the quorum up to date (KIP-853, KIP-1186). The active controller detects
-// dead brokers. Channel and Forwarder carry requests to the active controller.
+// Package membership manages a node's membership in its cluster.
 //
-// Invariants. A broker considers itself fenced if the controller has not answered for the
-// length of a session. A broker is only considered dead if its port refuses two connections,
-// because neither a frozen process nor a network failure causes that.
+// A broker registers, sends heartbeats and performs a controlled shutdown (KIP-631). A controller registers (KIP-919)
+// and keeps its entry in the quorum up to date (KIP-853, KIP-1186). The active controller probes for dead brokers.
+// Channel and Forwarder carry requests to the active controller.
 //
-// Concurrency. Each part runs on its own goroutine until it is closed. What others read
-// meanwhile is atomic.
+// Cluster-wide decisions are made by the controller, and connections are provided by package node.
 //
-// It deliberately makes no decisions for the cluster, which is the controller's job, and opens
-// no connections or files itself: package node provides them.
+// # Invariants
+//
+//   - A broker considers itself fenced if it has had no heartbeat response for a session timeout.
+//   - A probe reports a broker as dead only if its port refuses two connections, which neither a frozen process nor a
+//     network failure causes.
+//
+// # Concurrency
+//
+// Each component runs on its own goroutine until it is closed. State that other goroutines read is atomic or guarded by
+// a mutex.
 package membership

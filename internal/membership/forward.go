@@ -11,17 +11,17 @@ import (
 )
 
 const (
-	// maxForwarding limits the concurrently forwarded requests.
+	// maxForwarding limits the number of concurrently forwarded requests.
 	maxForwarding = 32
 	// maxForwardIdle is how long an unused connection is kept.
 	maxForwardIdle = time.Minute
 )
 
-// Forwarder sends clients' requests to the active controller (KIP-590). Each request uses one
-// of a few connections exclusively.
+// Forwarder forwards client requests to the active controller (KIP-590). Each request has exclusive use of a connection
+// from a small pool.
 type Forwarder struct {
 	connect func() *peer.Conn
-	turns   chan struct{} // one token per running request
+	slots   chan struct{} // semaphore with one token per request in progress
 	stop    chan struct{}
 
 	mu     sync.Mutex
@@ -38,20 +38,19 @@ type idleConn struct {
 // NewForwarder returns a Forwarder that calls connect whenever it needs another connection.
 func NewForwarder(connect func() *peer.Conn) *Forwarder {
 	return &Forwarder{
-		connect: connect, turns: make(chan struct{}, maxForwarding), stop: make(chan struct{}),
+		connect: connect, slots: make(chan struct{}, maxForwarding), stop: make(chan struct{}),
 		busy: make(map[*peer.Conn]struct{}),
 	}
 }
 
-// Forward is api.Options.Forward. It returns NotController only if the request was certainly
-// not sent.
+// Forward implements api.Options.Forward. It returns NotController only if the request was definitely not sent.
 func (f *Forwarder) Forward(req *wire.EnvelopeRequest) (*wire.EnvelopeResponse, error) {
 	select {
-	case f.turns <- struct{}{}:
+	case f.slots <- struct{}{}:
 	case <-f.stop:
 		return nil, fmt.Errorf("%w: %w", wire.NotController, peer.ErrClosed)
 	}
-	defer func() { <-f.turns }()
+	defer func() { <-f.slots }()
 	conn, err := f.acquire()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", wire.NotController, err)
@@ -83,7 +82,7 @@ func (f *Forwarder) acquire() (*peer.Conn, error) {
 		if time.Since(last.since) < maxForwardIdle {
 			conn = last.conn
 		} else {
-			_ = last.conn.Close() // nothing is under way on it
+			_ = last.conn.Close() // the connection is idle
 		}
 	}
 	if conn == nil {
@@ -103,7 +102,7 @@ func (f *Forwarder) put(conn *peer.Conn) {
 }
 
 func (f *Forwarder) drop(conn *peer.Conn) {
-	_ = conn.Close() // it failed already
+	_ = conn.Close() // the connection has already failed
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.busy, conn)
@@ -119,9 +118,9 @@ func (f *Forwarder) Close() {
 	f.closed = true
 	close(f.stop)
 	for _, i := range f.idle {
-		_ = i.conn.Close() // nothing is under way on it
+		_ = i.conn.Close() // the connection is idle
 	}
 	for conn := range f.busy {
-		_ = conn.Close() // whoever waits is told
+		_ = conn.Close() // the pending request fails
 	}
 }

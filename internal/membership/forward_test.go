@@ -16,12 +16,12 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// envelopes answers each envelope with its own data, or never if hold is not nil.
+// envelopes echoes the data of each envelope, or never responds if hold is not nil.
 type envelopes struct {
 	t     *testing.T
 	dials atomic.Int32
 	hold  chan struct{}
-	// arrived receives an item for each envelope that is not answered.
+	// arrived receives a value for each envelope that is held.
 	arrived chan struct{}
 }
 
@@ -72,7 +72,7 @@ func (e *envelopes) serve(nc net.Conn) {
 	}
 }
 
-// TestForwarding: many requests at once over a few connections, each with its own response.
+// Many concurrent requests share a few connections, and each gets its own response.
 func TestForwarding(t *testing.T) {
 	e := &envelopes{t: t}
 	f := e.forwarder()
@@ -93,9 +93,8 @@ func TestForwarding(t *testing.T) {
 	}
 }
 
-// TestForwardingToNobody: the error tells that a request was not sent, so that it can be
-// retried.
-func TestForwardingToNobody(t *testing.T) {
+// If a request could not be sent, the error must indicate that it is safe to retry.
+func TestForwardingWithoutController(t *testing.T) {
 	refuse := func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED }
 	for name, address := range map[string]func() (string, bool){
 		"unknown": func() (string, bool) { return "", false },
@@ -112,9 +111,8 @@ func TestForwardingToNobody(t *testing.T) {
 	}
 }
 
-// TestForwardingIsCutOff: the outcome of a request that was sent is unknown, so the error is
-// not NotController.
-func TestForwardingIsCutOff(t *testing.T) {
+// The outcome of a request that was sent is unknown, so the error must not be NotController.
+func TestForwardingConnectionLost(t *testing.T) {
 	e := &envelopes{t: t, hold: make(chan struct{})}
 	f := e.forwarder()
 	defer f.Close()
@@ -124,9 +122,8 @@ func TestForwardingIsCutOff(t *testing.T) {
 	}
 }
 
-// TestForwardingEnds: close notifies callers that wait for a controller which does not
-// respond.
-func TestForwardingEnds(t *testing.T) {
+// Close fails the requests that are waiting for an unresponsive controller.
+func TestForwarderClose(t *testing.T) {
 	e := &envelopes{t: t, hold: make(chan struct{}), arrived: make(chan struct{})}
 	defer close(e.hold)
 	f := e.forwarder()

@@ -10,54 +10,54 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Registrar is how a broker gets into the cluster and stays there: it registers
-// this process, asks to be unfenced, and sends heartbeats (KIP-631).
+// Registrar manages a broker's registration and session: it registers this process, requests unfencing, and sends
+// heartbeats (KIP-631).
 type Registrar struct {
 	RegistrarOptions
 
-	reportedDirs    int       // failed directories that the controller knows
-	unreportedSince time.Time // since when it does not know all of them
+	reportedDirs    int       // number of failed directories reported to the controller
+	unreportedSince time.Time // when a directory failure first could not be reported
 
 	begin time.Time
-	// aliveNs is the time of the last answered heartbeat, since begin and by the monotonic clock;
-	// -1 if there was none.
+	// aliveNs is the send time of the last successful heartbeat, in monotonic nanoseconds since begin, or -1 if there
+	// was none.
 	aliveNs atomic.Int64
-	Fenced  atomic.Bool  // by that answer
-	Epoch   atomic.Int64 // of this process, -1 before it is registered
+	Fenced  atomic.Bool  // as of the last heartbeat response
+	Epoch   atomic.Int64 // broker epoch; -1 until registered
 
-	duplicate atomic.Bool // the controller has another live process under this broker id
+	duplicate atomic.Bool // another live process is registered with this broker ID
 
-	silentFrom, silenceLogged time.Time // about the silence of the controllers
+	silentFrom, silenceLogged time.Time // start of the controller outage, and time of the last warning
 
 	leaving chan struct{} // closed when the broker wants to shut down
-	left    chan struct{} // closed when the controller allows it to
+	left    chan struct{} // closed when the controller approves the shutdown
 	stop    chan struct{}
 	done    chan struct{}
 }
 
-// RegistrarOptions are what a registrar tells the controllers, and how.
+// RegistrarOptions configures a Registrar.
 type RegistrarOptions struct {
 	Log     *slog.Logger
 	Channel *Channel
 	Request wire.BrokerRegistrationRequest
 	Image   func() *metadata.Image
-	// RegisteredAs is called with the epoch of this process, before it is unfenced.
+	// RegisteredAs is called with the new broker epoch, before the broker is unfenced.
 	RegisteredAs func(epoch int64) error
-	// OfflineDirs are the data directories that have failed, CordonedDirs those that
-	// take no new replicas, nil while that is not known.
+	// OfflineDirs returns the failed data directories. CordonedDirs returns those that accept no new replicas, or nil
+	// if that is not known yet.
 	OfflineDirs, CordonedDirs func() []wire.UUID
-	// Hangs reports whether a disk does not respond. The broker is then fenced, so that others lead.
+	// Hangs reports whether a disk is unresponsive. If so, the broker requests to be fenced, so that other brokers take
+	// over its leaderships.
 	Hangs func() bool
-	// Interval is the time between heartbeats, Session how long the controller
-	// considers a silent broker alive.
+	// Interval is the heartbeat interval, and Session is the session timeout.
 	Interval, Session time.Duration
-	// ReportLimit is log.dir.failure.timeout.ms: the broker ends if it cannot report a failed
-	// directory for that long.
+	// ReportLimit is log.dir.failure.timeout.ms. The broker shuts down if it cannot report a failed directory within
+	// this time.
 	ReportLimit time.Duration
-	// Controllers are the addresses to name in the log when none responds; nil on a
-	// controller, whose quorum logs that.
+	// Controllers returns the addresses to log when no controller responds. It is nil on a controller, whose quorum
+	// logs this itself.
 	Controllers func() []string
-	Wake        <-chan struct{} // there is something to tell at once
+	Wake        <-chan struct{} // triggers an immediate heartbeat
 }
 
 // NewRegistrar returns a Registrar that is not running yet. Its broker epoch is -1 until it has registered.
@@ -70,25 +70,25 @@ func NewRegistrar(o RegistrarOptions) *Registrar {
 }
 
 const (
-	// catchUpPause is the time between heartbeats while there is metadata to catch up with.
+	// catchUpPause is the heartbeat interval while the broker is fenced, is shutting down or is retrying.
 	catchUpPause = 20 * time.Millisecond
-	// duplicatePause is the time between registrations while the controller considers an earlier
-	// process of this broker alive.
+	// duplicatePause is the interval between registration attempts while the session of this broker's previous process
+	// has not expired.
 	duplicatePause = 100 * time.Millisecond
 )
 
-// Unfenced reports whether the image has this process registered and unfenced.
+// Unfenced reports whether this process is registered and unfenced in the image.
 func (r *Registrar) Unfenced(image *metadata.Image) bool {
 	return r.Registered(image) && !image.Broker(r.Request.BrokerId).Fenced
 }
 
-// Registered reports whether the image has this process registered.
+// Registered reports whether this process is registered in the image.
 func (r *Registrar) Registered(image *metadata.Image) bool {
 	b := image.Broker(r.Request.BrokerId)
 	return b != nil && b.IncarnationID == r.Request.IncarnationId
 }
 
-// Advice returns what an operator should check if the broker does not get into its cluster.
+// Advice returns a hint for the operator when the broker fails to join its cluster.
 func (r *Registrar) Advice() string {
 	if r.duplicate.Load() {
 		return fmt.Sprintf("Two processes have node.id=%d: stop the other one, or give this one its own node.id and empty data directories",
@@ -97,22 +97,22 @@ func (r *Registrar) Advice() string {
 	return "Check that a majority of the controllers is running and reachable, and start this node again"
 }
 
-// answered records the response to a heartbeat that was sent at begin.
-func (r *Registrar) answered(begin time.Time, fenced bool) {
+// recordResponse records the response to a heartbeat that was sent at begin.
+func (r *Registrar) recordResponse(begin time.Time, fenced bool) {
 	r.Fenced.Store(fenced)
 	r.aliveNs.Store(int64(begin.Sub(r.begin)))
 }
 
-// Alive reports whether the controller has answered a heartbeat within a session and has
-// this broker unfenced. One that is not alive may have been replaced without knowing
-// it: a process that stood still hears that it is fenced before it hears who leads now.
+// Alive reports whether the broker is unfenced and has had a heartbeat response within the session timeout. A broker
+// that is not alive may have lost its leaderships without knowing it. In particular, a process that was paused learns
+// that it is fenced before it learns of the new leaders.
 func (r *Registrar) Alive() bool {
 	at := r.aliveNs.Load()
 	return at >= 0 && !r.Fenced.Load() && time.Since(r.begin)-time.Duration(at) < r.Session
 }
 
-// register requests a broker epoch until the controller assigns one. The pause between
-// attempts grows: a single controller leads within about a millisecond.
+// register requests a broker epoch until the controller assigns one. The backoff starts at 1 ms, because a single
+// controller becomes active about that quickly.
 func (r *Registrar) register() (epoch int64, err error) {
 	for pause := time.Millisecond; ; pause = min(2*pause, catchUpPause) {
 		resp, err := r.Channel.register(&r.Request)
@@ -124,13 +124,13 @@ func (r *Registrar) register() (epoch int64, err error) {
 			pause = duplicatePause
 			r.duplicate.Store(true)
 		case err == nil && resp.ErrorCode == wire.InconsistentClusterId:
-			return 0, fmt.Errorf("broker %d belongs to cluster %s, but the controllers are those of another cluster: "+
-				"point log.dirs to the right directory, or controller.quorum.voters to the right controllers",
+			return 0, fmt.Errorf("broker %d belongs to cluster %s, but the controllers belong to another cluster: point log.dirs to the "+
+				"correct directory, or controller.quorum.voters to the correct controllers",
 				r.Request.BrokerId, r.Request.ClusterId)
 		case err == nil && !resp.ErrorCode.Retriable():
-			return 0, fmt.Errorf("the controller refused to register broker %d: %w", r.Request.BrokerId, resp.ErrorCode)
+			return 0, fmt.Errorf("the controller rejected the registration of broker %d: %w", r.Request.BrokerId, resp.ErrorCode)
 		case err != nil:
-			r.unanswered(err)
+			r.recordFailure(err)
 		}
 		if !r.pause(pause) {
 			return 0, ErrStopped
@@ -138,10 +138,10 @@ func (r *Registrar) register() (epoch int64, err error) {
 	}
 }
 
-// unanswered counts a missing response. If no controller responds for long, it logs that,
-// because otherwise the log would just end there.
-func (r *Registrar) unanswered(err error) {
-	r.Log.Debug("The controller did not answer", "err", err)
+// recordFailure records a failed request. It logs a warning if no controller has responded for a long time, because the
+// log would otherwise show nothing.
+func (r *Registrar) recordFailure(err error) {
+	r.Log.Debug("No response from the controller", "err", err)
 	now := time.Now()
 	if r.silentFrom.IsZero() {
 		r.silentFrom = now
@@ -151,13 +151,13 @@ func (r *Registrar) unanswered(err error) {
 		return
 	}
 	r.silenceLogged = now
-	r.Log.Warn("No active controller answers, and without one this broker serves nobody for long: "+
-		"are the controllers there, and are their addresses right?",
-		"tried", r.Controllers(), "for", now.Sub(r.silentFrom).Round(time.Second).String(), "err", err)
+	r.Log.Warn("Cannot reach the active controller; this broker cannot serve clients without it. Check that the controllers are running "+
+		"and that their addresses are correct",
+		"controllers", r.Controllers(), "duration", now.Sub(r.silentFrom).Round(time.Second).String(), "err", err)
 }
 
-// pause waits, and returns false if the registrar is stopped in the meantime. It ends early
-// when the broker wants to shut down.
+// pause waits for d and returns false if the registrar is stopped first. It returns early on Wake or when a shutdown is
+// requested.
 func (r *Registrar) pause(d time.Duration) bool {
 	leaving := r.leaving
 	if d <= catchUpPause {
@@ -186,12 +186,12 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 		return
 	}
 	if err := r.RegisteredAs(epoch); err != nil {
-		r.Log.Error("The broker's epoch could not be written to every data directory", "broker", r.Request.BrokerId, "err", err)
+		r.Log.Error("Failed to write the broker epoch to all data directories", "broker", r.Request.BrokerId, "err", err)
 	}
 	r.Epoch.Store(epoch)
 	r.Log.Info("Registered broker", "broker", r.Request.BrokerId, "epoch", epoch)
-	p.Await(StartTimeout, r.Registered) // a heartbeat counts from its own registration on
-	started := false                    // the node itself logs the end of the start, when it serves clients
+	p.Await(StartTimeout, r.Registered) // the broker is unfenced only after it has replayed its registration
+	started := false                    // the first unfencing is not logged here; the node logs when it has started
 	for wait, fenced := time.Duration(0), true; r.pause(wait); {
 		begin := time.Now()
 		hb := r.heartbeat(epoch)
@@ -203,7 +203,7 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			failed(r.replaced(p.Image()))
 			return
 		case err != nil || resp.ErrorCode != wire.None:
-			r.unanswered(err)
+			r.recordFailure(err)
 			if err := r.unreportedFailure(len(hb.OfflineLogDirs), begin); err != nil {
 				failed(err)
 				return
@@ -214,22 +214,23 @@ func (r *Registrar) Run(p metadataView, failed func(error)) {
 			return
 		}
 		r.reportedDirs, r.unreportedSince, r.silentFrom = len(hb.OfflineLogDirs), time.Time{}, time.Time{}
-		if resp.IsFenced != fenced { // logged before anybody acts on it, so that the log is in order
+		if resp.IsFenced != fenced { // log before publishing the state, so that log messages are in order
 			fenced = resp.IsFenced
 			if started {
-				r.Log.Info(map[bool]string{true: "The broker is fenced", false: "The broker has been unfenced"}[fenced], "broker", r.Request.BrokerId)
+				r.Log.Info(map[bool]string{true: "The broker has been " +
+					"fenced", false: "The broker has been unfenced"}[fenced], "broker", r.Request.BrokerId)
 			}
 			started = true
 		}
-		r.answered(begin, resp.IsFenced)
+		r.recordResponse(begin, resp.IsFenced)
 		if !fenced && !r.wantsToLeave() {
 			wait = max(0, r.Interval-time.Since(begin))
 		}
 	}
 }
 
-// unreportedFailure ends a broker if the controller has not learned of a failed directory for too
-// long, because the other brokers wait for leaders that cannot write (KIP-858).
+// unreportedFailure returns a fatal error if a directory failure could not be reported for too long. Until the
+// controller learns of it, the affected partitions keep a leader that cannot write (KIP-858).
 func (r *Registrar) unreportedFailure(offline int, now time.Time) error {
 	switch {
 	case offline <= r.reportedDirs:
@@ -237,16 +238,17 @@ func (r *Registrar) unreportedFailure(offline int, now time.Time) error {
 	case r.unreportedSince.IsZero():
 		r.unreportedSince = now
 	case now.Sub(r.unreportedSince) >= r.ReportLimit:
-		return fmt.Errorf("a data directory has failed, and no controller could be told for %s (log.dir.failure.timeout.ms)", r.ReportLimit)
+		return fmt.Errorf("a data directory has failed and could not be reported to a controller within %s "+
+			"(log.dir.failure.timeout.ms)", r.ReportLimit)
 	}
 	return nil
 }
 
-// replaced returns why the controller no longer knows this process.
+// replaced returns the error that explains why this process is no longer registered.
 func (r *Registrar) replaced(image *metadata.Image) error {
 	if image.Broker(r.Request.BrokerId) == nil {
-		return fmt.Errorf("broker %d was unregistered (kafka-cluster unregister) while it ran: start it again to have it back, "+
-			"or leave it stopped", r.Request.BrokerId)
+		return fmt.Errorf("broker %d was unregistered (kafka-cluster unregister) while it was running: restart it to register it again, or "+
+			"leave it stopped", r.Request.BrokerId)
 	}
 	return fmt.Errorf("broker %d was registered again by another process: two processes have this node.id", r.Request.BrokerId)
 }

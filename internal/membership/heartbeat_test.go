@@ -15,15 +15,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// TestAlive: a broker that is fenced, or that has had no contact for the length of a session,
-// does not answer clients with what it remembers (I7 in docs/testing.md).
+// A broker that is fenced, or has had no controller contact for a session timeout, must not serve clients from stale
+// state.
 func TestAlive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := NewRegistrar(RegistrarOptions{Session: 7 * time.Second})
 		if r.Alive() {
 			t.Error("alive without an answer")
 		}
-		r.answered(time.Now(), false)
+		r.recordResponse(time.Now(), false)
 		time.Sleep(6 * time.Second)
 		if !r.Alive() {
 			t.Error("not alive within the session")
@@ -32,18 +32,17 @@ func TestAlive(t *testing.T) {
 		if r.Alive() {
 			t.Error("alive after the session")
 		}
-		if r.answered(time.Now(), true); r.Alive() {
+		if r.recordResponse(time.Now(), true); r.Alive() {
 			t.Error("alive while fenced")
 		}
-		if r.answered(time.Now(), false); !r.Alive() {
+		if r.recordResponse(time.Now(), false); !r.Alive() {
 			t.Error("not alive after it was unfenced")
 		}
 	})
 }
 
-// TestUntoldFailure: a broker ends if it cannot report a failed directory to any controller
-// for log.dir.failure.timeout.ms.
-func TestUntoldFailure(t *testing.T) {
+// A broker shuts down if it cannot report a failed directory within log.dir.failure.timeout.ms.
+func TestUnreportedDirectoryFailure(t *testing.T) {
 	r := NewRegistrar(RegistrarOptions{ReportLimit: 7 * time.Millisecond})
 	now := time.Now()
 	for _, c := range []struct {

@@ -10,10 +10,10 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// logEndsInterval is how often a report is repeated, because a new active controller does not have it.
+// logEndsInterval is the interval at which reports are resent, because a new active controller does not have them.
 const logEndsInterval = time.Second
 
-// LogEndReporter tells the active controller where this broker's logs of leaderless partitions end, for unclean
+// LogEndReporter reports this broker's log ends for leaderless partitions to the active controller, for use in unclean
 // elections. It is idle while all partitions have a leader.
 type LogEndReporter struct {
 	o    LogEndReporterOptions
@@ -22,7 +22,7 @@ type LogEndReporter struct {
 	done sync.WaitGroup
 
 	mu         sync.Mutex
-	epoch      int64                 // of this broker's registration
+	epoch      int64                 // broker epoch
 	leaderless map[partitionID]int32 // the partitions to report, with their leader epochs
 }
 
@@ -54,7 +54,8 @@ func (r *LogEndReporter) Close() {
 	r.done.Wait()
 }
 
-// Step is a publisher's step. It must come after the replicas have applied the image, so that their logs no longer change.
+// Step is called by the metadata publisher for each image. It must run after the replicas have applied the image, so
+// that their logs no longer change.
 func (r *LogEndReporter) Step(image *metadata.Image, delta *metadata.Delta) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -126,7 +127,7 @@ func (r *LogEndReporter) report() bool {
 			err = resp.ErrorCode
 		}
 		if err != nil {
-			r.o.Log.Debug("Reporting the log ends of leaderless partitions failed", "err", err)
+			r.o.Log.Debug("Failed to report the log ends of leaderless partitions", "err", err)
 			break
 		}
 	}
@@ -135,5 +136,5 @@ func (r *LogEndReporter) report() bool {
 
 // ReportLogEnds sends the request to the active controller, which may be this node.
 func (c *Channel) ReportLogEnds(req *wire.ReportLogEndsRequest) (*wire.ReportLogEndsResponse, error) {
-	return askController(c, c.Requests, req, c.Local.ReportLogEnds)
+	return callController(c, c.Requests, req, c.Local.ReportLogEnds)
 }

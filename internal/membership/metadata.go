@@ -9,22 +9,22 @@ import (
 
 // metadataView gives access to the metadata of this node.
 type metadataView interface {
-	// Image returns the newest image, Told the newest that every room has applied.
+	// Image returns the latest image, and Applied the latest one that all components have applied.
 	Image() *metadata.Image
 	Applied() *metadata.Image
-	// NextChange is closed at the next change of Told.
+	// NextChange returns a channel that is closed when Applied next changes.
 	NextChange() <-chan struct{}
-	// Await returns the newest image as soon as cond is true for it and every room has applied it,
-	// or when the given time is over.
-	Await(most time.Duration, cond func(*metadata.Image) bool) *metadata.Image
+	// Await waits until cond is true for an image that all components have applied, or until the timeout, and returns
+	// the latest image.
+	Await(timeout time.Duration, cond func(*metadata.Image) bool) *metadata.Image
 }
 
-// StartTimeout bounds how long a broker waits to get into its cluster while no metadata
-// arrives; it covers the replay of a long metadata log.
+// StartTimeout is how long a starting broker waits to join its cluster while no metadata arrives. It allows for the
+// replay of a long metadata log.
 const StartTimeout = 60 * time.Second
 
-// ErrStopped ends a start that was given up.
+// ErrStopped means that startup was canceled.
 var ErrStopped = errors.New("stopped before the broker was registered")
 
-// LogInterval is the interval of log lines about missing controllers.
+// LogInterval is the interval between log messages about unreachable controllers.
 const LogInterval = 10 * time.Second

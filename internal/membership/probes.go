@@ -10,12 +10,11 @@ import (
 	"github.com/brolga-io/brolga/internal/peer"
 )
 
-// Probes look for a proof that a broker's process is dead after its connection
-// broke: two dials, some time apart, that are refused. A frozen process, or a
-// network that is down, refuses none.
+// Probes checks whether a broker's process is dead after its connection has broken. The process is dead if two dials, a
+// short time apart, are both refused. Neither a frozen process nor a network failure causes refused connections.
 type Probes struct {
 	dial     peer.Dial
-	listener string // the listener between brokers
+	listener string // name of the inter-broker listener
 	dead     func(brokerID int32, brokerEpoch int64)
 
 	running sync.WaitGroup
@@ -27,12 +26,12 @@ const (
 	probeTimeout = time.Second
 )
 
-// NewProbes dials brokers at the given listener and reports those that are dead.
+// NewProbes returns a Probes that dials the given listener and calls dead for each dead broker.
 func NewProbes(dial peer.Dial, listener string, dead func(brokerID int32, brokerEpoch int64)) *Probes {
 	return &Probes{dial: dial, listener: listener, dead: dead, stop: make(chan struct{})}
 }
 
-// Begin is controller.Options.Probe.
+// Begin starts a probe. It implements controller.Options.Probe.
 func (p *Probes) Begin(brokerID int32, brokerEpoch int64, endpoints []metadata.Endpoint) {
 	if address, ok := p.address(endpoints); ok {
 		p.running.Go(func() { p.run(brokerID, brokerEpoch, address) })
@@ -48,7 +47,7 @@ func (p *Probes) address(endpoints []metadata.Endpoint) (string, bool) {
 	if len(endpoints) == 0 {
 		return "", false
 	}
-	return endpointOf(endpoints[0]), true // a controller need not know the listener between brokers
+	return endpointOf(endpoints[0]), true // a controller may not know the inter-broker listener name
 }
 
 func endpointOf(e metadata.Endpoint) string {
@@ -85,9 +84,9 @@ func (p *Probes) Close() {
 	p.running.Wait()
 }
 
-// BeginAll is for a node that has just become the active controller. Brokers have no
-// connection to it yet that could break, so it dials them all to find those that died
-// together with the previous controller. lost asks for the second dial.
+// BeginAll is called when this node becomes the active controller. It has no broker connections yet that could break,
+// so it dials all brokers to find those that died together with the previous controller. It calls lost for each broker
+// that refuses the connection, which triggers a full probe.
 func (p *Probes) BeginAll(image *metadata.Image, self int32, lost func(brokerID int32, brokerEpoch int64)) {
 	for b := range image.Brokers() {
 		address, ok := p.address(b.Endpoints)

@@ -13,11 +13,11 @@ import (
 	"github.com/brolga-io/brolga/internal/metadata"
 )
 
-// TestProbes: only two refused connections, some time apart, prove that a process is dead.
+// A process is reported as dead only after two refused connections, a short time apart.
 func TestProbes(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	for name, tc := range map[string]struct {
-		dials []error // nil: accepted
+		dials []error // nil means accepted
 		dead  bool
 	}{
 		"dead":             {[]error{refused, refused}, true},
@@ -60,9 +60,8 @@ func TestProbes(t *testing.T) {
 	}
 }
 
-// TestProbesEnd: a probe that is waiting for its second connection attempt does not delay
-// Close.
-func TestProbesEnd(t *testing.T) {
+// A probe that is waiting for its second connection attempt does not delay Close.
+func TestProbesClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := &Probes{stop: make(chan struct{}), dial: func(string, time.Duration) (net.Conn, error) { return nil, syscall.ECONNREFUSED },
 			dead: func(int32, int64) { t.Error("told of a death") }}

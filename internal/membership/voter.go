@@ -16,10 +16,9 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Voter keeps this controller's entry in a dynamic quorum (KIP-853) up to date. A voter
-// whose endpoints have changed reports them. With controller.quorum.auto.join.enable, an
-// observer asks to become a voter (KIP-1186). A controller without a leader asks others
-// whether it is still a voter, because a removed one is sent nothing any more.
+// Voter keeps this controller's entry in a dynamic quorum up to date (KIP-853). A voter reports changes to its
+// endpoints. With controller.quorum.auto.join.enable, an observer requests to become a voter (KIP-1186). A voter
+// without a leader checks whether it has been removed, because a removed voter receives no further messages.
 type Voter struct {
 	VoterOptions
 
@@ -27,10 +26,10 @@ type Voter struct {
 	done chan struct{}
 
 	silent int       // consecutive checks without a known leader
-	warned time.Time // about a former voter
+	warned time.Time // time of the last warning about a former voter
 
 	mu     sync.Mutex
-	conn   *peer.Conn // of the running request, or nil
+	conn   *peer.Conn // connection of the request in progress, or nil
 	closed bool
 }
 
@@ -39,19 +38,19 @@ type VoterOptions struct {
 	Log         *slog.Logger
 	ClusterID   string
 	Self        int32
-	DirectoryID wire.UUID         // of its metadata directory
-	Endpoints   []quorum.Endpoint // of this controller
+	DirectoryID wire.UUID         // ID of the metadata directory
+	Endpoints   []quorum.Endpoint // this controller's endpoints
 	AutoJoin    bool              // controller.quorum.auto.join.enable
 
-	// Replace makes an observer join if a voter has its node id and another directory, even without AutoJoin.
+	// Replace makes an observer join, even without AutoJoin, if a voter has the same node ID but a different directory.
 	Replace bool
 
-	Quorum *quorum.Quorum // nil while it only observes
-	// Leader returns the leader of the quorum and its epoch, Members the voters and observers.
+	Quorum *quorum.Quorum // nil while this controller is an observer
+	// Leader returns the quorum's leader and epoch. Members returns the quorum's members.
 	Leader  func() (id, epoch int32)
 	Members func() []quorum.Member
-	// LeaderAddress is where the active controller listens, false if unknown; candidates
-	// are all that may know.
+	// LeaderAddress returns the active controller's address, or false if it is unknown. Candidates returns the
+	// addresses of the controllers that may know the leader.
 	LeaderAddress func() (string, bool)
 	Candidates    func() []string
 	Connection    peer.Options
@@ -67,16 +66,16 @@ func NewVoter(o VoterOptions) *Voter {
 // voterPause is the interval of the checks. Kafka's is controller.quorum.fetch.timeout.ms.
 const voterPause = 2 * time.Second
 
-// silentChecks is how many checks without a leader it takes until this controller doubts its
-// membership: longer than an election.
+// silentChecks is the number of consecutive leaderless checks after which this controller verifies its membership. The
+// period is longer than an election.
 const silentChecks = 5
 
-// Run checks until Close. An observer that becomes a voter restarts its node.
+// Run performs periodic checks until Close is called. An observer that becomes a voter restarts its node.
 func (v *Voter) Run() {
 	defer close(v.done)
 	for {
 		if err := v.step(); err != nil {
-			v.Log.Debug("The quorum was asked for this controller's place in it and refused", "err", err)
+			v.Log.Debug("Failed to update this controller's quorum membership", "err", err)
 		}
 		select {
 		case <-v.stop:
@@ -98,8 +97,8 @@ func (v *Voter) Close() {
 	<-v.done
 }
 
-// ask sends a request to a controller on a new connection, because these requests are rare.
-func (v *Voter) ask(address string, req wire.Request, resp wire.Message) error {
+// send sends a request to a controller. It uses a new connection, because these requests are rare.
+func (v *Voter) send(address string, req wire.Request, resp wire.Message) error {
 	return v.withConn(address, func(conn *peer.Conn) error { return conn.RoundTrip(req, NewestVersion(req), resp) })
 }
 
@@ -117,24 +116,24 @@ func (v *Voter) withConn(address string, use func(*peer.Conn) error) error {
 	v.mu.Lock()
 	v.conn = nil
 	v.mu.Unlock()
-	_ = conn.Close() // nothing is lost with it
+	_ = conn.Close() // a close error loses no data
 	return err
 }
 
-// askLeader sends a request to the active controller, if it is known.
-func (v *Voter) askLeader(req wire.Request, resp wire.Message, code *wire.ErrorCode) error {
+// sendToLeader sends a request to the active controller, if it is known.
+func (v *Voter) sendToLeader(req wire.Request, resp wire.Message, code *wire.ErrorCode) error {
 	address, ok := v.LeaderAddress()
 	if !ok {
 		return wire.NotController
 	}
-	err := v.ask(address, req, resp)
+	err := v.send(address, req, resp)
 	if err == nil && *code != wire.None {
 		err = *code
 	}
 	return err
 }
 
-// step does what is needed next, if anything.
+// step performs one membership check.
 func (v *Voter) step() error {
 	leader, epoch := v.Leader()
 	switch {
@@ -154,8 +153,8 @@ func (v *Voter) step() error {
 	return nil
 }
 
-// observe joins the quorum if the configuration says so. Otherwise it reports a voter that has this node id and a
-// log that no longer exists, because the quorum then tolerates one failure less than it seems to.
+// observe joins the quorum if configured to. Otherwise it warns if a voter has this node's ID but a directory that no
+// longer exists, because the quorum then tolerates one failure fewer than it appears to.
 func (v *Voter) observe(leader int32) error {
 	members := v.Members()
 	i := slices.IndexFunc(members, func(m quorum.Member) bool {
@@ -188,9 +187,8 @@ func sameEndpoints(a, b []quorum.Endpoint) bool {
 	return slices.Equal(order(a), order(b))
 }
 
-// update reports this voter's endpoints. If it has moved, the leader looks for it at its old
-// address, so it does not know the leader. Then it asks other controllers, whose responses
-// name the leader.
+// update reports this voter's endpoints. If the voter has moved, the leader still uses its old address, so the voter
+// does not know the leader. In that case it contacts other controllers, whose responses identify the leader.
 func (v *Voter) update(leader, epoch int32) (err error) {
 	if leader == v.Self {
 		v.Quorum.Update(v.Quorum.RaftID(), v.Endpoints, func(e error) { err = e })
@@ -202,9 +200,9 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 	}
 	for _, address := range addresses {
 		var next string
-		for range 3 { // the first controller, and later leaders
+		for range 3 { // the first controller, plus up to two redirects
 			if leader < 0 {
-				// A process on a cloned disk hears no leader, and must not take over the original's place.
+				// A process on a cloned disk has no leader either, and must not replace the original.
 				if err = v.checkNotInUse(address); err != nil {
 					break
 				}
@@ -217,7 +215,7 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 		if err == nil {
 			return nil
 		}
-		// A leader with older metadata may not know its own election yet.
+		// Ignore a leader of an older epoch, which may not know about this voter yet.
 		if errors.Is(err, wire.VoterNotFound) && v.silent >= silentChecks && epoch >= known {
 			v.Removed()
 			return nil
@@ -226,7 +224,8 @@ func (v *Voter) update(leader, epoch int32) (err error) {
 	return err
 }
 
-// updateAt asks one controller. If it refuses, its response names the leader and the epoch.
+// updateAt sends UpdateRaftVoter to one controller. If it is rejected, the response identifies the leader and its
+// epoch.
 func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEpoch int32, err error) {
 	req := &wire.UpdateRaftVoterRequest{ClusterId: &v.ClusterID, CurrentLeaderEpoch: epoch,
 		VoterId: v.Self, VoterDirectoryId: v.DirectoryID}
@@ -235,7 +234,7 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 		req.Listeners = append(req.Listeners, wire.UpdateRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
 	var resp wire.UpdateRaftVoterResponse
-	if err = v.ask(address, req, &resp); err != nil {
+	if err = v.send(address, req, &resp); err != nil {
 		return "", epoch, err
 	}
 	if resp.ErrorCode == wire.None {
@@ -247,7 +246,7 @@ func (v *Voter) updateAt(address string, epoch int32) (leaderAt string, leaderEp
 	return leaderAt, epoch, resp.ErrorCode
 }
 
-// join asks to become a voter.
+// join sends AddRaftVoter for this controller.
 func (v *Voter) join() error {
 	req := &wire.AddRaftVoterRequest{ClusterId: &v.ClusterID, TimeoutMs: int32(ForwardTimeout.Milliseconds()),
 		VoterId: v.Self, VoterDirectoryId: v.DirectoryID}
@@ -255,9 +254,9 @@ func (v *Voter) join() error {
 		req.Listeners = append(req.Listeners, wire.AddRaftVoterRequestListener{Name: e.Name, Host: e.Host, Port: e.Port})
 	}
 	var resp wire.AddRaftVoterResponse
-	err := v.askLeader(req, &resp, &resp.ErrorCode)
+	err := v.sendToLeader(req, &resp, &resp.ErrorCode)
 	if err == nil {
-		v.Log.Info("This controller has asked the quorum to take it in, and may", "directoryId", v.DirectoryID.String())
+		v.Log.Info("Request to join the quorum as a voter was accepted", "directoryId", v.DirectoryID.String())
 	}
 	return err
 }
@@ -282,9 +281,9 @@ func (v *Voter) removeFormer(m quorum.Member) error {
 	if err := v.checkNotInUse(address); err != nil {
 		return err
 	}
-	v.Log.Info("Removing the controller that this node was with an earlier metadata directory from the quorum",
+	v.Log.Info("Removing this node's previous metadata directory from the quorum",
 		"directoryId", m.DirectoryID.String())
 	req := &wire.RemoveRaftVoterRequest{ClusterId: &v.ClusterID, VoterId: m.NodeID, VoterDirectoryId: m.DirectoryID}
 	var resp wire.RemoveRaftVoterResponse
-	return v.askLeader(req, &resp, &resp.ErrorCode)
+	return v.sendToLeader(req, &resp, &resp.ErrorCode)
 }

@@ -18,8 +18,7 @@ func (a *ACL) Entry() auth.ACL {
 // image, so that a request never combines ACLs with older or newer metadata (CVE-2024-27309).
 func (i *Image) ACLIndex() *auth.Index { return i.aclIndex }
 
-// indexACLs brings the next image's index up to date with the entries touched since the last
-// image.
+// indexACLs updates the next image's index with the entries changed since the last image.
 func (e *Editor) indexACLs() {
 	if len(e.touched.acls) == 0 {
 		return
@@ -46,8 +45,8 @@ const (
 	matchPattern = 2 // MATCH, for pattern types: all entries that apply to the name
 )
 
-// ACLFilter selects access control entries. Its numbers are those of the protocol. A nil string
-// matches everything.
+// ACLFilter selects access control entries. Its enumerations use the protocol's values. A nil string matches
+// everything.
 type ACLFilter struct {
 	ResourceType          int8
 	ResourceName          *string

@@ -10,7 +10,7 @@ import (
 
 // After every change, the ACL index of an image gives the same results as a new index with the
 // same ACLs (in CVE-2024-27309 a DENY was lost).
-func TestACLIndexIsThatOfTheEntries(t *testing.T) {
+func TestACLIndexMatchesEntries(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 7))
 	e := NewEditor(Empty())
 	var ids []wire.UUID

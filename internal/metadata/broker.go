@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Broker is a registered broker of an Image. It must not be changed.
+// Broker is a broker registration in an Image. It must not be modified.
 type Broker struct {
 	ID int32
 	// Epoch is assigned at registration; each new process gets a higher one (KIP-631).
@@ -15,19 +15,19 @@ type Broker struct {
 	IncarnationID wire.UUID
 	// Rack is nil if the broker has none.
 	Rack *string
-	// Fenced brokers lead nothing and are hidden from clients.
+	// Fenced is set for a broker that leads no partitions and is hidden from clients.
 	Fenced bool
-	// FencedMs is the wall clock of the controller when it fenced the broker, in milliseconds;
-	// 0 if unknown, as after a snapshot.
+	// FencedMs is the controller's wall-clock time when it fenced the broker, in Unix milliseconds. It is 0 if unknown,
+	// for example after loading a snapshot.
 	FencedMs int64
-	// InControlledShutdown brokers are not elected any more.
+	// InControlledShutdown is set for a broker that is shutting down and can no longer be elected.
 	InControlledShutdown bool
 	Endpoints            []Endpoint
 	Features             []FeatureRange
 	// LogDirs are the directories that are online.
 	LogDirs []wire.UUID
-	// CordonedLogDirs accept no new replicas; nil if the broker has not reported them yet
-	// (KIP-1066).
+	// CordonedLogDirs lists the directories that accept no new replicas (KIP-1066). It is nil if the broker has not
+	// reported them yet.
 	CordonedLogDirs []wire.UUID
 }
 
@@ -39,13 +39,13 @@ type Endpoint struct {
 	Protocol int16
 }
 
-// FeatureRange is the range of levels of a feature that a node supports, both inclusive.
+// FeatureRange is the inclusive range of levels of a feature that a node supports.
 type FeatureRange struct {
 	Name     string
 	Min, Max int16
 }
 
-// Controller is a registered controller of an Image. It must not be changed.
+// Controller is a controller registration in an Image. It must not be modified.
 type Controller struct {
 	ID            int32
 	IncarnationID wire.UUID
@@ -56,7 +56,7 @@ type Controller struct {
 // Active reports whether the broker may lead: it is neither fenced nor shutting down.
 func (b *Broker) Active() bool { return !b.Fenced && !b.InControlledShutdown }
 
-// Endpoint returns the broker's listener of that name.
+// Endpoint returns the broker's endpoint for the named listener.
 func (b *Broker) Endpoint(listener string) (Endpoint, bool) {
 	i := slices.IndexFunc(b.Endpoints, func(e Endpoint) bool { return e.Name == listener })
 	if i < 0 {
@@ -65,8 +65,8 @@ func (b *Broker) Endpoint(listener string) (Endpoint, bool) {
 	return b.Endpoints[i], true
 }
 
-// HasOnlineDir reports whether a replica in that directory can work: the directory is online,
-// or not chosen yet.
+// HasOnlineDir reports whether a replica in dir is usable, that is, the directory is online or has not been assigned
+// yet.
 func (b *Broker) HasOnlineDir(dir wire.UUID) bool {
 	switch dir {
 	case UnassignedDir, MigratingDir:
@@ -77,7 +77,7 @@ func (b *Broker) HasOnlineDir(dir wire.UUID) bool {
 	return len(b.LogDirs) == 0 || slices.Contains(b.LogDirs, dir)
 }
 
-// HasUncordonedDir reports whether a directory of the broker accepts new replicas.
+// HasUncordonedDir reports whether any of the broker's directories accepts new replicas.
 func (b *Broker) HasUncordonedDir() bool {
 	if len(b.CordonedLogDirs) == 0 || len(b.LogDirs) == 0 {
 		return true

@@ -5,7 +5,7 @@ import (
 	"maps"
 )
 
-// Types of resources with configs, as on the wire.
+// Config resource types, with their protocol values.
 const (
 	UnknownResource       int8 = 0
 	TopicResource         int8 = 2
@@ -15,8 +15,7 @@ const (
 	GroupResource         int8 = 32
 )
 
-// Resource identifies something that has configs. The broker resource with an empty name holds
-// the defaults of all brokers.
+// Resource identifies a config resource. The broker resource with an empty name holds the cluster-wide defaults.
 type Resource struct {
 	Type int8
 	Name string
@@ -26,13 +25,13 @@ func compareResources(a, b Resource) int {
 	return cmp.Or(cmp.Compare(a.Type, b.Type), cmp.Compare(a.Name, b.Name))
 }
 
-// overrides are the configs of a resource, never empty.
+// overrides holds the dynamic configs of a resource. It is never empty.
 type overrides struct {
 	owner  *owner
 	values map[string]string
 }
 
-// own returns c if o owns it, else a copy owned by o. c may be nil.
+// own returns c if o owns it, and otherwise a copy owned by o. c may be nil.
 func (c *overrides) own(o *owner) *overrides {
 	switch {
 	case c == nil:

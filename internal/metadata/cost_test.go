@@ -31,8 +31,7 @@ func cluster(t testing.TB, topics, partitions int) (*Editor, *Image) {
 	return editor, image
 }
 
-// TestPartitionMemory: an idle partition only uses a few words of memory, whether its topic
-// has a thousand partitions or one.
+// An idle partition uses only a few words of memory, whether its topic has one partition or a thousand.
 func TestPartitionMemory(t *testing.T) {
 	for _, c := range []struct{ topics, partitions, maxBytes int }{{100, 1000, 40}, {50_000, 1, 500}} {
 		before := heapBytes()
@@ -53,7 +52,7 @@ func heapBytes() uint64 {
 	return m.HeapAlloc
 }
 
-// TestChangeCost: the garbage of a change does not depend on the size of the cluster.
+// The allocations for a change do not depend on the size of the cluster.
 func TestChangeCost(t *testing.T) {
 	cost := func(topics, partitions int) uint64 {
 		editor, image := cluster(t, topics, partitions)

@@ -9,16 +9,14 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Delta lists what changed from one image to a later one; the values are in the images. Keys
-// that are not listed are equal in both. Listed ones may be equal too, for example if a config
-// was written again with the same value.
+// Delta lists the keys that changed between two images; the values are in the images. Unlisted keys are equal in both.
+// Listed keys may also be equal, for example if a config was rewritten with the same value.
 type Delta struct {
 	From, To *Image
 
 	// CreatedTopics are topics of To.
 	CreatedTopics []*Topic
-	// DeletedTopics are topics of From. A topic that was deleted and created again is here and in
-	// CreatedTopics, with different ids.
+	// DeletedTopics are topics of From. A recreated topic appears both here and in CreatedTopics, with different IDs.
 	DeletedTopics []*Topic
 	ChangedTopics []TopicChange
 
@@ -28,7 +26,7 @@ type Delta struct {
 	Features         []string
 	ACLs             []wire.UUID
 	ScramCredentials []ScramKey
-	// For these it is only known that some have changed: they are few, or read again as a whole.
+	// These flags report changes without listing keys, because the data is small or is reloaded as a whole.
 	ClientQuotas     bool
 	DelegationTokens bool
 	ProducerIDs      bool
@@ -63,8 +61,8 @@ type touched struct {
 	producerIDs bool
 }
 
-// touchedTopic is what happened to a topic id. old is nil if the last image did not have it;
-// then its partitions need no list.
+// touchedTopic tracks the changes to one topic ID. old is nil for a topic that was not in the last image, in which case
+// partitions is not maintained.
 type touchedTopic struct {
 	old        *Topic
 	removed    bool
@@ -78,8 +76,8 @@ func touch[K comparable](set *map[K]struct{}, k K) {
 	(*set)[k] = struct{}{}
 }
 
-// touchTopic records a change of the topic; was is its current state. The first call for an id
-// has the state of the last image.
+// touchTopic records a change to the topic, whose state before the change is was. The first call for an ID therefore
+// captures the state in the last image.
 func (e *Editor) touchTopic(id wire.UUID, was *Topic) *touchedTopic {
 	t := e.touched.topics[id]
 	if t == nil {

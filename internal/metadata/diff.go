@@ -9,9 +9,8 @@ import (
 	"slices"
 )
 
-// Diff returns the differences between any two images, for a broker that was given a snapshot
-// instead of the records between them. It reads both images completely. Unlike the delta of an
-// Editor it never lists anything that is equal.
+// Diff returns the differences between any two images. It is used when a broker loads a snapshot instead of the
+// intervening records, and it scans both images completely. Unlike an Editor's delta, it never lists unchanged keys.
 func Diff(from, to *Image) *Delta {
 	d := &Delta{From: from, To: to, ProducerIDs: from.producerIDs != to.producerIDs}
 	d.diffTopics()
@@ -33,7 +32,7 @@ func Diff(from, to *Image) *Delta {
 	return d
 }
 
-// diffTopics compares by id: the same name with a new id is another topic.
+// diffTopics compares topics by ID, so a recreated topic counts as deleted and created.
 func (d *Delta) diffTopics() {
 	for old := range d.From.Topics() {
 		now := d.To.TopicByID(old.ID)
@@ -115,5 +114,5 @@ func keyed[V any](list []V, id func(V) int32) iter.Seq2[int32, V] {
 	}
 }
 
-// equalDeep compares values of which there are few.
+// equalDeep compares by reflection. It is slow, so it is only used for small collections.
 func equalDeep[V any](a, b V) bool { return reflect.DeepEqual(a, b) }

@@ -1,15 +1,17 @@
-// Package metadata turns the records of the cluster's metadata log into an Image, which is
-// immutable, and a Delta, which lists the keys that the last records changed. An Image can be
-// written back as records, which is what a snapshot contains.
+// Package metadata builds the in-memory view of the cluster from the records of the metadata log.
 //
-// Invariants. The same records in the same order give equal images, whether they are applied
-// one by one, in batches or with a snapshot in between. A published Image never changes. Work
-// and garbage are proportional to the changed keys, not to the size of the cluster.
+// An Editor applies records and publishes an immutable Image, together with a Delta that lists the changed keys. An
+// Image can be converted back to records, which form a snapshot. The package makes no decisions and performs no I/O.
 //
-// Concurrency. An Image, and everything reachable from it, may be read by any number of
-// goroutines. An Editor, which creates images, belongs to one goroutine. Nothing here locks,
-// blocks, logs or reads a clock.
+// # Invariants
 //
-// It decides nothing: leaders, replicas and permissions are up to the controller. It reads and
-// writes no files, and does not know where records come from.
+//   - The same records in the same order produce equal images, whether they are applied individually, in batches or
+//     with a snapshot in between.
+//   - A published Image never changes.
+//   - The time and allocations for an update are proportional to the changed keys, not to the size of the cluster.
+//
+// # Concurrency
+//
+// An Image, and everything reachable from it, is safe for concurrent reads. An Editor must be used by one goroutine at
+// a time. Nothing in this package locks, blocks, logs or reads a clock.
 package metadata

@@ -22,7 +22,7 @@ func (e *Editor) registerBroker(r *wire.RegisterBrokerRecord) {
 	e.next.brokers = withID(e.next.brokers, brokerID, b)
 }
 
-// cloneCordoned keeps the difference between nil (not reported) and empty (none).
+// cloneCordoned copies dirs, preserving the difference between nil (not reported) and empty (none cordoned).
 func cloneCordoned(dirs []wire.UUID) []wire.UUID {
 	if dirs == nil {
 		return nil
@@ -30,15 +30,15 @@ func cloneCordoned(dirs []wire.UUID) []wire.UUID {
 	return append([]wire.UUID{}, dirs...)
 }
 
-// registered returns the broker's index if it has that epoch: a record about an earlier
-// process must not change a later one.
+// registered returns the broker's index if it has the given epoch. A record for an earlier incarnation must not modify
+// a later one.
 func (e *Editor) registered(id int32, epoch int64) (int, error) {
 	i, ok := findID(e.next.brokers, brokerID, id)
 	if !ok {
 		return 0, fmt.Errorf("%w: broker %d is not registered", ErrMismatch, id)
 	}
 	if got := e.next.brokers[i].Epoch; got != epoch {
-		return 0, fmt.Errorf("%w: epoch %d of broker %d, which has %d", ErrMismatch, epoch, id, got)
+		return 0, fmt.Errorf("%w: the record has epoch %d, but broker %d has epoch %d", ErrMismatch, epoch, id, got)
 	}
 	return i, nil
 }
@@ -63,10 +63,10 @@ const (
 
 func (e *Editor) changeRegistration(r *wire.BrokerRegistrationChangeRecord) error {
 	if r.Fenced < unfenced || r.Fenced > set {
-		return fmt.Errorf("%w: fenced is %d", ErrMismatch, r.Fenced)
+		return fmt.Errorf("%w: invalid Fenced value %d", ErrMismatch, r.Fenced)
 	}
 	if r.InControlledShutdown < unchanged || r.InControlledShutdown > set {
-		return fmt.Errorf("%w: in controlled shutdown is %d", ErrMismatch, r.InControlledShutdown)
+		return fmt.Errorf("%w: invalid InControlledShutdown value %d", ErrMismatch, r.InControlledShutdown)
 	}
 	return e.changeBroker(r.BrokerId, r.BrokerEpoch, func(b *Broker) {
 		if r.Fenced != unchanged {

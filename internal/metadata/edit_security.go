@@ -18,12 +18,12 @@ func (e *Editor) setACL(r *wire.AccessControlEntryRecord) {
 func (e *Editor) removeACL(r *wire.RemoveAccessControlEntryRecord) error {
 	touch(&e.touched.acls, r.Id)
 	if !e.next.acls.remove(e.owner, r.Id) {
-		return fmt.Errorf("%w: no access control entry has the id %v", ErrMismatch, r.Id)
+		return fmt.Errorf("%w: unknown ACL ID %v", ErrMismatch, r.Id)
 	}
 	return nil
 }
 
-// setScram copies the bytes, because those of a record belong to its buffer.
+// setScram stores a credential. It copies the byte slices, which alias the record's buffer.
 func (e *Editor) setScram(r *wire.UserScramCredentialRecord) {
 	key := ScramKey{r.Name, r.Mechanism}
 	touch(&e.touched.scram, key)
@@ -53,7 +53,7 @@ func (e *Editor) setToken(r *wire.DelegationTokenRecord) {
 func (e *Editor) removeToken(r *wire.RemoveDelegationTokenRecord) error {
 	e.touched.tokens = true
 	if !e.next.tokens.remove(e.owner, r.TokenId) {
-		return fmt.Errorf("%w: there is no delegation token %q", ErrMismatch, r.TokenId)
+		return fmt.Errorf("%w: unknown delegation token %q", ErrMismatch, r.TokenId)
 	}
 	return nil
 }

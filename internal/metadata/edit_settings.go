@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// setConfig marks the resource as changed even if the value is the same: writing a broker's
-// config again reloads its key store.
+// setConfig marks the resource as changed even if the value is the same, because rewriting a broker's config reloads
+// its keystore.
 func (e *Editor) setConfig(r *wire.ConfigRecord) {
 	resource := Resource{r.ResourceType, r.ResourceName}
 	touch(&e.touched.configs, resource)
@@ -35,7 +35,7 @@ func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 		return nil // its level is in the control records of the log (KAFKA-18979)
 	}
 	if r.Name == MetadataVersion && (r.FeatureLevel < MinMetadataVersion || r.FeatureLevel > LastMetadataVersion) {
-		return fmt.Errorf("%w: %s %d is not supported, %d to %d are", ErrMismatch,
+		return fmt.Errorf("%w: unsupported %s %d (supported: %d to %d)", ErrMismatch,
 			MetadataVersion, r.FeatureLevel, MinMetadataVersion, LastMetadataVersion)
 	}
 	touch(&e.touched.features, r.Name)
@@ -54,7 +54,7 @@ func (e *Editor) setFeature(r *wire.FeatureLevelRecord) error {
 
 func (e *Editor) setProducerIDs(r *wire.ProducerIdsRecord) error {
 	if r.NextProducerId <= e.next.producerIDs.Next {
-		return fmt.Errorf("%w: producer ids from %d on, which is not beyond %d", ErrMismatch,
+		return fmt.Errorf("%w: next producer ID %d is not greater than %d", ErrMismatch,
 			r.NextProducerId, e.next.producerIDs.Next)
 	}
 	e.touched.producerIDs = true

@@ -8,10 +8,10 @@ import (
 
 func (e *Editor) addTopic(r *wire.TopicRecord) error {
 	if t := e.next.TopicByName(r.Name); t != nil {
-		return fmt.Errorf("%w: topic %s is there already, with id %v", ErrMismatch, r.Name, t.ID)
+		return fmt.Errorf("%w: topic %s already exists with ID %v", ErrMismatch, r.Name, t.ID)
 	}
 	if t := e.next.TopicByID(r.TopicId); t != nil {
-		return fmt.Errorf("%w: topic id %v is there already, as %s", ErrMismatch, r.TopicId, t.Name)
+		return fmt.Errorf("%w: topic ID %v is already used by topic %s", ErrMismatch, r.TopicId, t.Name)
 	}
 	e.touchTopic(r.TopicId, nil)
 	e.storeTopic(&Topic{Name: r.Name, ID: r.TopicId, owner: e.owner})
@@ -23,11 +23,11 @@ func (e *Editor) storeTopic(t *Topic) {
 	e.next.topicsByID.set(e.owner, t.ID, t)
 }
 
-// removeTopic also removes the topic's configs: if it is created again, it starts without any.
+// removeTopic removes a topic and its configs, so that a recreated topic starts without any.
 func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 	t := e.next.TopicByID(r.TopicId)
 	if t == nil {
-		return fmt.Errorf("%w: no topic has the id %v", ErrMismatch, r.TopicId)
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
 	}
 	e.touchTopic(t.ID, t).removed = true
 	e.next.partitions -= t.PartitionCount()
@@ -43,11 +43,11 @@ func (e *Editor) removeTopic(r *wire.RemoveTopicRecord) error {
 func (e *Editor) setPartition(r *wire.PartitionRecord) error {
 	t := e.next.TopicByID(r.TopicId)
 	if t == nil {
-		return fmt.Errorf("%w: no topic has the id %v", ErrMismatch, r.TopicId)
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
 	}
 	count := t.PartitionCount()
 	if r.PartitionId < 0 || int(r.PartitionId) > count {
-		return fmt.Errorf("%w: partition %d of %s, which has %d", ErrMismatch, r.PartitionId, t.Name, count)
+		return fmt.Errorf("%w: invalid partition %d for topic %s, which has %d partitions", ErrMismatch, r.PartitionId, t.Name, count)
 	}
 	part, place, err := fromRecord(r)
 	if err != nil {
@@ -63,7 +63,7 @@ func (e *Editor) setPartition(r *wire.PartitionRecord) error {
 func (e *Editor) changePartition(r *wire.PartitionChangeRecord) error {
 	t := e.next.TopicByID(r.TopicId)
 	if t == nil {
-		return fmt.Errorf("%w: no topic has the id %v", ErrMismatch, r.TopicId)
+		return fmt.Errorf("%w: unknown topic ID %v", ErrMismatch, r.TopicId)
 	}
 	old := t.Partition(r.PartitionId)
 	if old == nil {
@@ -87,10 +87,10 @@ func (e *Editor) storePartition(t *Topic, p int32, part Partition, place Placeme
 	t.setPartition(e.owner, p, part)
 }
 
-// clearELR removes the eligible leader replicas of one topic or of all. They were chosen with
-// another min.insync.replicas; with the new one, records may be acknowledged that they lack.
-// If no replica is in sync, nothing is acknowledged, and they stay. Kafka removes those as
-// well, and then nobody can lead the partition any more.
+// clearELR clears the eligible leader replicas of one topic or of all topics. They were chosen under a different
+// min.insync.replicas, and may lack records that are acknowledged under the new value. Partitions with an empty ISR
+// keep their ELR, because they cannot acknowledge records. Kafka clears these too, which leaves such a partition
+// without any eligible leader.
 func (e *Editor) clearELR(r *wire.ClearElrRecord) error {
 	if r.TopicName == "" {
 		for t := range e.next.Topics() {
@@ -100,7 +100,7 @@ func (e *Editor) clearELR(r *wire.ClearElrRecord) error {
 	}
 	t := e.next.TopicByName(r.TopicName)
 	if t == nil {
-		return fmt.Errorf("%w: there is no topic %s", ErrMismatch, r.TopicName)
+		return fmt.Errorf("%w: unknown topic %s", ErrMismatch, r.TopicName)
 	}
 	e.clearTopicELR(t)
 	return nil

@@ -7,16 +7,15 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ErrMismatch means that a record does not fit the image: it refers to a topic, partition or
-// broker that is missing or already exists, or has a value that this release does not know.
-// The log is damaged or belongs elsewhere.
-var ErrMismatch = errors.New("metadata record does not fit the image")
+// ErrMismatch means that a record is inconsistent with the image: it refers to a topic, partition or broker that is
+// missing or already exists, or has a value that this release does not support. The log is corrupt or belongs to
+// another cluster.
+var ErrMismatch = errors.New("metadata record is inconsistent with the image")
 
-// Editor applies the records of a log, one after the other, and creates images. It keeps state
-// that makes the next image cheap, so use one Editor for each log. It belongs to one
-// goroutine.
+// Editor applies the records of a log in order and creates images. It keeps state that makes the next image cheap to
+// build, so use one Editor per log. It is not safe for concurrent use.
 type Editor struct {
-	// TimestampMs is when the records that are applied were appended, 0 if unknown.
+	// TimestampMs is the append time of the records being applied, or 0 if unknown.
 	TimestampMs int64
 
 	next    Image
@@ -38,15 +37,15 @@ func (e *Editor) Publish(endOffset int64, epoch int32) (*Image, *Delta) {
 	e.indexACLs()
 	image := e.next
 	delta := e.touched.delta(e.last, &image)
-	// From here on others see the nodes, so the Editor no longer owns them.
+	// The tree nodes are now shared with readers, so the Editor must copy them before any further change.
 	e.owner = new(owner)
 	e.touched = touched{}
 	e.last = &image
 	return &image, delta
 }
 
-// Apply applies one record to the next image. The caller may reuse the record. After an error
-// the Editor must not be used any more.
+// Apply applies one record to the next image. The caller may reuse the record. After an error, the Editor must not be
+// used again.
 func (e *Editor) Apply(r wire.Record) error {
 	var err error
 	if e.next.transaction != nil {
@@ -81,16 +80,16 @@ func (e *Editor) apply(r wire.Record) error {
 	case *wire.BeginTransactionRecord:
 		e.beginTransaction(r)
 	case *wire.EndTransactionRecord, *wire.AbortTransactionRecord:
-		return fmt.Errorf("%w: no transaction was begun", ErrMismatch)
+		return fmt.Errorf("%w: no transaction is in progress", ErrMismatch)
 	case *wire.NoOpRecord, *wire.ZkMigrationStateRecord:
-		// The first only moves the end of the log; migration from ZooKeeper no longer exists.
+		// NoOpRecord only advances the log, and ZooKeeper migration is no longer supported.
 	default:
 		return e.applyNode(r)
 	}
 	return nil
 }
 
-// applyNode is apply for records about nodes.
+// applyNode applies records about brokers and controllers.
 func (e *Editor) applyNode(r wire.Record) error {
 	switch r := r.(type) {
 	case *wire.RegisterBrokerRecord:
@@ -113,7 +112,7 @@ func (e *Editor) applyNode(r wire.Record) error {
 	return nil
 }
 
-// applySecurity is apply for records about permissions and credentials.
+// applySecurity applies records about ACLs, credentials, quotas and delegation tokens.
 func (e *Editor) applySecurity(r wire.Record) error {
 	switch r := r.(type) {
 	case *wire.AccessControlEntryRecord:
@@ -131,7 +130,7 @@ func (e *Editor) applySecurity(r wire.Record) error {
 	case *wire.RemoveDelegationTokenRecord:
 		return e.removeToken(r)
 	default:
-		return fmt.Errorf("%w: it belongs to no metadata log", ErrMismatch)
+		return fmt.Errorf("%w: not a metadata record type", ErrMismatch)
 	}
 	return nil
 }

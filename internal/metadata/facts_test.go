@@ -96,8 +96,7 @@ func TestMetadataChanged(t *testing.T) {
 	}
 }
 
-// TestDefaultLevels: the feature levels that `kafka-storage format` of Kafka 4.4 sets for some
-// values of metadata.version.
+// TestDefaultLevels compares the default feature levels with those that `kafka-storage format` sets in Kafka 4.4.
 func TestDefaultLevels(t *testing.T) {
 	for level, want := range map[int16]map[string]int16{
 		33: {ELRVersion: 1, GroupVersion: 1, KRaftVersion: 1, ShareVersion: 2, StreamsVersion: 1, TransactionVersion: 2, MetadataVersion: 33},
@@ -150,8 +149,7 @@ func TestBrokerDirectories(t *testing.T) {
 	}
 }
 
-// TestOldPartitionRecord: records without directory ids give every replica the id for
-// "unknown", when it is created and after a reassignment.
+// Records without directory IDs give every replica MigratingDir, both on creation and after a reassignment.
 func TestOldPartitionRecord(t *testing.T) {
 	image := small(t)
 	if dir := image.TopicByName("t").Partition(0).Directory(1); dir != MigratingDir {

@@ -1,6 +1,6 @@
 package metadata
 
-// Names of the features with a finalised level (KIP-584, KIP-1022).
+// Names of the features that have a finalized level (KIP-584, KIP-1022).
 const (
 	MetadataVersion    = "metadata.version"
 	ELRVersion         = "eligible.leader.replicas.version"
@@ -11,22 +11,22 @@ const (
 	KRaftVersion       = "kraft.version"
 )
 
-// TransactionsServed is the feature of brokers that can lead partitions of
-// __transaction_state. It is not a feature of the cluster: its level is never finalised, and
-// clients do not see it.
+// TransactionsServed is advertised by brokers that can lead partitions of __transaction_state. It is a broker
+// capability rather than a cluster feature: it is never finalized and is not visible to clients.
 const TransactionsServed = "brolga.transactions"
 
-// ConsumerGroupsServed is the same for partitions of __consumer_offsets with groups of KIP-848.
+// ConsumerGroupsServed is advertised by brokers that can coordinate consumer groups (KIP-848). See TransactionsServed.
 const ConsumerGroupsServed = "brolga.consumer.groups"
 
-// ShareGroupsServed is the same for share groups, and for partitions of __share_group_state.
+// ShareGroupsServed is advertised by brokers that can coordinate share groups and lead partitions of
+// __share_group_state. See TransactionsServed.
 const ShareGroupsServed = "brolga.share.groups"
 
-// LogEndsReported is the same for brokers that send wire.ReportLogEndsRequest.
+// LogEndsReported is advertised by brokers that send wire.ReportLogEndsRequest. See TransactionsServed.
 const LogEndsReported = "brolga.log.ends"
 
-// QuorumModeServed is the feature of brokers and controllers that can read a metadata log after an upgrade to
-// kraft.version 1 or a recovery of the quorum.
+// QuorumModeServed is advertised by brokers and controllers that can read the metadata log after an upgrade to
+// kraft.version 1 or a quorum recovery.
 const QuorumModeServed = "brolga.quorum.mode"
 
 // The levels of metadata.version that this release supports: 3.3-IV3 to 4.4-IV2.
@@ -40,8 +40,8 @@ type FeatureSpec struct {
 	Name string
 	// Min and Max are the levels that this release supports.
 	Min, Max int16
-	// Since holds, per level from 1, the metadata.version from which new clusters start with that
-	// level. metadata.version itself has none.
+	// Since[i] is the lowest metadata.version at which new clusters default to level i+1. It is empty for
+	// metadata.version itself.
 	Since []int16
 	// Needs is the lowest metadata.version at which a level above 0 is allowed.
 	Needs int16
@@ -64,7 +64,7 @@ func Features() []FeatureSpec {
 	return append([]FeatureSpec(nil), featureSpecs...)
 }
 
-// LookupFeature returns the feature of that name.
+// LookupFeature returns the feature with the given name.
 func LookupFeature(name string) (FeatureSpec, bool) {
 	for _, f := range featureSpecs {
 		if f.Name == name {
@@ -89,8 +89,7 @@ func (f FeatureSpec) DefaultLevel(metadataVersion int16) int16 {
 	return level
 }
 
-// recordsChanged are the levels of metadata.version that introduced records or fields which a
-// lower level cannot store.
+// recordsChanged lists the metadata.version levels that introduced records or fields that lower levels cannot store.
 var recordsChanged = []int16{7, 8, 11, 13, 14, 15, 17, 23, 30, 32, 33}
 
 // RecordsDiffer reports whether a downgrade of metadata.version from level high to low could

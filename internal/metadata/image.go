@@ -8,8 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Image is the cluster as described by the metadata log up to EndOffset. It is immutable. The
-// zero Image is not valid; Empty returns the first one.
+// Image is the immutable cluster metadata as of EndOffset in the metadata log. The zero value is not valid; use Empty.
 type Image struct {
 	endOffset int64
 	epoch     int32
@@ -24,15 +23,15 @@ type Image struct {
 	configs      tree[Resource, *overrides]
 	quotas       tree[string, *ClientQuota]
 	acls         tree[wire.UUID, *ACL]
-	aclIndex     *auth.Index // of acls
+	aclIndex     *auth.Index // index over acls
 	scram        tree[ScramKey, *ScramCredential]
 	tokens       tree[string, *DelegationToken]
 	producerIDs  ProducerIDs
 	transaction  *transaction
 }
 
-// ProducerIDs says which producer ids have been allocated: all below Next. Broker got the last
-// block in its epoch BrokerEpoch.
+// ProducerIDs is the producer ID allocation state. All IDs below Next have been allocated, and the last block went to
+// Broker in epoch BrokerEpoch.
 type ProducerIDs struct {
 	Next        int64
 	Broker      int32
@@ -58,14 +57,13 @@ func Empty() *Image {
 // EndOffset returns the exclusive end offset of the applied log.
 func (i *Image) EndOffset() int64 { return i.endOffset }
 
-// Offset returns the offset of the last applied record, -1 if none. Brokers send it in their
-// heartbeats.
+// Offset returns the offset of the last applied record, or -1 if there is none. Brokers send it in their heartbeats.
 func (i *Image) Offset() int64 { return i.endOffset - 1 }
 
-// Epoch returns the epoch of the last applied record, -1 if none.
+// Epoch returns the epoch of the last applied record, or -1 if there is none.
 func (i *Image) Epoch() int32 { return i.epoch }
 
-// ClusterID returns the cluster id from the cluster's first records, or "" if they have none.
+// ClusterID returns the cluster ID from the bootstrap records, or "" if they contain none.
 func (i *Image) ClusterID() string { return i.clusterID }
 
 // TopicByName returns a topic, or nil if it does not exist.
@@ -83,7 +81,7 @@ func (i *Image) TopicByID(id wire.UUID) *Topic {
 // Topics returns all topics, sorted by name.
 func (i *Image) Topics() iter.Seq[*Topic] { return values(i.topicsByName.all()) }
 
-// TopicsFrom returns the topics from name on, sorted by name.
+// TopicsFrom returns the topics whose names sort at or after name, in order.
 func (i *Image) TopicsFrom(name string) iter.Seq[*Topic] { return values(i.topicsByName.from(name)) }
 
 // TopicCount returns the number of topics.
@@ -117,8 +115,8 @@ func (i *Image) Controller(id int32) *Controller {
 // Controllers returns all registered controllers, sorted by id.
 func (i *Image) Controllers() iter.Seq[*Controller] { return list(i.controllers) }
 
-// Config returns the resource's own configs, without defaults or inherited ones; nil if there
-// are none. The map belongs to the image.
+// Config returns the resource's dynamic configs, without defaults or inherited values, or nil if there are none. The
+// caller must not modify the map.
 func (i *Image) Config(resourceType int8, name string) map[string]string {
 	if c, ok := i.configs.get(Resource{resourceType, name}); ok {
 		return c.values
@@ -126,8 +124,8 @@ func (i *Image) Config(resourceType int8, name string) map[string]string {
 	return nil
 }
 
-// Configs returns all resources with their own configs, sorted by type and name. The maps
-// belong to the image.
+// Configs returns all resources that have dynamic configs, sorted by type and name. The caller must not modify the
+// maps.
 func (i *Image) Configs() iter.Seq2[Resource, map[string]string] {
 	return func(yield func(Resource, map[string]string) bool) {
 		for resource, c := range i.configs.all() {
@@ -138,10 +136,10 @@ func (i *Image) Configs() iter.Seq2[Resource, map[string]string] {
 	}
 }
 
-// Feature returns the finalised level of a feature, 0 if it is not finalised.
+// Feature returns the finalized level of a feature, or 0 if it is not finalized.
 func (i *Image) Feature(name string) int16 { return i.features[name] }
 
-// FinalizedFeatures returns the finalised features. The map belongs to the image.
+// FinalizedFeatures returns the finalized feature levels. The caller must not modify the map.
 func (i *Image) FinalizedFeatures() map[string]int16 { return i.features }
 
 // ELREnabled reports whether partitions have eligible leader replicas (KIP-966).
@@ -177,9 +175,9 @@ func (i *Image) ClientQuotas() iter.Seq[*ClientQuota] { return values(i.quotas.a
 // DelegationTokens returns all delegation tokens, sorted by id.
 func (i *Image) DelegationTokens() iter.Seq[*DelegationToken] { return values(i.tokens.all()) }
 
-// Apply returns the image after the records, the last of which ends at endOffset, and what has
-// changed. An error means that the records do not fit the image, because the log is damaged or
-// of another release. To follow a log use an Editor, whose images share more.
+// Apply returns the image that results from applying recs, which end at endOffset, and the delta. An error means that
+// the records are inconsistent with the image, because the log is corrupt or from an incompatible release. To follow a
+// log, use an Editor instead, whose images share more memory.
 func (i *Image) Apply(recs []wire.Record, endOffset int64, epoch int32) (*Image, *Delta, error) {
 	e := NewEditor(i)
 	for _, r := range recs {

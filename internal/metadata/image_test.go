@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// moment is an image at some time, with the content that it must still have at the end.
-type moment struct {
+// checkpoint is a published image together with the content that it must still have at the end of the test.
+type checkpoint struct {
 	image *Image
 	bytes []byte
 }
@@ -24,7 +24,7 @@ func TestImageAgainstModel(t *testing.T) {
 		m := newModel()
 		image, applied := Empty(), Empty()
 		editor := NewEditor(image)
-		var history []moment
+		var history []checkpoint
 		var batch []wire.Record
 		var offset int64
 		for range rapid.IntRange(0, 80).Draw(t, "records") {
@@ -43,7 +43,7 @@ func TestImageAgainstModel(t *testing.T) {
 			image, delta = editor.Publish(offset, 3)
 			checkDelta(t, delta, was, image)
 			sameState(t, image, m)
-			history = append(history, moment{image, imageBytes(image)})
+			history = append(history, checkpoint{image, imageBytes(image)})
 			var err error
 			if applied, _, err = applied.Apply(batch, offset, 3); err != nil {
 				t.Fatal(err)
@@ -120,9 +120,8 @@ func checkDelta(t *rapid.T, delta *Delta, from, to *Image) {
 	}
 }
 
-// checkDiffs: the difference of two images is empty if and only if they are equal, however
-// many changes are in between.
-func checkDiffs(t *rapid.T, history []moment) {
+// checkDiffs verifies that the diff of any two images is empty if and only if they are equal.
+func checkDiffs(t *rapid.T, history []checkpoint) {
 	for _, from := range history {
 		for _, to := range history {
 			// Deltas do not contain features, nor the part of a transaction that is still open.

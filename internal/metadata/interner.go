@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// maxInterned limits the table: with more placements, few are shared anyway.
+// maxInterned limits the size of the table. A cluster with more distinct placements gains little from sharing.
 const maxInterned = 8192
 
 // interner keeps one copy of equal placements.
@@ -14,7 +14,7 @@ type interner struct {
 	key   []byte
 }
 
-// intern returns the shared copy of the placement. The caller may reuse the lists of p.
+// intern returns the shared copy of the placement. The caller may reuse p's slices.
 func (in *interner) intern(p *Placement) *Placement {
 	in.key = in.key[:0]
 	for _, list := range [][]int32{p.Replicas, p.ISR, p.AddingReplicas, p.RemovingReplicas, p.ELR, p.LastKnownELR} {
@@ -37,8 +37,7 @@ func (in *interner) intern(p *Placement) *Placement {
 	return shared
 }
 
-// clone copies the lists. If all replicas are in sync, the in-sync set shares the replica
-// list.
+// clone returns a deep copy. If all replicas are in sync, ISR shares its slice with Replicas.
 func (p *Placement) clone() *Placement {
 	c := &Placement{
 		Replicas:         cloneList(p.Replicas),
@@ -55,7 +54,7 @@ func (p *Placement) clone() *Placement {
 	return c
 }
 
-// cloneList returns a copy; nil for an empty list.
+// cloneList returns a copy of list, or nil if it is empty.
 func cloneList[E any](list []E) []E {
 	if len(list) == 0 {
 		return nil

@@ -317,8 +317,7 @@ func imageBytes(i *Image) []byte {
 	return out
 }
 
-// sameState compares an image with the model, both by their records and by the results of the
-// image's look-ups.
+// sameState compares an image with the model, using both its records and its lookup methods.
 func sameState(t *rapid.T, i *Image, m *model) {
 	if got, want := imageBytes(i), m.bytes(); !bytes.Equal(got, want) {
 		t.Fatalf("the image is\n%s\nwant\n%s", dump(got), dump(want))

@@ -10,7 +10,7 @@ const (
 	ClusterMetadataTopic = "__cluster_metadata"
 )
 
-// maxTopicName leaves room for "-<partition>" and a suffix in a file name.
+// maxTopicName is the maximum topic name length. It leaves space for "-<partition>" in a 255-byte file name.
 const maxTopicName = 249
 
 // InternalTopic reports whether the topic is marked as internal for clients.
@@ -18,8 +18,8 @@ func InternalTopic(name string) bool {
 	return name == OffsetsTopic || name == TransactionTopic || name == ShareStateTopic
 }
 
-// TopicNameFault returns, in Kafka's words, why a topic name is invalid, or "". A valid name
-// is safe as part of a file name.
+// TopicNameFault returns Kafka's error message for an invalid topic name, or "" if the name is valid. A valid name is
+// safe to use in a file name.
 func TopicNameFault(name string) string {
 	switch {
 	case name == "":

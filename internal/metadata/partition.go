@@ -17,39 +17,39 @@ const (
 
 // Values of Partition.LeaderRecoveryState (KIP-704).
 const (
-	// Recovered: the leader was elected with all committed data.
+	// Recovered means that the leader has all committed records or has finished its recovery.
 	Recovered int8 = 0
-	// Recovering: the leader comes from an unclean election and has not finished its recovery.
+	// Recovering means that the leader was chosen in an unclean election and has not finished its recovery.
 	Recovering int8 = 1
 	// noRecoveryChange is the value in a PartitionChangeRecord that keeps the state.
 	noRecoveryChange int8 = -1
 )
 
-// Partition is a partition of an Image. It and its lists must not be changed.
+// Partition is a partition in an Image. Neither it nor its slices may be modified.
 type Partition struct {
 	*Placement
 	// Leader is a broker id or NoLeader.
 	Leader int32
-	// LeaderEpoch grows with each election, PartitionEpoch with each change.
+	// LeaderEpoch increases with each election, and PartitionEpoch with each change.
 	LeaderEpoch, PartitionEpoch int32
 	// LeaderRecoveryState is Recovered or Recovering.
 	LeaderRecoveryState int8
 }
 
-// Placement is the part of a partition that many partitions have in common. They share it,
-// which saves most of a partition's memory.
+// Placement holds the partition fields that are often identical across partitions. Sharing it saves most of a
+// partition's memory.
 type Placement struct {
-	// Replicas are the assigned brokers; the first is the preferred leader. During a reassignment
-	// it has the old and the new ones (KIP-455).
+	// Replicas lists the assigned brokers; the first is the preferred leader. During a reassignment it contains both
+	// the old and the new replicas (KIP-455).
 	Replicas []int32
-	// ISR are the replicas that have all committed records.
+	// ISR lists the in-sync replicas, which have all committed records.
 	ISR []int32
 	// AddingReplicas and RemovingReplicas are only set during a reassignment.
 	AddingReplicas, RemovingReplicas []int32
-	// ELR are replicas outside the ISR that may still lead without losing records. LastKnownELR is
-	// the last leader of a partition without any (KIP-966).
+	// ELR lists the replicas outside the ISR that can still lead without losing records (KIP-966). LastKnownELR holds
+	// the last leader of a leaderless partition.
 	ELR, LastKnownELR []int32
-	// Directories has the log directory of each replica (KIP-858).
+	// Directories holds the log directory of each replica, in the order of Replicas (KIP-858).
 	Directories []wire.UUID
 }
 
@@ -66,7 +66,7 @@ func (p *Partition) Reassigning() bool {
 	return len(p.AddingReplicas) > 0 || len(p.RemovingReplicas) > 0
 }
 
-// Directory returns the log directory of a replica, or UnassignedDir if the broker has none.
+// Directory returns the log directory of the broker's replica, or UnassignedDir if the broker has no replica.
 func (p *Partition) Directory(broker int32) wire.UUID {
 	if i := slices.Index(p.Replicas, broker); i >= 0 && i < len(p.Directories) {
 		return p.Directories[i]
@@ -89,7 +89,7 @@ func (p *Placement) equal(q *Placement) bool {
 		slices.Equal(p.Directories, q.Directories)
 }
 
-// fromRecord returns the partition of a PartitionRecord. The lists still belong to the record.
+// fromRecord converts a PartitionRecord. The result's slices alias the record.
 func fromRecord(r *wire.PartitionRecord) (Partition, Placement, error) {
 	place := Placement{
 		Replicas: r.Replicas, ISR: r.Isr,
@@ -134,8 +134,8 @@ func (p *Partition) merge(r *wire.PartitionChangeRecord) (Partition, Placement, 
 	return next, place, place.fitDirectories()
 }
 
-// fitDirectories gives replicas without a directory the same one as Kafka does, and refuses
-// lists of different length.
+// fitDirectories defaults missing directories to MigratingDir, as Kafka does, and rejects a list whose length differs
+// from that of Replicas.
 func (p *Placement) fitDirectories() error {
 	if !slices.ContainsFunc(p.Directories, func(d wire.UUID) bool { return d != MigratingDir }) {
 		if len(p.Directories) == len(p.Replicas) {

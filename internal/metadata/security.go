@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// ACL is an access control entry. The numbers are those of the wire.
+// ACL is an access control entry. Its enumerations use the protocol's values.
 type ACL struct {
 	ID                    wire.UUID
 	ResourceType          int8
@@ -44,14 +44,14 @@ type DelegationToken struct {
 	ExpiryTimeMs     int64
 }
 
-// QuotaPart is a component of an entity with quotas: a type such as "user" and a name; nil is
-// the default of that type.
+// QuotaPart is one component of a quota entity: a type, such as "user", and a name. A nil name means the default entity
+// of that type.
 type QuotaPart struct {
 	Type string
 	Name *string
 }
 
-// ClientQuota holds the quotas of an entity, never empty.
+// ClientQuota holds the quotas of one entity. Values is never empty.
 type ClientQuota struct {
 	owner *owner
 	// Entity is sorted by type.
@@ -77,7 +77,7 @@ func quotaKey(entity []wire.ClientQuotaRecordEntityData) ([]QuotaPart, string) {
 	for _, p := range parts {
 		key = binary.AppendUvarint(key, uint64(len(p.Type)))
 		key = append(key, p.Type...)
-		// The length of the name plus one; 0 is the default.
+		// Encode the name's length plus one, reserving 0 for the default entity.
 		if p.Name == nil {
 			key = append(key, 0)
 			continue

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// Records returns the records that lead from Empty to the image, in a fixed order: the content
-// of a snapshot. A record is valid until the next one.
+// Records returns the records that rebuild the image from Empty, in a deterministic order. They form the content of a
+// snapshot. Each record is only valid until the next iteration.
 func (i *Image) Records() iter.Seq[wire.Record] {
 	return func(yield func(wire.Record) bool) {
 		_ = i.writeFeatures(yield) && i.writeNodes(yield) && i.writeTopics(yield) && i.writeConfigs(yield) &&
@@ -17,8 +17,8 @@ func (i *Image) Records() iter.Seq[wire.Record] {
 	}
 }
 
-// writeFeatures comes first, because metadata.version decides how the rest is read. The
-// transaction around it contains the cluster id.
+// writeFeatures must come first, because metadata.version determines how the other records are read. The enclosing
+// transaction's name carries the cluster ID.
 func (i *Image) writeFeatures(yield func(wire.Record) bool) bool {
 	if i.clusterID != "" {
 		name := BootstrapName(i.clusterID)
@@ -106,7 +106,7 @@ func (i *Image) writeTopics(yield func(wire.Record) bool) bool {
 	return true
 }
 
-// FillRecord fills r with the record that creates the partition. The lists are shared.
+// FillRecord fills r with the record that creates the partition. r shares the partition's slices.
 func (p *Partition) FillRecord(r *wire.PartitionRecord, topic wire.UUID, id int32) {
 	*r = wire.PartitionRecord{
 		TopicId: topic, PartitionId: id,
@@ -184,7 +184,8 @@ func (i *Image) writeSecurity(yield func(wire.Record) bool) bool {
 	return true
 }
 
-// writeTransaction comes last: only the transaction's own records may follow it.
+// writeTransaction writes the open transaction, if any. It must come last, because only the transaction's own records
+// may follow it.
 func (i *Image) writeTransaction(yield func(wire.Record) bool) bool {
 	if i.transaction == nil {
 		return true
@@ -199,7 +200,7 @@ func (i *Image) writeTransaction(yield func(wire.Record) bool) bool {
 	for _, stored := range i.transaction.records {
 		r, _, err := wire.DecodeMetadataRecord(stored)
 		if err != nil {
-			panic("BUG: a record kept in a transaction cannot be read: " + err.Error())
+			panic("BUG: cannot decode a record buffered in a transaction: " + err.Error())
 		}
 		if !yield(r) {
 			return false

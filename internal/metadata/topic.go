@@ -10,7 +10,7 @@ import (
 // chunkSize is the number of partitions that are copied when one of them changes.
 const chunkSize = 64
 
-// Topic is a topic of an Image. It must not be changed.
+// Topic is a topic in an Image. It must not be modified.
 type Topic struct {
 	Name string
 	ID   wire.UUID
@@ -19,7 +19,7 @@ type Topic struct {
 	chunks []*chunk
 }
 
-// chunk holds chunkSize consecutive partitions; the last one of a topic has fewer.
+// chunk holds chunkSize consecutive partitions. A topic's last chunk may have fewer.
 type chunk struct {
 	owner *owner
 	parts []Partition
@@ -55,7 +55,7 @@ func (t *Topic) Partitions() iter.Seq2[int32, *Partition] {
 	}
 }
 
-// own returns t if o owns it, else a copy owned by o that shares the chunks.
+// own returns t if o owns it, and otherwise a copy owned by o that shares t's chunks.
 func (t *Topic) own(o *owner) *Topic {
 	if t.owner == o {
 		return t
@@ -63,7 +63,7 @@ func (t *Topic) own(o *owner) *Topic {
 	return &Topic{Name: t.Name, ID: t.ID, owner: o, chunks: slices.Clone(t.chunks)}
 }
 
-// setPartition replaces a partition of t, which o owns, or adds the next one.
+// setPartition replaces or appends a partition. t must be owned by o.
 func (t *Topic) setPartition(o *owner, p int32, part Partition) {
 	c, i := int(p/chunkSize), int(p%chunkSize)
 	if c == len(t.chunks) {
@@ -82,7 +82,7 @@ func (t *Topic) setPartition(o *owner, p int32, part Partition) {
 	own.parts[i] = part
 }
 
-// equal compares two topics. Shared chunks are equal without a look at them.
+// equal reports whether two topics have the same name, ID and partitions.
 func (t *Topic) equal(u *Topic) bool {
 	if t == u {
 		return true

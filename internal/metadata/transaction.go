@@ -7,19 +7,18 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// bootstrapPrefix is the beginning of the name of the transaction with a cluster's first
-// records; the cluster id follows. None of Kafka's records has a field for the id, and every
-// tool that dumps the log shows the name.
+// bootstrapPrefix, followed by the cluster ID, is the name of the bootstrap transaction. None of Kafka's records has a
+// field for the cluster ID, and every log dump tool shows the transaction name.
 const bootstrapPrefix = "Bootstrap records of cluster "
 
-// transaction holds the records of a transaction that has not ended (KIP-868): they become
-// visible together or never. It is immutable.
+// transaction holds the records of an open metadata transaction (KIP-868), which become visible atomically. It is
+// immutable.
 type transaction struct {
 	name    string
-	records [][]byte // as stored
+	records [][]byte // encoded records
 }
 
-// BootstrapName returns the name of the transaction with a cluster's first records.
+// BootstrapName returns the name of a cluster's bootstrap transaction.
 func BootstrapName(clusterID string) string { return bootstrapPrefix + clusterID }
 
 func (e *Editor) beginTransaction(r *wire.BeginTransactionRecord) {
@@ -30,7 +29,7 @@ func (e *Editor) beginTransaction(r *wire.BeginTransactionRecord) {
 	e.next.transaction = t
 }
 
-// applyInTransaction keeps the record until the transaction ends.
+// applyInTransaction buffers the record until the transaction ends.
 func (e *Editor) applyInTransaction(r wire.Record) error {
 	t := e.next.transaction
 	switch r.(type) {

@@ -5,35 +5,31 @@ import (
 	"slices"
 )
 
-// maxFill is the maximum number of entries of a node. A node that shrinks below minFill is
-// merged. The gap between minFill and half of maxFill prevents that a repeatedly added and
-// removed key splits and merges nodes each time.
+// maxFill is the maximum number of entries in a node. A node that shrinks below minFill is merged. The gap between
+// minFill and maxFill/2 prevents a key that is repeatedly added and removed from causing a split and a merge each time.
 const (
 	maxFill = 64
 	minFill = 16
 )
 
-// owner marks the nodes that an Editor has created since it last published an image. Nobody
-// else has seen them, so they may be changed in place. It is not empty, because pointers to
-// different empty values may be equal.
+// owner marks the nodes that an Editor has created since it last published an image. No reader has seen them, so they
+// may be modified in place. The struct is not empty, because pointers to distinct zero-size values may be equal.
 type owner struct{ _ byte }
 
-// tree is a sorted map whose copies share what did not change: a B+ tree that copies the nodes
-// on the path to a change. The header is copied like any value. The zero tree needs a compare
-// function before its first use.
+// tree is a persistent sorted map: a B+ tree that copies the nodes on the path to a change, so that copies of the tree
+// share all other nodes. Create one with newTree and copy it by value.
 type tree[K, V any] struct {
 	compare func(a, b K) int
 	root    *node[K, V]
 	count   int
 }
 
-// node is a leaf if it has no kids. In an inner node keys[i] is the smallest key
-// below kids[i].
+// node is a leaf if it has no children. In an inner node, keys[i] is the smallest key in the subtree children[i].
 type node[K, V any] struct {
-	owner *owner
-	keys  []K
-	vals  []V
-	kids  []*node[K, V]
+	owner    *owner
+	keys     []K
+	vals     []V
+	children []*node[K, V]
 }
 
 func newTree[K, V any](compare func(a, b K) int) tree[K, V] {
@@ -42,9 +38,8 @@ func newTree[K, V any](compare func(a, b K) int) tree[K, V] {
 
 func (t *tree[K, V]) len() int { return t.count }
 
-// place returns the last index whose key is not above k, or -1, and whether that
-// key is k.
-func (t *tree[K, V]) place(keys []K, k K) (int, bool) {
+// search returns the last index whose key is at most k, or -1, and whether that key equals k.
+func (t *tree[K, V]) search(keys []K, k K) (int, bool) {
 	low, high := 0, len(keys)
 	for low < high {
 		mid := int(uint(low+high) >> 1)
@@ -63,12 +58,12 @@ func (t *tree[K, V]) place(keys []K, k K) (int, bool) {
 
 func (t *tree[K, V]) get(k K) (v V, ok bool) {
 	for n := t.root; n != nil; {
-		i, found := t.place(n.keys, k)
+		i, found := t.search(n.keys, k)
 		switch {
 		case i < 0:
 			return v, false
-		case n.kids != nil:
-			n = n.kids[i]
+		case n.children != nil:
+			n = n.children[i]
 		case found:
 			return n.vals[i], true
 		default:
@@ -89,9 +84,9 @@ func (t *tree[K, V]) set(o *owner, k K, v V) {
 	right, added := t.insert(o, t.root, k, v)
 	if right != nil {
 		t.root = &node[K, V]{
-			owner: o,
-			keys:  []K{t.root.keys[0], right.keys[0]},
-			kids:  []*node[K, V]{t.root, right},
+			owner:    o,
+			keys:     []K{t.root.keys[0], right.keys[0]},
+			children: []*node[K, V]{t.root, right},
 		}
 	}
 	if added {
@@ -99,10 +94,10 @@ func (t *tree[K, V]) set(o *owner, k K, v V) {
 	}
 }
 
-// insert adds k below n, which o owns, and returns the new right sibling if n was split.
+// insert adds k to the subtree n, which o must own, and returns the new right sibling if n was split.
 func (t *tree[K, V]) insert(o *owner, n *node[K, V], k K, v V) (right *node[K, V], added bool) {
-	i, found := t.place(n.keys, k)
-	if n.kids == nil {
+	i, found := t.search(n.keys, k)
+	if n.children == nil {
 		if found {
 			n.vals[i] = v
 			return nil, false
@@ -112,20 +107,20 @@ func (t *tree[K, V]) insert(o *owner, n *node[K, V], k K, v V) (right *node[K, V
 		return n.split(o, i+1), true
 	}
 	i = max(i, 0)
-	kid := n.kids[i].own(o)
-	n.kids[i] = kid
-	right, added = t.insert(o, kid, k, v)
-	n.keys[i] = kid.keys[0]
+	child := n.children[i].own(o)
+	n.children[i] = child
+	right, added = t.insert(o, child, k, v)
+	n.keys[i] = child.keys[0]
 	if right == nil {
 		return nil, added
 	}
 	n.keys = slices.Insert(n.keys, i+1, right.keys[0])
-	n.kids = slices.Insert(n.kids, i+1, right)
+	n.children = slices.Insert(n.children, i+1, right)
 	return n.split(o, i+1), added
 }
 
-// split splits n if it is too full. If the entry was added at the very end, it moves alone to
-// the new node, so that sorted insertions leave full nodes.
+// split splits n if it is overfull. If the entry was appended at the end, only that entry moves to the new node, so
+// that sorted insertions produce full nodes.
 func (n *node[K, V]) split(o *owner, inserted int) *node[K, V] {
 	if len(n.keys) <= maxFill {
 		return nil
@@ -134,29 +129,29 @@ func (n *node[K, V]) split(o *owner, inserted int) *node[K, V] {
 	if inserted == len(n.keys)-1 {
 		at = inserted
 	}
-	// Both halves are copied, because the old array has room for twice a full node.
+	// Copy both halves, because the old array has twice the capacity of a full node.
 	right := &node[K, V]{owner: o, keys: slices.Clone(n.keys[at:])}
 	n.keys = slices.Clone(n.keys[:at])
-	if n.kids == nil {
+	if n.children == nil {
 		right.vals = slices.Clone(n.vals[at:])
 		n.vals = slices.Clone(n.vals[:at])
 		return right
 	}
-	right.kids = slices.Clone(n.kids[at:])
-	n.kids = slices.Clone(n.kids[:at])
+	right.children = slices.Clone(n.children[at:])
+	n.children = slices.Clone(n.children[:at])
 	return right
 }
 
-// own returns n if o owns it, else a copy owned by o.
+// own returns n if o owns it, and otherwise a copy owned by o.
 func (n *node[K, V]) own(o *owner) *node[K, V] {
 	if n.owner == o {
 		return n
 	}
 	return &node[K, V]{
-		owner: o,
-		keys:  slices.Clone(n.keys),
-		vals:  slices.Clone(n.vals),
-		kids:  slices.Clone(n.kids),
+		owner:    o,
+		keys:     slices.Clone(n.keys),
+		vals:     slices.Clone(n.vals),
+		children: slices.Clone(n.children),
 	}
 }
 
@@ -169,61 +164,61 @@ func (t *tree[K, V]) remove(o *owner, k K) bool {
 	t.cut(o, t.root, k)
 	t.count--
 	for t.root != nil && len(t.root.keys) <= 1 {
-		if len(t.root.keys) == 1 && t.root.kids == nil {
+		if len(t.root.keys) == 1 && t.root.children == nil {
 			break
 		}
 		if len(t.root.keys) == 0 {
 			t.root = nil
 			break
 		}
-		t.root = t.root.kids[0]
+		t.root = t.root.children[0]
 	}
 	return true
 }
 
-// cut removes the existing key k below n, which o owns.
+// cut removes the existing key k from the subtree n, which o must own.
 func (t *tree[K, V]) cut(o *owner, n *node[K, V], k K) {
-	i, _ := t.place(n.keys, k)
-	if n.kids == nil {
+	i, _ := t.search(n.keys, k)
+	if n.children == nil {
 		n.keys = slices.Delete(n.keys, i, i+1)
 		n.vals = slices.Delete(n.vals, i, i+1)
 		return
 	}
-	kid := n.kids[i].own(o)
-	n.kids[i] = kid
-	t.cut(o, kid, k)
-	if len(kid.keys) == 0 {
+	child := n.children[i].own(o)
+	n.children[i] = child
+	t.cut(o, child, k)
+	if len(child.keys) == 0 {
 		n.drop(i)
 		return
 	}
-	n.keys[i] = kid.keys[0]
-	if len(kid.keys) >= minFill {
+	n.keys[i] = child.keys[0]
+	if len(child.keys) >= minFill {
 		return
 	}
-	if i+1 < len(n.kids) {
+	if i+1 < len(n.children) {
 		n.merge(o, i)
 	} else if i > 0 {
 		n.merge(o, i-1)
 	}
 }
 
-// merge joins kids i and i+1 if they fit into one node.
+// merge joins children i and i+1 if they fit into one node.
 func (n *node[K, V]) merge(o *owner, i int) {
-	left, right := n.kids[i], n.kids[i+1]
+	left, right := n.children[i], n.children[i+1]
 	if len(left.keys)+len(right.keys) > maxFill-minFill {
 		return
 	}
 	left = left.own(o)
 	left.keys = append(left.keys, right.keys...)
 	left.vals = append(left.vals, right.vals...)
-	left.kids = append(left.kids, right.kids...)
-	n.kids[i] = left
+	left.children = append(left.children, right.children...)
+	n.children[i] = left
 	n.drop(i + 1)
 }
 
 func (n *node[K, V]) drop(i int) {
 	n.keys = slices.Delete(n.keys, i, i+1)
-	n.kids = slices.Delete(n.kids, i, i+1)
+	n.children = slices.Delete(n.children, i, i+1)
 }
 
 // all returns all entries, sorted by key.
@@ -235,7 +230,7 @@ func (t *tree[K, V]) all() iter.Seq2[K, V] {
 	}
 }
 
-// from returns the entries from key k on.
+// from returns the entries whose keys are at least k, in order.
 func (t *tree[K, V]) from(k K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) {
 		if t.root != nil {
@@ -250,8 +245,8 @@ func (n *node[K, V]) walk(yield func(K, V) bool) bool {
 			return false
 		}
 	}
-	for _, kid := range n.kids {
-		if !kid.walk(yield) {
+	for _, child := range n.children {
+		if !child.walk(yield) {
 			return false
 		}
 	}
@@ -259,8 +254,8 @@ func (n *node[K, V]) walk(yield func(K, V) bool) bool {
 }
 
 func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
-	i, found := t.place(n.keys, k)
-	if n.kids == nil {
+	i, found := t.search(n.keys, k)
+	if n.children == nil {
 		if !found {
 			i++
 		}
@@ -272,11 +267,11 @@ func (t *tree[K, V]) walkFrom(n *node[K, V], k K, yield func(K, V) bool) bool {
 		return true
 	}
 	i = max(i, 0)
-	if !t.walkFrom(n.kids[i], k, yield) {
+	if !t.walkFrom(n.children[i], k, yield) {
 		return false
 	}
-	for _, kid := range n.kids[i+1:] {
-		if !kid.walk(yield) {
+	for _, child := range n.children[i+1:] {
+		if !child.walk(yield) {
 			return false
 		}
 	}

@@ -86,11 +86,11 @@ func checkNode(t *rapid.T, n *node[int, int]) {
 	if len(n.keys) == 0 || len(n.keys) > maxFill {
 		t.Fatalf("a node with %d keys", len(n.keys))
 	}
-	for i, kid := range n.kids {
-		if kid.keys[0] != n.keys[i] {
-			t.Fatalf("key %d above a kid that begins with %d", n.keys[i], kid.keys[0])
+	for i, child := range n.children {
+		if child.keys[0] != n.keys[i] {
+			t.Fatalf("key %d above a kid that begins with %d", n.keys[i], child.keys[0])
 		}
-		checkNode(t, kid)
+		checkNode(t, child)
 	}
 }
 
@@ -103,11 +103,11 @@ func TestTreeInOrderLeavesFullNodes(t *testing.T) {
 	leaves := 0
 	var count func(n *node[int, int])
 	count = func(n *node[int, int]) {
-		if n.kids == nil {
+		if n.children == nil {
 			leaves++
 		}
-		for _, kid := range n.kids {
-			count(kid)
+		for _, child := range n.children {
+			count(child)
 		}
 	}
 	count(tr.root)
@@ -116,7 +116,7 @@ func TestTreeInOrderLeavesFullNodes(t *testing.T) {
 	}
 }
 
-func TestTreeStopsWalking(t *testing.T) {
+func TestTreeIterationStops(t *testing.T) {
 	tr := newTree[int, int](cmp.Compare)
 	o := new(owner)
 	for i := range 1000 {

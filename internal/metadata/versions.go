@@ -31,8 +31,8 @@ func MetadataVersionName(level int16) string {
 	return metadataVersions[i].name
 }
 
-// MetadataVersionLevel is the reverse of MetadataVersionName. A release without
-// "-IV" stands for its last level.
+// MetadataVersionLevel is the inverse of MetadataVersionName. A release name without "-IV" means the last level of that
+// release.
 func MetadataVersionLevel(name string) (int16, bool) {
 	for i, v := range slices.Backward(metadataVersions) {
 		if v.name == name || v.name[:len("0.0")] == name {
@@ -42,8 +42,7 @@ func MetadataVersionLevel(name string) (int16, bool) {
 	return 0, false
 }
 
-// MetadataChanged reports whether records written at one of the levels may contain something
-// that the other does not know.
+// MetadataChanged reports whether the record formats differ between two metadata.version levels.
 func MetadataChanged(from, to int16) bool {
 	low, high := min(from, to), max(from, to)
 	for level := low + 1; level <= high; level++ {
@@ -71,7 +70,7 @@ func ControllersRegister(metadataVersion int16) bool { return metadataVersion >=
 // CordonedDirsSupported reports whether brokers can cordon directories (KIP-1066).
 func CordonedDirsSupported(metadataVersion int16) bool { return metadataVersion >= 30 }
 
-// RecordVersion returns the version of a record for a finalised metadata.version.
+// RecordVersion returns the version in which to write a record at the given finalized metadata.version.
 func RecordVersion(r wire.Record, metadataVersion int16) int16 {
 	switch r := r.(type) {
 	case *wire.RegisterBrokerRecord:
@@ -84,8 +83,8 @@ func RecordVersion(r wire.Record, metadataVersion int16) int16 {
 	return 0
 }
 
-// changeVersion returns the lowest version that can store the record. Whoever filled the
-// record has checked metadata.version.
+// changeVersion returns the lowest version that can store the record. The code that filled in the record must have
+// checked metadata.version.
 func changeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
 	switch {
 	case r.CordonedLogDirs != nil:
@@ -98,7 +97,7 @@ func changeVersion(r *wire.BrokerRegistrationChangeRecord) int16 {
 	return 0
 }
 
-// at is a level of metadata.version and the record version from there on.
+// at is a metadata.version level and the record version that applies from that level.
 type at struct{ level, version int16 }
 
 func step(level, version int16, steps ...at) int16 {

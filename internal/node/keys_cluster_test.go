@@ -132,7 +132,7 @@ func controlsShutdown(t *testing.T, key string) {
 		n := start(t, t.TempDir(), slices.Concat(singleVoter, []string{fmt.Sprint(key, "=", want)})...)
 		n.stop()
 		log := n.text.String() // on a slow machine the controller may not respond in time
-		got := strings.Contains(log, "The controller lets this broker go") || strings.Contains(log, "Stopping without having given")
+		got := strings.Contains(log, "Controlled shutdown approved") || strings.Contains(log, "Controlled shutdown did not complete")
 		mustEqual(t, got, want)
 	}
 }

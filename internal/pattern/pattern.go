@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// MaxSize is the largest size of a pattern, counted in characters and operators after repetitions are expanded. It is
-// about the largest pattern without repetitions that fits into a string of the Kafka protocol.
+// MaxSize is the maximum size of a pattern, counted in characters and operators after repetitions are expanded. It is
+// roughly the size of the largest pattern without repetitions that fits into a Kafka protocol string.
 const MaxSize = 40_000
 
-// Compile is regexp.Compile, but returns an error for a pattern larger than MaxSize.
+// Compile is like regexp.Compile, but returns an error for a pattern larger than MaxSize.
 func Compile(expr string) (*regexp.Regexp, error) {
-	// A class such as \pL takes a thousand times its length in the parser already.
+	// Check before parsing, because the parser expands a class such as \pL to about a thousand times its length.
 	if len(expr) > MaxSize || len(expr)+(strings.Count(expr, `\p`)+strings.Count(expr, `\P`))*unicodeClassSize > MaxSize {
 		return nil, errTooLarge
 	}

@@ -1,12 +1,14 @@
-// Package placement chooses the brokers for a topic's replicas, like Kafka's
-// StripedReplicaPlacer. It is used for new topics, kafka-reassign-partitions --generate and
-// the console's plans.
+// Package placement chooses the brokers for a topic's replicas, like Kafka's StripedReplicaPlacer. It is used for new
+// topics, kafka-reassign-partitions --generate and the console's reassignment plans. The caller provides the available
+// brokers and must ensure that there are enough.
 //
-// Invariants. The replicas of a partition are on different brokers, a fenced broker is never
-// the leader, and no rack gets two replicas while another could have one.
+// # Invariants
 //
-// Concurrency: none; a Placer belongs to one goroutine.
+//   - The replicas of a partition are on different brokers.
+//   - A fenced broker is never the leader.
+//   - No rack gets a second replica while another usable rack has none.
 //
-// It deliberately knows nothing about clusters. The caller provides the available brokers and
-// makes sure that there are enough.
+// # Concurrency
+//
+// A Placer is not safe for concurrent use.
 package placement

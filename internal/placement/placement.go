@@ -13,16 +13,15 @@ type Broker struct {
 	Fenced bool
 }
 
-// Placer chooses replicas for the partitions of one topic. It goes round-robin over the racks
-// and over the brokers of each rack, and starts each partition one rack and one broker
-// further. So leaders and replicas spread evenly over racks first, then over brokers. Fenced
-// brokers come last and never lead (KIP-631).
+// Placer chooses replicas for the partitions of one topic. It iterates round-robin over the racks and over the brokers
+// within each rack, advancing the starting rack and broker for each partition. Leaders and replicas are therefore
+// spread evenly over racks first, and then over brokers. Fenced brokers are chosen last and never as leaders (KIP-631).
 type Placer struct {
 	rand  *rand.Rand
 	racks []*rack
-	// Total and Alive count all brokers and the unfenced ones.
+	// Total is the number of brokers, and Alive the number of unfenced brokers.
 	Total, Alive int
-	// round numbers the partitions; shuffled is the round of the last shuffle.
+	// round counts the placed partitions; shuffled is the round of the last shuffle.
 	round, shuffled int
 	// first is the rack of the next partition's leader.
 	first int
@@ -34,9 +33,8 @@ type rack struct {
 	alive, fence ring
 }
 
-// ring returns brokers in turn, each at most once per round. It starts one further only after
-// rounds that used it: otherwise some brokers of a rack that every second partition uses would
-// never lead.
+// ring returns brokers in round-robin order, each at most once per round. Its starting point only advances in rounds
+// that use it; otherwise some brokers in a rack that is used for every second partition would never lead.
 type ring struct {
 	ids         []int32
 	offset      int
@@ -95,7 +93,7 @@ func compareRacks(a, b *string) int {
 // Place returns the replicas of the next partition, the leader first. The caller has checked
 // that there are enough brokers.
 func (p *Placer) Place(replicas int) []int32 {
-	// Once every unfenced broker has had its turn, the same sets would repeat.
+	// Reshuffle once every unfenced broker has led a partition, because the same replica sets would otherwise repeat.
 	if p.round-p.shuffled == p.Alive && p.Alive > 1 {
 		p.shuffle()
 		p.shuffled = p.round

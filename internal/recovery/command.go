@@ -24,18 +24,18 @@ controller the only voter. Metadata changes that this controller has not receive
 ` + usage + `
 
   --dry-run                only show what this controller's log contains and what may be lost
-  --other-voters-stopped   confirm that every other voter is stopped, instead of being asked
+  --other-voters-stopped   confirm that all other voters are stopped, without a prompt
 
 1. Stop all controllers. If several have survived, compare their --dry-run output and choose
    the one with the highest epoch, then the highest end offset.
-2. Run this command there, with the arguments or the environment of its server.
+2. Run this command on that controller, with the same arguments or environment as its server.
 3. Start that controller, and then the others with empty disks.
 
-The old metadata log is copied first. Partition data is not changed.
+The old metadata log is backed up first. Partition data is not changed.
 `
 )
 
-// Host is the command's access to its process and machine.
+// Host holds the command's dependencies on its process and machine.
 type Host struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
@@ -46,8 +46,8 @@ type Host struct {
 	Now  func() time.Time
 }
 
-// Run runs `brolga quorum` with the arguments that follow it, and returns the exit code: 0 if the quorum was recovered or
-// the run was dry, otherwise 1.
+// Run runs `brolga quorum` with the given arguments. It returns the exit code: 0 after a successful recovery or dry
+// run, and 1 otherwise.
 func Run(args []string, h Host) int {
 	var dryRun, confirmed bool
 	var serverArgs []string
@@ -61,7 +61,7 @@ func Run(args []string, h Host) int {
 			dryRun = true
 		case arg == confirmFlag:
 			confirmed = true
-		case arg == "--config": // as kafka-storage names the file
+		case arg == "--config": // accepted for consistency with kafka-storage
 		case strings.HasPrefix(arg, "-") && !strings.HasPrefix(arg, "--override"):
 			fmt.Fprintf(h.Stderr, "Unknown option %s\n%s\n", arg, usage)
 			return 1
@@ -103,10 +103,10 @@ func (h Host) recover(serverArgs []string, dryRun, confirmed bool) (err error) {
 	}
 	backup, err := s.backUp(h.Now())
 	if err != nil {
-		return fmt.Errorf("The metadata log could not be copied, so nothing was changed: %w", err)
+		return fmt.Errorf("Failed to back up the metadata log, so nothing was changed: %w", err)
 	}
 	if err := s.recover(); err != nil {
-		return fmt.Errorf("The recovery failed; the old metadata log is in %s. Remove the cause and run the command again: %w", backup, err)
+		return fmt.Errorf("The recovery failed; the old metadata log is in %s. Fix the cause and run the command again: %w", backup, err)
 	}
 	s.reportNextSteps(h.Stdout, backup)
 	return nil
@@ -114,11 +114,12 @@ func (h Host) recover(serverArgs []string, dryRun, confirmed bool) (err error) {
 
 func (h Host) confirm(s *survivor) bool {
 	if others := s.otherVoters(); len(others) > 0 {
-		fmt.Fprintf(h.Stdout, "\nIf the voters %s are running, the cluster splits in two. Type yes to confirm that they are stopped: ",
+		fmt.Fprintf(h.Stdout, "\nIf the voters %s are still running, the cluster will split in two. Type yes to confirm that they are "+
+			"stopped: ",
 			joinIDs(others))
 	} else {
 		fmt.Fprint(h.Stdout, "\nType yes to continue with this metadata: ")
 	}
-	line, _ := bufio.NewReader(h.Stdin).ReadString('\n') // an error leaves the line short
+	line, _ := bufio.NewReader(h.Stdin).ReadString('\n') // a read error leaves the line incomplete
 	return strings.TrimSpace(line) == "yes"
 }

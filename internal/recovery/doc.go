@@ -1,12 +1,16 @@
-// Package recovery implements `brolga quorum recover`, which makes one stopped controller the only voter of a quorum that
-// has lost its majority.
+// Package recovery implements `brolga quorum recover`, which makes one stopped controller the only voter of a quorum
+// that has lost its majority. It does not read or modify partition data.
 //
-// Invariants. Nothing is written before the operator has confirmed that the other voters are stopped, and the old metadata
-// log is copied first. The recovered metadata reuses no producer id, leader epoch, partition epoch or broker epoch that the
-// lost voters may have assigned. Its in-sync sets may be outdated, so no partition has a leader in it, and a replica is
-// only eligible without a comparison of the logs if it was in sync and no other one survives.
+// # Invariants
 //
-// Concurrency. Everything runs on the caller's goroutine, under the lock of the metadata directory.
+//   - Nothing is written until the operator has confirmed that the other voters are stopped, and the old metadata log
+//     is backed up first.
+//   - The recovered metadata reuses no producer ID, leader epoch, partition epoch or broker epoch that the lost voters
+//     may have assigned.
+//   - The surviving ISRs may be outdated, so all partitions are recovered without a leader. A replica can be elected
+//     without comparing logs only if it was in sync and is the only survivor.
 //
-// It does not read or change partition data.
+// # Concurrency
+//
+// The command runs on the caller's goroutine and holds the lock on the metadata directory.
 package recovery

@@ -10,7 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The lost voters may have assigned ids and epochs that the survivor does not know. A recovery skips far more than that.
+// The lost voters may have assigned IDs and epochs that the survivor does not know about, so a recovery skips ahead by
+// a large margin.
 const (
 	producerIDGap = 1_000_000_000
 	epochGap      = 100_000 // leader epochs and partition epochs
@@ -20,7 +21,7 @@ const (
 type replay struct {
 	editor      *metadata.Editor
 	image       *metadata.Image
-	timestampMs int64 // of the newest batch that has one; 0 if there is none after the snapshot
+	timestampMs int64 // latest batch timestamp; 0 if there is none after the snapshot
 }
 
 func newReplay() replay {
@@ -58,7 +59,8 @@ func (r *replay) Batch(b quorum.Batch) error {
 // Failed implements quorum.Observer.
 func (*replay) Failed(error) {}
 
-// writeRecovered calls add with the records of the recovered metadata. The replicas of the brokers in lost are gone.
+// writeRecovered calls add with each record of the recovered metadata. The replicas on the brokers in lost are treated
+// as lost.
 func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) error) error {
 	level := image.Feature(metadata.MetadataVersion)
 	write := func(r wire.Record) error {
@@ -70,7 +72,7 @@ func writeRecovered(image *metadata.Image, lost []int32, add func(value []byte) 
 			r.Fenced, r.InControlledShutdown = true, false
 		case *wire.PartitionRecord:
 			if max(r.LeaderEpoch, r.PartitionEpoch) > math.MaxInt32-2*epochGap {
-				return fmt.Errorf("partition %d of topic %v has too high an epoch for another recovery", r.PartitionId, r.TopicId)
+				return fmt.Errorf("the epoch of partition %d of topic %v is too high for another recovery", r.PartitionId, r.TopicId)
 			}
 			recoverPartition(r, lost, image.ELREnabled())
 		case *wire.ProducerIdsRecord:
@@ -104,8 +106,9 @@ func recoverPartition(r *wire.PartitionRecord, lost []int32, elr bool) {
 	case len(left) == 1 && slices.Contains(slices.Concat(r.Isr, r.EligibleLeaderReplicas), left[0]):
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, left, left
 	default:
-		// Without in-sync and eligible replicas, the controller compares the logs when the last known leader is back.
-		// That includes a single survivor that is known to be behind, because the lost voters may still have their partitions.
+		// With an empty ISR and ELR, the controller compares the logs once the last known leader returns. This also
+		// applies to a single survivor that is known to be behind, because the lost voters may still have their
+		// partition data.
 		r.Isr, r.EligibleLeaderReplicas, r.LastKnownElr = []int32{}, nil, left[:1]
 	}
 }

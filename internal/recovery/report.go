@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/internal/quorum"
 )
 
-// maxListed is the number of names after which a list is cut off.
+// maxListed is the number of names after which a list is truncated.
 const maxListed = 20
 
 // report prints what the surviving log contains and what may be lost.
@@ -22,14 +22,14 @@ func (s *survivor) report(w io.Writer) {
 		fmt.Fprintf(w, "  %-14s %s\n", name+":", fmt.Sprintf(format, args...))
 	}
 	fmt.Fprintf(w, "The metadata log of node %d in %s\n", s.cfg.NodeID(), s.dir)
-	line("Cluster id", "%s", s.meta.ClusterID)
+	line("Cluster ID", "%s", s.meta.ClusterID)
 	kind := "static"
 	if s.dynamic {
 		kind = "dynamic"
 	}
 	line("Voters", "%s (%s quorum)", joinIDs(slices.Sorted(slices.Values(append(s.otherVoters(), s.cfg.NodeID())))), kind)
 	line("Last epoch", "%d", s.stored.LastEpoch)
-	line("End offset", "%d (known to be committed: %d; the rest is kept too)", s.stored.EndOffset, s.stored.CommittedOffset)
+	line("End offset", "%d (committed up to at least %d; later records are also kept)", s.stored.EndOffset, s.stored.CommittedOffset)
 	since := "its last record"
 	if s.replay.timestampMs > 0 {
 		since = time.UnixMilli(s.replay.timestampMs).UTC().Format(time.RFC3339)
@@ -58,7 +58,7 @@ func (s *survivor) report(w io.Writer) {
 	}
 	gone, behind := s.partitionsAtRisk()
 	if lost := slices.DeleteFunc(s.lostBrokers(), func(id int32) bool { return image.Broker(id) == nil }); len(lost) > 0 {
-		fmt.Fprintf(w, "  - Records that only the brokers %s have.\n", joinIDs(lost))
+		fmt.Fprintf(w, "  - Records that are stored only on the brokers %s.\n", joinIDs(lost))
 	}
 	if len(gone) > 0 {
 		fmt.Fprintf(w, "  - Partitions without a surviving replica: %s\n", list(gone))
@@ -67,8 +67,8 @@ func (s *survivor) report(w io.Writer) {
 		fmt.Fprintf(w, "  - Partitions whose surviving replicas were not in sync: %s\n", list(behind))
 	}
 	if unknown := s.unknownPartitions(); len(unknown) > 0 {
-		fmt.Fprintf(w, "\nPartitions on this node that the metadata does not know: %s\n"+
-			"They are kept: at the next start their directories get the suffix -stray.\n", list(unknown))
+		fmt.Fprintf(w, "\nPartitions on this node that are missing from the metadata: %s\nTheir data is kept: at the next start, their "+
+			"directories will get the suffix -stray.\n", list(unknown))
 	}
 }
 
@@ -106,16 +106,17 @@ func (s *survivor) unknownPartitions() (names []string) {
 }
 
 func (s *survivor) reportNextSteps(w io.Writer, backup string) {
-	fmt.Fprintf(w, "\nRecovered: node %d is now the only voter. The old metadata log is in %s\n\nNext\n", s.cfg.NodeID(), backup)
-	fmt.Fprintln(w, "  - Start this node. Running brokers follow it automatically.")
+	fmt.Fprintf(w, "\nRecovered: node %d is now the only voter. The old metadata log is in %s\n\nNext steps\n", s.cfg.NodeID(), backup)
+	fmt.Fprintln(w, "  - Start this node. Running brokers will follow it automatically.")
 	if vacant := s.vacancies(); len(vacant) > 0 {
-		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They vote once they have caught up.\n",
+		fmt.Fprintf(w, "  - Start the controllers %s with their old configuration and empty disks. They will vote once they have caught "+
+			"up.\n",
 			joinIDs(quorum.NodeIDs(vacant)))
 	} else if s.dynamic && len(s.otherVoters()) > 0 {
 		fmt.Fprintln(w, "  - Start the other controllers with empty disks, and add each with kafka-metadata-quorum add-controller.")
 	}
-	fmt.Fprintln(w, "  - If partitions stay without a leader although all remaining brokers run, accept their best replicas with\n"+
-		"    kafka-leader-election --election-type unclean --all-topic-partitions")
+	fmt.Fprintln(w, "  - If partitions have no leader although all remaining brokers are running, elect their most complete replicas "+
+		"with\n    kafka-leader-election --election-type unclean --all-topic-partitions")
 }
 
 func joinIDs(ids []int32) string {

@@ -27,10 +27,10 @@ type survivor struct {
 	cfg  *config.Static
 	lock io.Closer
 	meta logdir.MetaProperties
-	dir  string // of the metadata log
+	dir  string // metadata log directory
 
 	stored  quorum.Stored
-	members []quorum.Member // of the lost quorum
+	members []quorum.Member // members of the lost quorum
 	dynamic bool
 	replay  replay
 }
@@ -67,7 +67,7 @@ func openSurvivor(fsys vfs.FS, cfg *config.Static, dryRun bool) (_ *survivor, er
 func (s *survivor) read() (err error) {
 	s.replay = newReplay()
 	if s.stored, err = quorum.Salvage(s.fs, s.dir, &s.replay); err != nil {
-		return fmt.Errorf("The metadata log in %s cannot be read: %w", s.dir, err)
+		return fmt.Errorf("Failed to read the metadata log in %s: %w", s.dir, err)
 	}
 	if s.replay.image.Feature(metadata.MetadataVersion) == 0 {
 		return fmt.Errorf("%s contains no metadata: run the command on a controller that still has its data", s.dir)
@@ -91,8 +91,8 @@ func (s *survivor) otherVoters() (ids []int32) {
 	return ids
 }
 
-// lostBrokers returns the nodes whose replicas are taken to be gone. In a quorum of three, a lost majority is both other
-// voters. In a larger one, some of them may have survived.
+// lostBrokers returns the nodes whose replicas are assumed to be lost. In a quorum of three, losing the majority means
+// losing both other voters. In a larger quorum some of them may have survived, so none is assumed lost.
 func (s *survivor) lostBrokers() (lost []int32) {
 	if others := s.otherVoters(); len(others) <= 2 {
 		lost = others
@@ -103,8 +103,8 @@ func (s *survivor) lostBrokers() (lost []int32) {
 	return lost
 }
 
-// checkOthersStopped returns an error if another controller of the cluster responds and has a usable log. Those that are
-// waiting with an empty disk do no harm.
+// checkOthersStopped returns an error if another controller of the cluster responds and has a usable log. Controllers
+// that are waiting with an empty disk are harmless.
 func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 	effective := &config.Effective{Static: s.cfg}
 	sec, err := security.Open(func() *config.Effective { return effective }, slog.New(slog.DiscardHandler))
@@ -123,7 +123,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 		address := m.Endpoints[0].Address()
 		conn := peer.NewConn(o, func() (string, bool) { return address, true })
 		state, err := quorum.QueryPeer(conn, s.cfg.NodeID(), wire.ZeroUUID, quorum.Query{})
-		_ = conn.Close() // nothing is lost with it
+		_ = conn.Close() // a close error loses no data
 		if err == nil && state.LastIndex > 0 && !state.Rejoining && (!state.Detailed || state.ClusterID == s.meta.ClusterID) {
 			return fmt.Errorf("Controller %d is running at %s and has a metadata log: stop it first. If the quorum has a majority, it "+
 				"needs no recovery. Nothing was changed", m.NodeID, address)
@@ -132,7 +132,7 @@ func (s *survivor) checkOthersStopped(dial peer.Dial) error {
 	return nil
 }
 
-// backUp copies the metadata log to a directory beside it, which the node ignores, and returns its path.
+// backUp copies the metadata log to a sibling directory, which the node ignores, and returns its path.
 func (s *survivor) backUp(now time.Time) (string, error) {
 	base := s.dir + ".before-recovery-" + now.UTC().Format("20060102T150405Z")
 	backup := base
@@ -193,7 +193,7 @@ func (s *survivor) vacancies() []quorum.Member {
 // recover replaces the metadata log.
 func (s *survivor) recover() error {
 	self := quorum.Member{NodeID: s.cfg.NodeID(), DirectoryID: wire.UUID(s.meta.DirectoryID)}
-	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) { // the configuration comes last and wins
+	for _, m := range slices.Concat(s.members, bootstrap.ConfiguredVoters(s.cfg)) { // the configuration comes last and takes precedence
 		if m.NodeID == self.NodeID {
 			self.Endpoints = m.Endpoints
 		}

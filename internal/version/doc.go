@@ -1,8 +1,6 @@
-// Package version holds the version numbers that the tools and the console report.
+// Package version holds the version numbers that the tools and the console report. Protocol versions and feature levels
+// are defined by packages wire and metadata.
 //
-// Invariants. Kafka equals the file KAFKA_VERSION in the root of the repository, from which the wire types are generated.
-//
-// Concurrency. It has only constants.
-//
-// It does not define protocol versions or feature levels: packages wire and metadata do.
+// The constant Kafka must match the file KAFKA_VERSION in the repository root, which selects the release from which the
+// wire types are generated.
 package version

@@ -52,7 +52,7 @@ func TestFirstStart(t *testing.T) {
 	f.AwaitBrokers(t, 3)
 	id := mustAgree(t, f)
 	mustLog(t, f.Nodes[0], "this is the first start of a new cluster clusterId="+id)
-	mustLog(t, f.Nodes[1], "Learned the cluster id from a controller clusterId="+id)
+	mustLog(t, f.Nodes[1], "Learned the cluster ID from a controller clusterId="+id)
 
 	oneTopic(t, f, "t")
 	for _, n := range f.Nodes {
@@ -110,7 +110,7 @@ func TestFirstStartOfOtherVoters(t *testing.T) {
 		n.Start(t)
 	}
 	mustLog(t, odd,
-		"controller.quorum.voters names the controllers [1 3] here and [1 2 3] on controller 1: it has to be the same on all of them")
+		"controller.quorum.voters lists the controllers [1 3] on this node but [1 2 3] on controller 1; it must be the same on all controllers")
 	for _, n := range f.Nodes {
 		if id := clusterIDOf(n); id != "" {
 			t.Errorf("node %d has the id %s", n.ID, id)

@@ -47,7 +47,7 @@ func TestUnformattedNodes(t *testing.T) {
 		t.Errorf("code %d", code)
 	}
 	for _, part := range []string{
-		"belongs to cluster " + f.ClusterID, "CLUSTER_ID says other-cluster-id-0000A", "set CLUSTER_ID=" + f.ClusterID,
+		"belongs to cluster " + f.ClusterID, "CLUSTER_ID is other-cluster-id-0000A", "set CLUSTER_ID=" + f.ClusterID,
 	} {
 		if !strings.Contains(broker.Log(), part) {
 			t.Errorf("the refusal does not say %q:\n%s", part, broker.Log())

@@ -30,7 +30,7 @@ func TestAllStop(t *testing.T) {
 		}
 		times = append(times, time.Since(begin))
 		for _, n := range f.Nodes {
-			if strings.Contains(n.Log(), "Stopping without having given all leaderships away") {
+			if strings.Contains(n.Log(), "Controlled shutdown did not complete") {
 				t.Errorf("node %d was not let go", n.ID)
 			}
 			n.Start(t)

@@ -324,7 +324,7 @@ func TestGrowFromOneNodeToThree(t *testing.T) {
 				one.Stop()
 				for _, one.Overrides = range [][]string{nil, dynamicConfig} {
 					startAll(one)
-					one.mustExit("kafka-features upgrade --feature kraft.version=1", "a cluster of its own by mistake")
+					one.mustExit("kafka-features upgrade --feature kraft.version=1", "a separate cluster by mistake")
 				}
 				one.Overrides = first
 				startAll(one)

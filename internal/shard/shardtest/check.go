@@ -7,17 +7,15 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// Snapshotter is a machine whose replicated state a test can compare: Snapshot
-// returns a value that shares nothing with the machine, holds no soft state, and is
-// equal (reflect.DeepEqual) for equal states.
+// Snapshotter is a machine whose replicated state can be compared in tests. Snapshot must return a deep copy without
+// soft state, such that equal states are equal under reflect.DeepEqual.
 type Snapshotter interface {
 	shard.Machine
 	Snapshot() any
 }
 
-// CheckReplay fails the test if the live machine's replicated state is not what
-// the log says: it replays the whole log into fresh and compares. The shard must
-// lead, and nothing else may append meanwhile from outside the shard.
+// CheckReplay replays the whole log into fresh and fails the test if its replicated state differs from that of live.
+// The shard must be leading, and nothing else may append to the log concurrently.
 func CheckReplay(t testing.TB, s *shard.Shard, log shard.Log, live, fresh Snapshotter) {
 	t.Helper()
 	type pair struct{ live, fresh any }
@@ -28,9 +26,9 @@ func CheckReplay(t testing.TB, s *shard.Shard, log shard.Log, live, fresh Snapsh
 		return nil, pair{live.Snapshot(), fresh.Snapshot()}, nil
 	})
 	if err != nil {
-		t.Fatalf("checking the live state against the log: %v", err)
+		t.Fatalf("failed to compare the live state with the log: %v", err)
 	}
 	if !reflect.DeepEqual(got.live, got.fresh) {
-		t.Fatalf("the live state is not what the log says:\nlive %+v\nlog  %+v", got.live, got.fresh)
+		t.Fatalf("the live state differs from the replayed log:\nlive %+v\nlog  %+v", got.live, got.fresh)
 	}
 }

@@ -2,8 +2,7 @@ package shardtest
 
 import "sync"
 
-// ConfirmLog is a Log whose leader must confirm its leadership before a read is
-// answered, as the quorum's must.
+// ConfirmLog is a Log that, like the quorum, requires leadership to be confirmed before a read completes.
 type ConfirmLog struct {
 	*Log
 	mu    sync.Mutex
@@ -12,7 +11,7 @@ type ConfirmLog struct {
 	held  []func(err error)
 }
 
-// NewConfirmLog returns a ConfirmLog that confirms at once.
+// NewConfirmLog returns a ConfirmLog that confirms immediately.
 func NewConfirmLog() *ConfirmLog { return &ConfirmLog{Log: NewLog()} }
 
 // Confirm implements shard.Confirmer.
@@ -28,14 +27,14 @@ func (l *ConfirmLog) Confirm(_ int32, done func(err error)) {
 	done(nil)
 }
 
-// HoldConfirms keeps confirmations unanswered until EndConfirms.
+// HoldConfirms keeps confirmations pending until EndConfirms is called.
 func (l *ConfirmLog) HoldConfirms() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.hold = true
 }
 
-// EndConfirms ends every confirmation that is under way with err.
+// EndConfirms completes every pending confirmation with err.
 func (l *ConfirmLog) EndConfirms(err error) {
 	l.mu.Lock()
 	held := l.held
@@ -46,7 +45,7 @@ func (l *ConfirmLog) EndConfirms(err error) {
 	}
 }
 
-// Confirms is how often Confirm was called.
+// Confirms returns the number of calls to Confirm.
 func (l *ConfirmLog) Confirms() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()

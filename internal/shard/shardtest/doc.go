@@ -1,10 +1,6 @@
-// Package shardtest helps to test what runs on a shard: a log in memory whose
-// commits, failures and epochs a test controls, and a checker that compares a live
-// machine with one rebuilt from the log.
+// Package shardtest provides utilities for testing state machines that run on a shard: an in-memory log whose commits,
+// failures and epochs are controlled by the test, and a check that compares a live machine with one rebuilt from the
+// log.
 //
-// A Log starts in the easy mode: every append succeeds and is committed at once.
-//
-// All methods may be called from any goroutine.
-//
-// It is for tests only and keeps no bytes in any format.
+// By default, every append to a Log succeeds and is committed immediately. All methods are safe for concurrent use.
 package shardtest

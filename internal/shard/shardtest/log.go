@@ -7,24 +7,24 @@ import (
 	"github.com/brolga-io/brolga/internal/shard"
 )
 
-// Log is a shard.Log in memory.
+// Log is an in-memory shard.Log.
 type Log struct {
 	mu        sync.Mutex
 	records   []shard.Record
 	batches   []int64 // exclusive end offset of each batch
 	epoch     int32
-	open      bool // somebody leads in epoch
+	open      bool // epoch has a leader
 	committed int64
-	frozen    map[int32]int64 // what Committed was when an epoch ended
+	frozen    map[int32]int64 // final committed offset of each ended epoch
 	held      bool
 	failure   error
 	listeners []func()
 	readHook  func(offset int64) error
-	start     int64 // records before it were deleted
+	start     int64 // log start offset
 }
 
-// NewLog returns an empty log that commits everything at once and accepts the
-// first epoch that appends to it, and every later one, as the leader's.
+// NewLog returns an empty log that commits every append immediately. An append with a higher epoch implicitly starts
+// that epoch.
 func NewLog() *Log { return &Log{frozen: map[int32]int64{}} }
 
 // Append implements shard.Log.
@@ -53,12 +53,12 @@ func (l *Log) Append(epoch int32, recs []shard.Record) (int64, error) {
 		return end, nil
 	}
 	l.committed = end
-	l.tellUnlock()
+	l.unlockAndNotify()
 	return end, nil
 }
 
-// tellUnlock gives up mu and tells the listeners of a commit.
-func (l *Log) tellUnlock() {
+// unlockAndNotify releases mu and notifies the listeners of a commit.
+func (l *Log) unlockAndNotify() {
 	listeners := l.listeners
 	l.mu.Unlock()
 	for _, fn := range listeners {
@@ -109,7 +109,7 @@ func (l *Log) DeleteBefore(epoch int32, offset int64) error {
 	case epoch != l.epoch || !l.open:
 		return shard.ErrStaleEpoch
 	case offset > l.committed:
-		panic("BUG: records are deleted that are not committed")
+		panic("BUG: deleting uncommitted records")
 	}
 	l.start = max(l.start, offset)
 	return nil
@@ -122,8 +122,8 @@ func (l *Log) Start() int64 {
 	return l.start
 }
 
-// Elect begins a leader epoch: appends under older epochs are refused from now on,
-// and what Committed says for them never moves again.
+// Elect starts a leader epoch. Appends with older epochs are rejected from now on, and their committed offsets are
+// frozen.
 func (l *Log) Elect(epoch int32) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -153,36 +153,36 @@ func (l *Log) Hold() {
 	l.held = true
 }
 
-// CommitTo commits everything below the exclusive offset and tells the listeners.
+// CommitTo commits the records below offset and notifies the listeners.
 func (l *Log) CommitTo(offset int64) {
 	l.mu.Lock()
 	l.committed = max(l.committed, min(offset, int64(len(l.records))))
-	l.tellUnlock()
+	l.unlockAndNotify()
 }
 
-// Release commits everything, now and from now on.
+// Release commits all records and resumes committing immediately.
 func (l *Log) Release() {
 	l.mu.Lock()
 	l.held = false
 	l.committed = int64(len(l.records))
-	l.tellUnlock()
+	l.unlockAndNotify()
 }
 
-// FailAppends lets every append fail with err; nil ends that.
+// FailAppends makes every append fail with err. A nil err restores normal operation.
 func (l *Log) FailAppends(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.failure = err
 }
 
-// HookReads calls fn before each record that Read gives; its error ends the read.
+// HookReads registers fn to be called before each record that Read delivers. An error from fn aborts the read.
 func (l *Log) HookReads(fn func(offset int64) error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.readHook = fn
 }
 
-// TruncateTo cuts an uncommitted tail, as a new leader does to an old one's log.
+// TruncateTo truncates an uncommitted suffix, as happens to an old leader's log after a leader change.
 func (l *Log) TruncateTo(offset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -195,7 +195,7 @@ func (l *Log) TruncateTo(offset int64) {
 	}
 }
 
-// End is the exclusive end offset.
+// End returns the exclusive end offset.
 func (l *Log) End() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -24,9 +24,8 @@ func small(t *testing.T) *Image {
 	return image
 }
 
-// TestMisfits: a record that contradicts the image causes an error and leaves the image
-// unchanged.
-func TestMisfits(t *testing.T) {
+// A record that contradicts the image causes an error and leaves the image unchanged.
+func TestInconsistentRecords(t *testing.T) {
 	for name, r := range map[string]wire.Record{
 		"topic name twice":      &wire.TopicRecord{Name: "t", TopicId: wire.UUID{2}},
 		"topic id twice":        &wire.TopicRecord{Name: "u", TopicId: wire.UUID{1}},
@@ -79,7 +78,7 @@ func TestTransactionWithinTransaction(t *testing.T) {
 	}
 }
 
-// TestTransactionIsInvisibleUntilItEnds (KIP-868).
+// The records of a metadata transaction (KIP-868) are not visible until it ends.
 func TestTransactionIsInvisibleUntilItEnds(t *testing.T) {
 	open, delta, err := small(t).Apply([]wire.Record{
 		&wire.BeginTransactionRecord{Name: ptr("x")},
@@ -102,8 +101,8 @@ func TestTransactionIsInvisibleUntilItEnds(t *testing.T) {
 	}
 }
 
-// TestTransactionThatDoesNotFit fails when it ends.
-func TestTransactionThatDoesNotFit(t *testing.T) {
+// A transaction with an inconsistent record fails when it ends.
+func TestInconsistentTransaction(t *testing.T) {
 	_, _, err := small(t).Apply([]wire.Record{
 		&wire.BeginTransactionRecord{}, &wire.RemoveTopicRecord{TopicId: wire.UUID{2}}, &wire.EndTransactionRecord{},
 	}, 7, 1)
@@ -112,8 +111,7 @@ func TestTransactionThatDoesNotFit(t *testing.T) {
 	}
 }
 
-// TestConfigWrittenAgain: setting the same value again is part of the delta, so that a broker
-// reloads a key store (KAFKA-14136).
+// Setting a config to its current value is included in the delta, so that a broker reloads its keystore (KAFKA-14136).
 func TestConfigWrittenAgain(t *testing.T) {
 	r := &wire.ConfigRecord{ResourceType: BrokerResource, ResourceName: "1", Name: "ssl.keystore.location", Value: ptr("/k")}
 	first, _, err := small(t).Apply([]wire.Record{r}, 5, 1)
@@ -132,7 +130,7 @@ func TestConfigWrittenAgain(t *testing.T) {
 	}
 }
 
-// TestTopicRecreated: the topic has a new id and none of the old configs.
+// A recreated topic has a new ID and none of the old configs.
 func TestTopicRecreated(t *testing.T) {
 	image, _, err := small(t).Apply([]wire.Record{
 		&wire.ConfigRecord{ResourceType: TopicResource, ResourceName: "t", Name: "retention.ms", Value: ptr("1")},
