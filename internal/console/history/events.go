@@ -51,6 +51,9 @@ const (
 	MembersChanged
 	BrokerOffline
 	BrokerOnline
+	// BrokerUnresponsive is a broker that has stopped responding but has not been fenced, for example for lack of a quorum.
+	// It is stored as BrokerOffline.
+	BrokerUnresponsive
 )
 
 // Effect is a change of one topic, of one partition or of the active controller. Effects with a common cause become
@@ -142,7 +145,6 @@ func (b *Batch) add(e *event) {
 		b.omitted++
 		return
 	}
-	e.At = millis(b.At)
 	b.events = append(b.events, e)
 }
 
@@ -155,12 +157,15 @@ func (s *Store) AddBatch(b *Batch) {
 	defer s.mu.Unlock()
 	l, now := &s.events, millis(b.At)
 	for _, e := range b.events {
+		e.At = now
 		switch {
 		case e.Cause == nil:
 		case e.Cause.Change == MembersChanged:
 			l.mergeRebalance(e)
-		case e.Cause.Change == BrokerOffline:
-			l.mergeShutdown(e)
+		case e.Cause.Change == BrokerOffline || e.Cause.Change == BrokerUnresponsive:
+			if l.mergeOutage(e) {
+				continue
+			}
 		case e.Group != "":
 			e.Author = l.takeAuthor(subject{e.Cause.Change, e.Group}, now)
 		}
@@ -304,6 +309,19 @@ func (l *eventLog) mergeRebalance(e *event) {
 		}
 		return
 	}
+}
+
+// mergeOutage reports whether a broker's outage is already listed. A broker usually stops responding before it is fenced.
+func (l *eventLog) mergeOutage(e *event) bool {
+	fenced := e.Cause.Change == BrokerOffline
+	e.Cause.Change = BrokerOffline
+	listed := l.latest(*e.Cause, e.At)
+	if listed == nil {
+		l.mergeShutdown(e)
+	} else if fenced {
+		listed.Sentence, listed.saved = e.Sentence, false
+	}
+	return listed != nil
 }
 
 // mergeShutdown moves recent effects into the event of a broker that went offline: in a controlled shutdown, it hands

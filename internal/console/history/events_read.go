@@ -52,6 +52,9 @@ func (e *event) render(v *Viewer) (view.Event, bool) {
 	if e.Topic != "" && !v.Topic(e.Topic) || e.Group != "" && !v.Group(e.Group) || e.Restricted && !v.Everything {
 		return view.Event{}, false
 	}
+	if e.Kind == view.EventController && !v.Describe {
+		return view.Event{}, false
+	}
 	shown := e.Event
 	switch {
 	case e.Author == nil:

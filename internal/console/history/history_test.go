@@ -198,3 +198,13 @@ func TestRoutineEventsDoNotDisplaceIncidents(t *testing.T) {
 		t.Errorf("expired events are listed: %v", page.Events)
 	}
 }
+
+func TestBrokerOutageIsListedOnce(t *testing.T) {
+	s := New()
+	for i, change := range []Change{BrokerUnresponsive, BrokerOffline, BrokerUnresponsive, BrokerOnline, BrokerUnresponsive} {
+		b := &Batch{At: at(i)}
+		b.AddBroker(change, view.Event{Kind: view.EventBroker, Broker: new(int32(2)), Sentence: fmt.Sprint(i)})
+		s.AddBatch(b)
+	}
+	checkEvents(t, s, alice(), "4", "3", "1")
+}

@@ -27,16 +27,16 @@ none NaN
 	}
 	was := &BrokerMetrics{At: time.Unix(8, 0), Brokers: map[int32]Samples{1: {"bytes_total": 1}, 2: {"bytes_total": 9}}}
 	if rate := now.rate(was, "bytes_total"); rate != 2 {
-		t.Errorf("%v bytes/s: a broker that began anew or is new counts", rate)
+		t.Errorf("got %v bytes/s, want new and restarted brokers to be ignored", rate)
 	}
 	if rate := (&BrokerMetrics{At: now.At, Brokers: now.Brokers, Missing: true}).rate(was, "bytes_total"); rate != history.Unknown {
-		t.Errorf("%v bytes/s of some brokers pass for all", rate)
+		t.Errorf("got %v bytes/s although a broker is missing", rate)
 	}
 	if most := now.largest("none"); most != history.Unknown {
-		t.Errorf("nothing measured is %v", most)
+		t.Errorf("got %v for a metric without observations", most)
 	}
 	if _, err := parseSamples(io.LimitReader(strings.NewReader(strings.Repeat("x", 1<<20)), 1<<20)); err == nil {
-		t.Error("an endless line is accepted")
+		t.Error("an oversized line was accepted")
 	}
 }
 
@@ -54,7 +54,7 @@ func TestWhereMetricsAre(t *testing.T) {
 		{"none", true, ""},
 	} {
 		if got := metricsAddress(c.listener, "broker", c.local); got != c.want {
-			t.Errorf("%s, local %v: %s, not %s", c.listener, c.local, got, c.want)
+			t.Errorf("%s, local %v: got %s, want %s", c.listener, c.local, got, c.want)
 		}
 	}
 }

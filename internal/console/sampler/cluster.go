@@ -59,7 +59,8 @@ type Cluster struct {
 	quorumDeniedUntil atomic.Int64
 
 	grants             *Poller[grants]
-	chartsWatchedUntil atomic.Int64 // Unix time in nanoseconds
+	chartsWatchedUntil atomic.Int64    // Unix time in nanoseconds
+	controller         controllerWatch // used only by the Meta poller
 	sampleNow          chan struct{}
 
 	ctx     context.Context

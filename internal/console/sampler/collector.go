@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
 )
@@ -21,8 +19,6 @@ const (
 	samplePerPartition    = 3 * time.Millisecond
 	// sampleTimeout is how long a sample waits for each round of requests.
 	sampleTimeout = 12 * time.Second
-	// brokerCheckInterval is how often the list of brokers is checked between two requests for all metadata.
-	brokerCheckInterval = 2 * time.Second
 	// idleMetadataInterval is how often a collector requests all metadata of a small cluster while no page is open.
 	idleMetadataInterval = 5 * time.Second
 	// historyCloseTimeout limits the wait for the last write, so that a hung disk cannot delay a shutdown.
@@ -75,42 +71,6 @@ func (k *Cluster) addRestartEvent() {
 	k.Store.AddBatch(b)
 }
 
-// watchBrokers requests all metadata as soon as a broker goes offline or comes online. Its own request names no topics,
-// so its cost does not depend on the size of the cluster.
-func (k *Cluster) watchBrokers(ctx context.Context) {
-	tick := time.NewTicker(brokerCheckInterval)
-	defer tick.Stop()
-	unreachable := false
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		req := kmsg.NewPtrMetadataRequest()
-		req.Topics = []kmsg.MetadataRequestTopic{} // nil means all topics
-		resp, err := k.requestAny(ctx, req)
-		m := k.Meta.Newest.Load()
-		if ctx.Err() != nil {
-			return
-		}
-		if m != nil && unreachable != (err != nil) {
-			unreachable = err != nil
-			k.addReachabilityEvent(unreachable)
-		}
-		if err == nil && (m == nil || k.Meta.Problem() != nil || !m.sameOnlineBrokers(resp.(*kmsg.MetadataResponse).Brokers)) {
-			k.Meta.PollNow()
-		}
-	}
-}
-
-func (m *Metadata) sameOnlineBrokers(online []kmsg.MetadataResponseBroker) bool {
-	return len(online) == m.Online() && !slices.ContainsFunc(online, func(b kmsg.MetadataResponseBroker) bool {
-		known, _ := m.Broker(b.NodeID)
-		return !known.Online
-	})
-}
-
 // touchCharts shortens the interval between samples while a page is open.
 func (k *Cluster) touchCharts() {
 	now := k.Now()
@@ -143,7 +103,10 @@ func (k *Cluster) runSamples(ctx context.Context) {
 			const minSpacing = time.Second // a rate over a shorter time is mostly noise
 			timer.Reset(max(0, minSpacing-k.Now().Sub(previous.at)))
 			continue
-		case <-timer.C:
+		case due := <-timer.C:
+			if time.Since(due) > watchedSampleInterval {
+				previous = snapshot{} // the process was stopped, so the chart gets a gap
+			}
 		}
 		current := k.takeSnapshot(ctx)
 		if ctx.Err() != nil {

@@ -3,6 +3,7 @@ package sampler
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -16,10 +17,11 @@ func (k *Cluster) onMetadata(was, now *Metadata) {
 		return
 	}
 	k.Store.SetClusterID(now.ClusterID)
+	b := &history.Batch{At: now.At}
+	k.controller.addEvents(b, now)
 	if was == nil || was.ClusterID != now.ClusterID {
 		return
 	}
-	b := &history.Batch{At: now.At}
 	addBrokerEvents(b, was, now)
 	for _, name := range now.Names {
 		switch t, before := now.Topics[name], was.Topics[name]; {
@@ -59,9 +61,32 @@ func addBrokerEvents(batch *history.Batch, was, now *Metadata) {
 			batch.Add(event(view.LevelInfo, fmt.Sprintf("now advertises %s:%d", b.Host, b.Port)))
 		}
 	}
-	if was.Controller != now.Controller && now.Controller >= 0 {
-		batch.AddEffect(history.Effect{Change: history.ControllerChanged, From: was.Controller, To: now.Controller,
-			Sentence: fmt.Sprintf("Node %d became the active controller.", now.Controller)})
+}
+
+// controllerWatch tracks the active controller across metadata responses, in which it can be briefly unknown.
+type controllerWatch struct {
+	known   bool
+	last    int32
+	missing time.Time // when there was first no active controller; zero if there is one
+	outage  bool      // recorded as an event
+}
+
+// minControllerOutage is how long there must be no active controller before an event is recorded. An election is shorter.
+const minControllerOutage = 4 * time.Second
+
+func (w *controllerWatch) addEvents(b *history.Batch, m *Metadata) {
+	switch {
+	case m.Controller >= 0:
+		if w.known && (w.outage || m.Controller != w.last) {
+			b.AddEffect(history.Effect{Change: history.ControllerChanged, From: w.last, To: m.Controller,
+				Sentence: fmt.Sprintf("Node %d became the active controller.", m.Controller)})
+		}
+		*w = controllerWatch{known: true, last: m.Controller}
+	case w.missing.IsZero():
+		w.missing = m.At
+	case w.known && !w.outage && m.At.Sub(w.missing) >= minControllerOutage:
+		w.outage = true
+		b.Add(view.Event{Kind: view.EventController, Status: view.LevelBad, Sentence: "The controller quorum has no leader."})
 	}
 }
 
@@ -97,17 +122,6 @@ func addPartitionEvents(b *history.Batch, was, now *Topic) {
 			}
 		}
 	}
-}
-
-// addReachabilityEvent records that no broker responds, or that one responds again.
-func (k *Cluster) addReachabilityEvent(unreachable bool) {
-	e := view.Event{Kind: view.EventBroker, Status: view.LevelGood, Sentence: "The cluster is reachable again."}
-	if unreachable {
-		e.Status, e.Sentence = view.LevelBad, "The cluster became unreachable: no broker responds."
-	}
-	b := &history.Batch{At: k.Now()}
-	b.Add(e)
-	k.Store.AddBatch(b)
 }
 
 // onGroups records the differences between two lists of groups as events.

@@ -65,3 +65,27 @@ func TestSimilarChangesAreOneEvent(t *testing.T) {
 	checkEvents(t, []*Metadata{twoBrokers(0, true, 1, 2, 1, 2), twoBrokers(1, true, 1, 1, 1, 2), more, twoBrokers(201, true, 2, 1, 1, 2)},
 		"3 topics were deleted.", "Topic t was expanded from 1 to 2 partitions.", "3 topics were created.", "t-0: leader changed from 2 to 1.")
 }
+
+func TestControllerOutage(t *testing.T) {
+	var responses []*Metadata
+	for i, controller := range []int32{1, 1, -1, 1, -1, -1, -1, 1} {
+		responses = append(responses, twoBrokers(int64(5*i), true, 1, 1, 1, 2))
+		responses[i].Controller = controller
+	}
+	checkEvents(t, responses, "Node 1 became the active controller.", "The controller quorum has no leader.")
+}
+
+// Without a quorum, nothing fences a failed broker, so only its silence shows the outage.
+func TestUnresponsiveBroker(t *testing.T) {
+	k := &Cluster{Store: history.New(), Options: Options{Unrestricted: true}}
+	var failures map[int32]int
+	for _, responds := range []bool{true, false, true, false, false, false, true} {
+		b := &history.Batch{At: time.Unix(1000, 0)}
+		failures = addOutageEvents(b, failures, map[int32]bool{1: true, 2: responds, 3: false})
+		k.Store.AddBatch(b)
+	}
+	events := k.Store.Events(k.Viewer(t.Context()), time.Unix(1000, 0), view.EventQuery{Limit: 9}).Events
+	if len(events) != 2 || events[0].Sentence != "Broker 2 is responding again." || events[1].Sentence != "Broker 2 is down or unreachable." {
+		t.Errorf("got %+v", events)
+	}
+}

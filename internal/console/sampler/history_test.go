@@ -38,12 +38,12 @@ func TestNewCommittedOffsetsAreNoFallingBehind(t *testing.T) {
 			}
 			return look{1000, []int64{300, 300, 300}}
 		})},
-		"set back": {view.TrendSteady, repeat(10, func(i int) look { return look{1000, []int64{int64(900 * (1 - i/5)), 1000, 1000}} })},
-		"commits every five seconds what it reads": {view.TrendSteady, repeat(20, func(i int) look {
+		"offset reset": {view.TrendSteady, repeat(10, func(i int) look { return look{1000, []int64{int64(900 * (1 - i/5)), 1000, 1000}} })},
+		"caught up with periodic commits": {view.TrendSteady, repeat(20, func(i int) look {
 			n := int64(1000 + i*500)
 			return look{n + int64(i*20), []int64{n - int64(i%3)*50, n, n}}
 		})},
-		"really falling off": {view.TrendGrowing, repeat(10, func(i int) look { return look{1000 + int64(i)*100, []int64{900, 900, 900}} })},
+		"falling behind": {view.TrendGrowing, repeat(10, func(i int) look { return look{1000 + int64(i)*100, []int64{900, 900, 900}} })},
 	} {
 		h := newHistory()
 		for i, l := range c.looks {
@@ -61,7 +61,7 @@ func TestNewCommittedOffsetsAreNoFallingBehind(t *testing.T) {
 			h.groups(ends(l.end), &Groups{At: now, Groups: map[string]*Group{"g": s}})
 		}
 		if got := h.TrendOf("g"); got != c.want {
-			t.Errorf("%s: %s, not %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -2,8 +2,10 @@ package sampler
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brolga-io/brolga/internal/console/failure"
@@ -25,39 +27,14 @@ type ListedOffset struct {
 // ListOffsets requests the first offsets with a timestamp from the leaders. If a partition
 // fails, its result contains the error.
 func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[TopicPartition]int64) map[TopicPartition]ListedOffset {
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.IsolationLevel = isolation
-	at := map[string]int{}
-	for p, timestamp := range want {
-		i, ok := at[p.Topic]
-		if !ok {
-			t := kmsg.NewListOffsetsRequestTopic()
-			t.Topic = p.Topic
-			i = len(req.Topics)
-			at[p.Topic] = i
-			req.Topics = append(req.Topics, t)
-		}
-		rp := kmsg.NewListOffsetsRequestTopicPartition()
-		rp.Partition, rp.Timestamp = p.Partition, timestamp
-		req.Topics[i].Partitions = append(req.Topics[i].Partitions, rp)
-	}
 	found := make(map[TopicPartition]ListedOffset, len(want))
-	if len(want) == 0 {
-		return found
+	remaining := want
+	if m := k.Meta.Newest.Load(); m != nil && len(want) > maxRoutedPartitions {
+		remaining = k.listOffsetsAtLeaders(ctx, m, isolation, want, found)
 	}
-	for _, shard := range k.Client.RequestSharded(ctx, req) {
-		if shard.Err != nil {
-			for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
-				for _, p := range t.Partitions {
-					found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{-1, -1, shard.Err}
-				}
-			}
-			continue
-		}
-		for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-			for _, p := range t.Partitions {
-				found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{p.Offset, p.Timestamp, kerr.ErrorForCode(p.ErrorCode)}
-			}
+	if len(remaining) > 0 {
+		for _, shard := range k.Client.RequestSharded(ctx, newListOffsetsRequest(isolation, remaining)) {
+			addListedOffsets(found, shard)
 		}
 	}
 	for p := range want {
@@ -66,6 +43,81 @@ func (k *Cluster) ListOffsets(ctx context.Context, isolation int8, want map[Topi
 		}
 	}
 	return found
+}
+
+// maxRoutedPartitions is the size of the largest ListOffsets request that the client library routes. It fetches the
+// metadata of all requested topics first, which costs more than the request itself.
+const maxRoutedPartitions = 500
+
+// listOffsetsAtLeaders sends requests to the leaders in m and adds the results to found. It returns the part of want for
+// which m is out of date.
+func (k *Cluster) listOffsetsAtLeaders(
+	ctx context.Context, m *Metadata, isolation int8, want map[TopicPartition]int64, found map[TopicPartition]ListedOffset,
+) map[TopicPartition]int64 {
+	byLeader, remaining := map[int32]map[TopicPartition]int64{}, map[TopicPartition]int64{}
+	for p, timestamp := range want {
+		t := m.Topics[p.Topic]
+		if t == nil || p.Partition < 0 || int(p.Partition) >= len(t.Partitions) || t.Partitions[p.Partition].Leader < 0 {
+			remaining[p] = timestamp
+			continue
+		}
+		leader := t.Partitions[p.Partition].Leader
+		if byLeader[leader] == nil {
+			byLeader[leader] = make(map[TopicPartition]int64, len(want)/max(1, m.Online()))
+		}
+		byLeader[leader][p] = timestamp
+	}
+	shards := make(chan kgo.ResponseShard, len(byLeader))
+	for leader, part := range byLeader {
+		go func() {
+			shard := kgo.ResponseShard{Req: newListOffsetsRequest(isolation, part)}
+			shard.Resp, shard.Err = k.Client.Broker(int(leader)).RetriableRequest(ctx, shard.Req)
+			shards <- shard
+		}()
+	}
+	for range byLeader {
+		addListedOffsets(found, <-shards)
+	}
+	for p, l := range found {
+		if errors.Is(l.Err, kerr.NotLeaderForPartition) {
+			remaining[p] = want[p]
+		}
+	}
+	return remaining
+}
+
+func newListOffsetsRequest(isolation int8, want map[TopicPartition]int64) *kmsg.ListOffsetsRequest {
+	req := kmsg.NewPtrListOffsetsRequest()
+	req.IsolationLevel = isolation
+	index := make(map[string]int, len(want))
+	for p, timestamp := range want {
+		i, ok := index[p.Topic]
+		if !ok {
+			i = len(req.Topics)
+			index[p.Topic] = i
+			req.Topics = append(req.Topics, kmsg.ListOffsetsRequestTopic{Topic: p.Topic})
+		}
+		partition := kmsg.NewListOffsetsRequestTopicPartition()
+		partition.Partition, partition.Timestamp = p.Partition, timestamp
+		req.Topics[i].Partitions = append(req.Topics[i].Partitions, partition)
+	}
+	return req
+}
+
+func addListedOffsets(found map[TopicPartition]ListedOffset, shard kgo.ResponseShard) {
+	if shard.Err != nil {
+		for _, t := range shard.Req.(*kmsg.ListOffsetsRequest).Topics {
+			for _, p := range t.Partitions {
+				found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{-1, -1, shard.Err}
+			}
+		}
+		return
+	}
+	for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
+		for _, p := range t.Partitions {
+			found[TopicPartition{t.Topic, p.Partition}] = ListedOffset{p.Offset, p.Timestamp, kerr.ErrorForCode(p.ErrorCode)}
+		}
+	}
 }
 
 // Bounds are the first offset of a partition and the one after the last record.

@@ -39,7 +39,7 @@ func TestPollerPace(t *testing.T) {
 				defer cancel()
 				p.run(ctx, time.Now, func() bool { return c.watched })
 				if n := asked.Load(); n < c.least || n > c.most {
-					t.Errorf("asked %d times in ten minutes", n)
+					t.Errorf("got %d requests in ten minutes", n)
 				}
 			})
 		})
@@ -60,7 +60,7 @@ func TestPollerThatIsAskedOnly(t *testing.T) {
 		go p.run(ctx, time.Now, func() bool { return true })
 		time.Sleep(10 * time.Minute)
 		if asked := count.Load(); asked != 0 {
-			t.Errorf("asked %d times though nobody wants to know", asked)
+			t.Errorf("got %d requests without demand", asked)
 		}
 		for range 100 { // a page that looks four times a second
 			p.Fresh(t.Context(), time.Now, p.Interval())
@@ -68,11 +68,11 @@ func TestPollerThatIsAskedOnly(t *testing.T) {
 		}
 		asked := count.Load()
 		if asked < 10 || asked > 14 {
-			t.Errorf("asked %d times in 25 s; a question of 100 ms may be asked every 2 s", asked)
+			t.Errorf("got %d requests in 25 s, want one every 2 s", asked)
 		}
 		time.Sleep(time.Hour)
 		if more := count.Load() - asked; more > 1 {
-			t.Errorf("it goes on asking: %d times", more)
+			t.Errorf("got %d requests after demand ended", more)
 		}
 	})
 }
@@ -92,24 +92,24 @@ func TestPollerFresh(t *testing.T) {
 		defer cancel()
 		go p.run(ctx, time.Now, func() bool { return true })
 		if v := p.Fresh(t.Context(), time.Now, time.Second); v == nil || *v < 1 {
-			t.Fatal("no answer")
+			t.Fatal("no result")
 		}
 		time.Sleep(2 * time.Second)
 		before := n
 		if v := p.Fresh(t.Context(), time.Now, time.Second); *v != before+1 {
-			t.Errorf("an old answer: %d", *v)
+			t.Errorf("got the expired result %d", *v)
 		}
 		if v := p.Fresh(t.Context(), time.Now, time.Second); *v != before+1 {
-			t.Errorf("it was asked again at once: %d", *v)
+			t.Errorf("a current result was refreshed: got %d", *v)
 		}
 		failing = errors.New("down")
 		p.refresh(t.Context())
 		if p.Problem() == nil || *p.Newest.Load() != before+1 {
-			t.Error("a failure hides what was known")
+			t.Error("a failure discarded the last result")
 		}
 		time.Sleep(time.Minute)
 		if v := p.Fresh(t.Context(), time.Now, time.Second); v == nil {
-			t.Error("a failing poller hides what was known")
+			t.Error("Fresh returned nil while requests were failing")
 		}
 		cancel()
 		synctest.Wait()
@@ -125,13 +125,13 @@ func TestSmoothRate(t *testing.T) {
 		rate = smoothRate(rate, int64(second*100), int64(second*100+100), time.Second)
 	}
 	if math.Abs(rate-100) > 0.1 {
-		t.Errorf("after a minute of 100 a second the rate is %f", rate)
+		t.Errorf("got rate %f after a minute at 100 per second", rate)
 	}
 	for range 60 {
 		rate = smoothRate(rate, 6000, 6000, time.Second)
 	}
 	if rate != 0 {
-		t.Errorf("after a minute of silence the rate is %f", rate)
+		t.Errorf("got rate %f after an idle minute", rate)
 	}
 	for _, was := range []int64{-1, 7000} {
 		if r := smoothRate(5, was, 6000, time.Second); r != 0 {
@@ -164,7 +164,7 @@ func TestRingAndTrend(t *testing.T) {
 			gh.drift.add(at.Add(time.Duration(i)*historyStep), v)
 		}
 		if got := gh.trend(); got != want {
-			t.Errorf("%v: %s, not %s", values, got, want)
+			t.Errorf("%v: got %s, want %s", values, got, want)
 		}
 	}
 }

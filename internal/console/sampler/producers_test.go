@@ -19,11 +19,11 @@ func TestProducersAreSwept(t *testing.T) {
 	give()
 	ps.closeIdle()
 	if len(ps.byOptions) != 1 {
-		t.Error("it is closed at once")
+		t.Error("the client was closed too early")
 	}
 	now = now.Add(2 * producerIdleTime)
 	ps.closeIdle()
 	if len(ps.byOptions) != 0 {
-		t.Error("it is kept for ever")
+		t.Error("the idle client was not closed")
 	}
 }

@@ -45,7 +45,7 @@ func TestStoreFilesAreOnlyForOperators(t *testing.T) {
 		"ssl.keystore.type": "PEM", "ssl.keystore.location": store,
 	}
 	if _, _, err := SecurityOptions(props, false); err == nil {
-		t.Error("a user can name a file")
+		t.Error("a file name was accepted from a user")
 	}
 	_, secure, err := SecurityOptions(props, true)
 	if err != nil {

@@ -17,9 +17,9 @@ func TestTransactionsOfSilentCoordinators(t *testing.T) {
 		sure    bool
 		want    int
 	}{
-		"all answer":              {nil, true, 1},
-		"one does not":            {kgo.ErrClientClosed, true, 0},
-		"a partition has no lead": {nil, false, 0},
+		"all respond":       {nil, true, 1},
+		"one fails":         {kgo.ErrClientClosed, true, 0},
+		"offline partition": {nil, false, 0},
 	} {
 		part := &Transactions{At: now, hangingSince: map[HangingTransaction]time.Time{}, Missing: c.missing}
 		part.combine(nil, before, []openProducer{o}, c.sure)

@@ -26,6 +26,6 @@ func TestReleaseOfRealKafka(t *testing.T) {
 		apis.ApiKeys = append(apis.ApiKeys, k)
 	}
 	if got := guessRelease(apis); got != "v4.4" {
-		t.Errorf("Apache Kafka 4.4 is taken for %q", got)
+		t.Errorf("got %q for Apache Kafka 4.4", got)
 	}
 }

@@ -113,8 +113,7 @@ func (k *Cluster) fetchGrants(ctx context.Context, prev *grants) (*grants, error
 		prev = &grants{}
 	}
 	p := &grants{at: k.Now(), topics: map[string]grant{}, groups: map[string]grant{}}
-	req := kmsg.NewPtrMetadataRequest()
-	req.Topics = []kmsg.MetadataRequestTopic{}
+	req := newBrokerListRequest()
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	due := func(name string, before, now map[string]grant) bool {
 		if denied := before[name].deniedAt; p.at.Sub(denied) < DeniedPause {
