@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brolga-io/brolga/internal/auth"
 	"github.com/brolga-io/brolga/internal/console/failure"
 	"github.com/brolga-io/brolga/internal/console/history"
 	"github.com/brolga-io/brolga/internal/console/view"
@@ -19,7 +20,17 @@ func (c *call) clusterHistory(q view.HistoryQuery) (view.ClusterHistory, error) 
 	if err != nil {
 		return view.ClusterHistory{}, err
 	}
-	return k.Store.Cluster(c.viewer(k), k.Now(), period), nil
+	viewer := c.viewer(k)
+	h := k.Store.Cluster(viewer, k.Now(), period)
+	switch {
+	case !viewer.DescribeConfigs:
+		h.LatencyProblem = failure.Need(auth.DescribeConfigs.String(), "the cluster")
+	case k.Source == view.SourceAdded:
+		h.LatencyProblem = "Broker metrics are not read from clusters that were added in the console."
+	case k.Collecting().BrokerMetrics.Problem() != nil:
+		h.LatencyProblem = "No broker has a metrics.listener that the console can reach. Apache Kafka does not support this setting."
+	}
+	return h, nil
 }
 
 // groupHistory returns the charts of a group.

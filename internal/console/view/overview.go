@@ -90,6 +90,8 @@ type ClusterHistory struct {
 	BytesOut   []float64 `json:"bytesOut" doc:"Bytes fetched by consumers per second."`
 	ProduceMs  []float64 `json:"produceMs" doc:"Highest p99 Produce request time among the brokers that report it."`
 	FetchMs    []float64 `json:"fetchMs" doc:"Highest p99 Fetch request time, excluding the time spent waiting for data."`
+
+	LatencyProblem string `json:"latencyProblem,omitempty" doc:"Why the brokers' metrics are unavailable."`
 }
 
 // HistoryQuery selects the time range of a history.

@@ -1,26 +1,26 @@
-// Overview's charts, and the lines that pages keep to.
+// The charts on Overview, and the alignment of pages.
 import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { close, visit, withPage } from "./page.mjs";
 
 after(close);
 
-test("charts show the brokers' own metrics over the time that was chosen", { timeout: 180_000 }, async (t) => {
+test("charts show broker metrics for the selected time range", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     await visit(page, "overview", "Overview");
-    await page.getByRole("img", { name: /^Records per second: written \d/ }).waitFor();
-    await page.getByRole("img", { name: /^Time that 99 of 100 requests stay below: produce [\d.]+ ms/ }).waitFor();
+    await page.getByRole("img", { name: /^Records per second: produced \d/ }).waitFor();
+    await page.getByRole("img", { name: /^p99 request latency: produce \(total time\) [\d.]+ ms/ }).waitFor();
     await page.getByRole("img", { name: /^Bytes per second: in \d.*, out \d/ }).waitFor();
-    const asked = page.waitForResponse((r) => r.url().includes("/history?minutes=360"));
+    const response = page.waitForResponse((r) => r.url().includes("/history?minutes=360"));
     await page.getByRole("button", { name: "6 h" }).click();
-    const history = await (await asked).json();
+    const history = await (await response).json();
     assert.ok(history.times.length > 0 && Object.values(history).every((line) => line.length === history.times.length));
     await page.reload();
     await page.getByRole("button", { name: "6 h", pressed: true }).waitFor();
   });
 });
 
-test("the bar and the page end at the same edge, at every width", { timeout: 180_000 }, async (t) => {
+test("the top bar and the page are aligned at every width", { timeout: 180_000 }, async (t) => {
   await withPage(t, {}, async (page) => {
     for (const [place, heading] of [
       ["overview", "Overview"],

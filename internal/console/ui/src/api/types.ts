@@ -246,6 +246,8 @@ export interface ClusterHistory {
   produceMs: number[];
   /** Highest p99 Fetch request time, excluding the time spent waiting for data. */
   fetchMs: number[];
+  /** Why the brokers' metrics are unavailable. */
+  latencyProblem?: string;
 }
 
 export interface EventQuery {

@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
 import { time } from "../lib/format.ts";
+import { isolatedPoints, timeRange } from "../lib/series.ts";
 import { useSettings } from "../lib/settings.ts";
 import css from "./TimeChart.module.css";
 
@@ -13,26 +14,24 @@ export interface Series {
 interface Props {
   title?: string;
   label: string;
-  /** Times in milliseconds since 1970, rising. */
+  /** Unix times in milliseconds, in ascending order. */
   times: number[];
   series: Series[];
   format: (value: number) => string;
   height?: number;
-  /** How much time the axis spans, whatever is known of it; without it as much as there is. */
-  spanMs?: number;
-  /** Ticks at powers of two, as sizes want it. */
+  /** Places the ticks at powers of two, for byte sizes. */
   binary?: boolean;
-  /** What to say where nothing is known. */
+  /** The text to show if there are no values. */
   empty?: string;
 }
 
 const powersOfTwo = Array.from({ length: 50 }, (_, i) => 2 ** i);
-/** Steps of the time axis in seconds; shorter ones would repeat what the labels say. */
+/** Tick intervals of the time axis in seconds. Shorter ones would produce duplicate labels. */
 const steps = [1, 5, 10, 15, 30, 60, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400, 604_800];
-const colours = ["--chart-1", "--chart-2", "--chart-3"];
+const colors = ["--chart-1", "--chart-2", "--chart-3"];
 
-/** Lines over time with axes; the legend has the newest values, or those under the pointer, in all charts at once. */
-export function TimeChart({ title, label, times, series, format, height = 176, spanMs, binary, empty }: Props) {
+/** A line chart over time, with a gap for each null. The legend shows the latest values, or those under the pointer in any chart. */
+export function TimeChart({ title, label, times, series, format, height = 176, binary, empty }: Props) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot>(null);
   const [at, setAt] = useState<number | null>(null);
@@ -41,19 +40,19 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
   const names = series.map((s) => s.name).join("\n");
   const data: uPlot.AlignedData = [times.map((t) => t / 1000), ...series.map((s) => s.values)];
   const known = series.some((s) => s.values.some((v) => v !== null));
-  const now = useRef({ format, spanMs });
-  now.current = { format, spanMs };
+  const now = useRef({ format });
+  now.current = { format };
 
   useEffect(() => {
     const element = host.current!;
-    const line = colours.map((v) => resolve(element, v));
+    const line = colors.map((v) => resolve(element, v));
     const axis: uPlot.Axis = {
       stroke: resolve(element, "--muted"),
       grid: { stroke: resolve(element, "--line"), width: 1 },
       ticks: { show: false },
       font: `11px ${getComputedStyle(element).fontFamily}`,
     };
-    const made = new uPlot(
+    const chart = new uPlot(
       {
         width: element.clientWidth || 320,
         height,
@@ -66,7 +65,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
               label: name,
               stroke: line[i],
               width: 1.5,
-              points: { show: false },
+              points: { show: false, size: 4, fill: line[i], filter: (u, index) => isolatedPoints(u.data[index]!) },
               fill: i === 0 ? line[i]!.replace("rgb(", "rgba(").replace(")", ", 0.08)") : undefined,
             }),
           ),
@@ -90,7 +89,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
           },
         ],
         scales: {
-          x: { range: (_, min, max) => (now.current.spanMs ? [max - now.current.spanMs / 1000, max] : [min, max]) },
+          x: { range: (_, min, max) => timeRange(min, max) },
           y: { range: (_, __, max) => [0, max > 0 ? max * 1.08 : 1] },
         },
         cursor: { y: false, points: { size: 6 }, drag: { x: false, y: false }, sync: { key: "time" } },
@@ -99,21 +98,21 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
       data,
       element,
     );
-    plot.current = made;
-    const resize = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
+    plot.current = chart;
+    const resize = new ResizeObserver(() => chart.setSize({ width: element.clientWidth, height }));
     resize.observe(element);
     return () => {
       resize.disconnect();
-      made.destroy();
+      chart.destroy();
       plot.current = null;
     };
-    // The chart is built again when its looks change; values are only set.
+    // The chart is rebuilt only when its appearance changes. New values are set below.
   }, [names, theme, dark, zone, height]);
 
-  useEffect(() => plot.current?.setData(data), [times, series, spanMs]);
+  useEffect(() => plot.current?.setData(data), [times, series]);
 
   const shown = series.map((s) => {
-    const value = at === null ? s.values.findLast((v) => v !== null) : s.values[at];
+    const value = at === null ? s.values.at(-1) : s.values[at];
     return { name: s.name, text: value === null || value === undefined ? "–" : format(value) };
   });
   return (
@@ -124,7 +123,7 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
         <ul className={css.legend}>
           {shown.map((s, i) => (
             <li key={s.name}>
-              <span className={css.key} style={{ background: `var(${colours[i]})` }} /> {s.name} <b>{s.text}</b>
+              <span className={css.key} style={{ background: `var(${colors[i]})` }} /> {s.name} <b>{s.text}</b>
             </li>
           ))}
         </ul>
@@ -137,32 +136,32 @@ export function TimeChart({ title, label, times, series, format, height = 176, s
   );
 }
 
-/** Leaves out what the next label says again: small steps are rounded. */
+/** Blanks labels that are equal to the next one after rounding. */
 const distinct = (labels: string[]) => labels.map((l, i) => (l === labels[i + 1] ? "" : l));
 
-/** A time as the axis writes it: the part that changes from one tick to the next. */
+/** Returns the part of a timestamp that changes between ticks. */
 function tick(text: string, stepSeconds: number): string {
   if (stepSeconds >= 86_400) return text.slice(5, 10);
   return stepSeconds < 60 ? text.slice(11, 19) : text.slice(11, 16);
 }
 
-/** The colour that a token stands for now; a canvas knows no tokens. */
+/** Resolves a CSS variable to a color, because a canvas does not support variables. */
 function resolve(near: HTMLElement, token: string): string {
   const probe = document.createElement("span");
   probe.style.color = `var(${token})`;
   near.append(probe);
-  const colour = getComputedStyle(probe).color;
+  const color = getComputedStyle(probe).color;
   probe.remove();
-  return colour;
+  return color;
 }
 
 function useDark(): boolean {
   const [dark, setDark] = useState(() => matchMedia("(prefers-color-scheme: dark)").matches);
   useEffect(() => {
     const query = matchMedia("(prefers-color-scheme: dark)");
-    const tell = () => setDark(query.matches);
-    query.addEventListener("change", tell);
-    return () => query.removeEventListener("change", tell);
+    const update = () => setDark(query.matches);
+    query.addEventListener("change", update);
+    return () => query.removeEventListener("change", update);
   }, []);
   return dark;
 }

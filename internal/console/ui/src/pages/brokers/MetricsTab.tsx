@@ -109,7 +109,10 @@ function Known({ metrics: m, perSecond }: { metrics: BrokerMetrics; perSecond: (
           ["Open files", count(value("process_open_fds"))],
         ]}
       />
-      <Section title="Requests" beside={<span className="muted">counts since startup; latencies over the last few minutes</span>}>
+      <Section
+        title="Requests"
+        beside={<span className="muted">counts since startup; p50 and p99 of recent total time, including fetch wait</span>}
+      >
         <PlainTable
           label="Requests"
           head={

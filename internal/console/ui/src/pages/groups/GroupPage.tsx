@@ -4,7 +4,7 @@ import { seg } from "../../api/client.ts";
 import { useLive } from "../../api/live.ts";
 import type { Group, ResetResult } from "../../api/types.ts";
 import { api, to, useCluster } from "../../lib/cluster.ts";
-import { compact, count, duration, rate } from "../../lib/format.ts";
+import { count, duration, rate } from "../../lib/format.ts";
 import { disabledBy } from "../../lib/permissions.ts";
 import { ChangeDialog } from "../../parts/ChangeDialog.tsx";
 import { Command } from "../../parts/Command.tsx";
@@ -13,11 +13,11 @@ import { Gone, Page, Section, Show } from "../../parts/Page.tsx";
 import { Facts } from "../../parts/Plain.tsx";
 import { Note } from "../../parts/Status.tsx";
 import { Term } from "../../parts/Term.tsx";
-import { TimeChart } from "../../parts/TimeChart.tsx";
 import { Trend } from "../../parts/Trend.tsx";
 import { DeleteOffsetsDialog } from "./DeleteOffsetsDialog.tsx";
 import { GroupOffsets } from "./GroupOffsets.tsx";
 import { GroupState } from "./GroupTable.tsx";
+import { LagChart } from "./LagChart.tsx";
 import { Members } from "./Members.tsx";
 import { ResetDialog } from "./ResetDialog.tsx";
 import { ShareQueue } from "./ShareQueue.tsx";
@@ -64,28 +64,23 @@ export default function GroupPage({ group }: { group: string }) {
         {(g) => (
           <>
             <Summary group={g} />
-            <Section title="Lag diagnosis">
-              {g.why.map((f) => (
-                <Note key={f.code + f.sentence} level={f.status}>
-                  {f.sentence} {f.fix}
-                  {f.producer && (
-                    <>
-                      {" "}
-                      <Link href={to.transaction(id, f.producer)}>View transaction</Link>
-                    </>
-                  )}
-                  {f.command && <Command text={f.command} />}
-                </Note>
-              ))}
-            </Section>
-            <Section title="Lag over time">
-              <TimeChart
-                label={`Lag of ${group}`}
-                times={g.history.times}
-                series={[{ name: "Lag", values: g.history.values }]}
-                format={compact}
-              />
-            </Section>
+            {(g.lag !== "0" || g.why.some((f) => f.status === "warning" || f.status === "bad")) && (
+              <Section title="Lag diagnosis">
+                {g.why.map((f) => (
+                  <Note key={f.code + f.sentence} level={f.status}>
+                    {f.sentence} {f.fix}
+                    {f.producer && (
+                      <>
+                        {" "}
+                        <Link href={to.transaction(id, f.producer)}>View transaction</Link>
+                      </>
+                    )}
+                    {f.command && <Command text={f.command} />}
+                  </Note>
+                ))}
+              </Section>
+            )}
+            <LagChart group={g} />
             <Section
               title="Members"
               beside={<span className="muted">{g.memberList.length === 0 ? "no active members" : count(g.memberList.length)}</span>}

@@ -2,6 +2,7 @@ import { Link } from "wouter";
 import type { GroupRow } from "../../api/types.ts";
 import { to, useCluster } from "../../lib/cluster.ts";
 import { count, duration } from "../../lib/format.ts";
+import { withGaps } from "../../lib/series.ts";
 import { type Column, DataTable, type Sort } from "../../parts/DataTable.tsx";
 import { Sparkline } from "../../parts/Sparkline.tsx";
 import { type Level, Status } from "../../parts/Status.tsx";
@@ -90,7 +91,8 @@ function columns(cluster: string): Column<GroupRow>[] {
       id: "history",
       title: "Last hour",
       width: "96px",
-      cell: (g) => g.lagHistory.length > 1 && <Sparkline values={g.lagHistory} width={96} label={`Lag of ${g.name} in the last hour`} />,
+      cell: (g) =>
+        g.lagHistory.length > 1 && <Sparkline values={withGaps(g.lagHistory)} width={96} label={`Lag of ${g.name} in the last hour`} />,
     },
     { id: "trend", title: "Trend", width: "72px", cell: (g) => <Trend trend={g.trend} /> },
   ];

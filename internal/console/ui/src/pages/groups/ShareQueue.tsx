@@ -65,9 +65,10 @@ export function ShareQueue({ group: g }: { group: Group }) {
         empty="The group has not consumed any records."
       />
       <p className="muted">
-        Records before the start offset are complete. Acquired records are locked by a member. Released records are awaiting redelivery.{" "}
+        Records before the start offset are complete. Acquired records are locked by a member. Released records are awaiting redelivery.
+        Archived records were rejected or reached the delivery limit; their count restarts when the partition's leader changes.{" "}
         {q?.partitions.some((p) => p.held === null) &&
-          " Acquired counts are not part of the Kafka protocol and require brolga's broker metrics."}{" "}
+          " Acquired counts, and archived counts before the start offset, require brolga's broker metrics."}{" "}
         {q && !q.deadLetters && (
           <>
             {" "}

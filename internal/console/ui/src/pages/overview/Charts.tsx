@@ -5,11 +5,12 @@ import type { ClusterHistory } from "../../api/types.ts";
 import { api, useCluster } from "../../lib/cluster.ts";
 import { bytes, compact, duration } from "../../lib/format.ts";
 import { useLoad } from "../../lib/load.ts";
+import { withGaps } from "../../lib/series.ts";
 import { Show } from "../../parts/Page.tsx";
 import { TimeChart } from "../../parts/TimeChart.tsx";
 import css from "./Overview.module.css";
 
-/** How the cluster did in the last minutes or hours. */
+/** The cluster's traffic, lag and request latency over the last minutes. */
 export default function Charts({ minutes }: { minutes: number }) {
   const { id } = useCluster();
   const paused = usePaused();
@@ -19,33 +20,33 @@ export default function Charts({ minutes }: { minutes: number }) {
     (signal) => get<ClusterHistory>(api(id, "/history"), { minutes }, signal),
     paused ? undefined : everyMs,
   );
-  return <Show of={loaded}>{(h) => <Four history={h} spanMs={minutes * 60_000} />}</Show>;
+  return <Show of={loaded}>{(h) => <ChartGrid history={h} />}</Show>;
 }
 
-function Four({ history: h, spanMs }: { history: ClusterHistory; spanMs: number }) {
+function ChartGrid({ history: h }: { history: ClusterHistory }) {
   const series = useMemo(() => {
-    const line = (name: string, values: number[]) => ({ name, values: values.map((v) => (v < 0 ? null : v)) });
+    const line = (name: string, values: number[]) => ({ name, values: withGaps(values) });
     const measured = h.bytesIn.some((v) => v >= 0);
     return {
-      records: [line("written", h.recordsIn), line("committed by groups", h.recordsOut)],
-      bytes: measured ? [line("in", h.bytesIn), line("out", h.bytesOut)] : [line("growth of the logs", h.logGrowth)],
+      records: [line("produced", h.recordsIn), line("committed by groups", h.recordsOut)],
+      bytes: measured ? [line("in", h.bytesIn), line("out", h.bytesOut)] : [line("log growth", h.logGrowth)],
       lag: [line("all groups", h.lag)],
-      latency: [line("produce", h.produceMs), line("fetch", h.fetchMs)],
+      latency: [line("produce (total time)", h.produceMs), line("fetch (local time)", h.fetchMs)],
     };
   }, [h]);
-  const common = { times: h.times, spanMs, height: 148 };
+  const common = { times: h.times, height: 148, empty: "No data for this period." };
   return (
     <div className={css.charts}>
       <TimeChart title="Records" label="Records per second" series={series.records} format={(v) => `${compact(v)}/s`} {...common} />
       <TimeChart title="Bytes" label="Bytes per second" series={series.bytes} format={(v) => `${bytes(v)}/s`} binary {...common} />
-      <TimeChart title="Lag" label="Records that groups are behind" series={series.lag} format={compact} {...common} />
+      <TimeChart title="Lag" label="Consumer lag in records" series={series.lag} format={compact} {...common} />
       <TimeChart
-        title="Request time, 99 %"
-        label="Time that 99 of 100 requests stay below"
+        title="p99 latency"
+        label="p99 request latency"
         series={series.latency}
         format={duration}
         {...common}
-        empty="Brokers with metrics.listener tell it, which Apache Kafka's do not have."
+        empty={`No latency data. ${h.latencyProblem ?? "The brokers received no produce or fetch requests."}`}
       />
     </div>
   );
