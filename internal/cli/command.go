@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// commandLine defines brolga's own command line, with a command for each verb and tool.
-// Arguments are passed on unparsed. code receives the exit code.
+// commandLine builds brolga's root command, with a subcommand for each verb and tool. Arguments are passed through
+// unparsed. The exit code is stored in code.
 func commandLine(env *process.Env, code *int) *cobra.Command {
 	root := &cobra.Command{
 		Use: "brolga", Version: process.Version, Args: cobra.ArbitraryArgs, SilenceErrors: true, SilenceUsage: true,
@@ -19,7 +19,7 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 				printOverview(env)
 				return
 			}
-			text := "brolga: unknown command " + args[0] + "; brolga help lists them"
+			text := "brolga: unknown command " + args[0] + " (run brolga help to list the commands)"
 			if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
 				text += ". Did you mean " + strings.Join(near, " or ") + "?"
 			}
@@ -53,7 +53,7 @@ func commandLine(env *process.Env, code *int) *cobra.Command {
 		env.Outln(version)
 		return 0
 	}))
-	root.SetHelpCommand(through("help", "show the help of a command", func(args []string) int {
+	root.SetHelpCommand(through("help", "show help for a command", func(args []string) int {
 		if len(args) == 0 {
 			printOverview(env)
 			return 0

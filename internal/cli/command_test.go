@@ -20,7 +20,7 @@ func TestCommandLine(t *testing.T) {
 		{"", 0, "brolga TOOL [options]"}, {"--help", 0, "brolga TOOL [options]"}, {"help", 0, "brolga TOOL [options]"},
 		{"help topics", 1, "--under-replicated-partitions"}, {"version", 0, "Kafka " + process.Version},
 		{"--version", 0, "Kafka " + process.Version},
-		{"topcs", 1, "Did you mean topics?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 1, "not tcsh"},
+		{"topcs", 1, "Did you mean topics?"}, {"kafka-topics.sh --version", 0, process.Version}, {"completion tcsh", 1, "Unsupported shell tcsh"},
 		{"completion bash", 0, "complete -o default -o nospace -F __start_brolga kafka-topics\n"},
 		{"completion zsh", 0, "compdef _brolga kafka-topics\n"}, {"completion fish", 0, "complete -c kafka-topics -n"},
 	} {
@@ -32,8 +32,8 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-// TestCompletion: shells can complete a tool's options and sub-commands, whatever name it is
-// called by, and the topics and groups of a cluster.
+// TestCompletion verifies completion of a tool's options and subcommands under any of its names, and of a cluster's
+// topics and groups.
 func TestCompletion(t *testing.T) {
 	bootstrap := clitest.StartFake(t)
 	env, _, _ := clitest.Env("")

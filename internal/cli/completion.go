@@ -19,8 +19,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// completionCommand prints a shell script that completes brolga's commands, and the tools
-// under their own names.
+// completionCommand returns the command that prints a shell completion script for brolga and for the kafka-* tool
+// names.
 func completionCommand(env *process.Env, root *cobra.Command) *cobra.Command {
 	names := func(line string) {
 		for _, t := range tools() {
@@ -30,7 +30,7 @@ func completionCommand(env *process.Env, root *cobra.Command) *cobra.Command {
 		}
 	}
 	return &cobra.Command{
-		Use: "completion bash|zsh|fish", Short: "have a shell complete commands, options, topics and groups", Args: cobra.ExactArgs(1),
+		Use: "completion bash|zsh|fish", Short: "generate a shell completion script", Args: cobra.ExactArgs(1),
 		Example: "  source <(brolga completion bash)", ValidArgs: []string{"bash", "zsh", "fish"},
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch args[0] {
@@ -44,25 +44,25 @@ func completionCommand(env *process.Env, root *cobra.Command) *cobra.Command {
 				defer names("complete -c TOOL -n '__brolga_prepare_completions' -f -a '$__brolga_comp_results'")
 				return root.GenFishCompletion(env.Stdout, true)
 			}
-			return joptsimple.Usage("brolga completion knows bash, zsh and fish, not %s", args[0])
+			return joptsimple.Usage("Unsupported shell %s: use bash, zsh or fish", args[0])
 		},
 	}
 }
 
 var (
-	// In the help of every tool, options and sub-commands are at the start of a line.
+	// In every tool's help text, options and subcommands appear at the start of a line.
 	helpOption = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?m)^ *(?:-\w(?: \S+)?, )?(--[a-zA-Z][\w.-]*)( <| [A-Z])?`)
 	})
 	helpCommand = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?m)^    ([a-z][a-zA-Z-]+)(?: {2,}|$)`) })
 )
 
-// completeLimit limits the time to ask a cluster for names, because somebody is waiting at the
+// completionTimeout is the timeout for fetching names from a cluster. It is short because the user is waiting at the
 // prompt.
-const completeLimit = 2 * time.Second
+const completionTimeout = 2 * time.Second
 
-// complete suggests a tool's sub-commands and options, or the cluster's topics or groups after
-// an option that takes one.
+// complete returns a function that suggests a tool's subcommands and options or, after --topic or --group, the
+// cluster's topics or groups.
 func (t tool) complete(env *process.Env) cobra.CompletionFunc {
 	return func(_ *cobra.Command, args []string, begun string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		help := t.help(env)
@@ -122,7 +122,7 @@ func valuesOf(env *process.Env, option string, args []string) ([]cobra.Completio
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), completeLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), completionTimeout)
 	defer cancel()
 	a, err := admin.New(&quiet, props, bootstrap)
 	if err != nil {

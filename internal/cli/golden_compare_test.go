@@ -17,8 +17,8 @@ func (r *replay) record(path string, s step, out output) {
 		r.t.Fatal(err)
 	}
 	text := r.render(s, out)
-	if before, err := os.ReadFile(path); err == nil && trimTrace(normalise(string(before))) == text {
-		return // only what differs from run to run
+	if before, err := os.ReadFile(path); err == nil && trimTrace(normalize(string(before))) == text {
+		return // unchanged apart from run-specific values
 	}
 	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 		r.t.Fatal(err)
@@ -30,7 +30,7 @@ func (r *replay) compare(t *testing.T, path string, s step, out output) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, want := r.render(s, out), trimTrace(normalise(string(raw)))
+	got, want := r.render(s, out), trimTrace(normalize(string(raw)))
 	if r.served != nil {
 		want = withoutUnsupportedAPIs(want, s.flags)
 	}
@@ -69,7 +69,7 @@ func (r *replay) render(s step, out output) string {
 		fmt.Fprintf(&b, "stdin %q\n", s.stdin)
 	}
 	fmt.Fprintf(&b, "exit %d\n--- stdout\n%s--- stderr\n%s", out.exit,
-		r.anonymise(out.stdout), trimTrace(r.anonymise(out.stderr)))
+		r.anonymize(out.stdout), trimTrace(r.anonymize(out.stderr)))
 	return b.String()
 }
 
@@ -89,7 +89,7 @@ const (
 	perfRate = `(?:-?[\d.]+|-?Infinity|NaN)`
 )
 
-var normalisers = []struct {
+var normalizers = []struct {
 	pattern *regexp.Regexp
 	with    string
 }{
@@ -116,21 +116,21 @@ var normalisers = []struct {
 	{regexp.MustCompile(`Avg latency: [\d.]+ ms`), "Avg latency: <ms> ms"},
 	{regexp.MustCompile(`Percentiles: 50th = \d+, 99th = \d+, 99.9th = \d+`), "Percentiles: 50th = <ms>, 99th = <ms>, 99.9th = <ms>"},
 	{regexp.MustCompile(`"avg_throughput":(?:[\d.E-]+|"NaN"|"Infinity")`), `"avg_throughput":<n>`},
-	// argparse4j breaks a long path, and where depends on the directory of the test.
+	// argparse4j wraps long paths at a position that depends on the test directory.
 	{regexp.MustCompile(`/missing\.\nproperties`), "/missing.properties"},
-	// In kafka-features and kafka-metadata-quorum: offsets of the metadata log, and feature levels
-	// that the recorded tool does not have yet.
+	// kafka-features and kafka-metadata-quorum print metadata log offsets, and feature levels that the recorded tool
+	// does not support yet.
 	{regexp.MustCompile(`\bEpoch: \d+`), "Epoch: <n>"},
 	{regexp.MustCompile(`(?:UNKNOWN 33|4\.4-IV2) +`), "<latest> "},
 	{regexp.MustCompile(`(Supported metadata\.version are: .*4\.3-IV0)(?:, 4\.\d-IV\d)+`), "$1<newer>"},
 	{regexp.MustCompile(`(default +is +)4\.\d-IV\d`), "$1<latest>"},
-	// In kafka-transactions: the start time of a transaction and its age.
+	// kafka-transactions prints the start time and duration of a transaction.
 	{regexp.MustCompile(`\t\d{13} +\t\d+ +\t`), "\t<ms>\t<ms>\t"},
 	{regexp.MustCompile(`\t\d{13} *\t`), "\t<ms>\t"},
 	{regexp.MustCompile(`(?m)^(ClusterId|LeaderId|LeaderEpoch|HighWatermark): +\S+`), "$1: <any>"},
 	{regexp.MustCompile(`(?m)^(\d+) *\t(\S{22}) *\t\d+ *\t(\d+) *\t[^\t]+\t[^\t]+\t(Leader|Follower|Observer) *\t$`),
 		"<node>\t<id>\t<n>\t<n>\t<ms>\t<ms>\t$4"},
-	// In brolga every voter has a directory id. In Kafka they do from kraft.version 1 on.
+	// In brolga, every voter has a directory ID. In Kafka, that requires kraft.version 1.
 	{regexp.MustCompile(`"directoryId": "\S{22}", `), ""},
 	{regexp.MustCompile(`"/[^",]*/data"`), `"<dir>"`},
 	{regexp.MustCompile(`127\.0\.0\.1 \d{4,5} +`), "127.0.0.1 <port> "},
@@ -144,7 +144,7 @@ var normalisers = []struct {
 		"deadlineMs=<ms>, tries=<n>, nextAllowedTryMs=<ms>) timed out at <ms> after <n> attempt"},
 	{regexp.MustCompile(`(?m)^\d\.\d\.\d$`), "<version>"},
 	{regexp.MustCompile(`correlation id \d+`), "correlation id <n>"},
-	// Members with the consumer protocol choose their ids, which Go's library makes longer than Java's.
+	// With the consumer protocol, members generate their own IDs, and the Go library's are longer than Java's.
 	{regexp.MustCompile(`[A-Za-z0-9_-]{22}(?:==)? +/127\.0\.0\.1`), "<member> /127.0.0.1"},
 	{regexp.MustCompile(`CONSUMER-ID +HOST`), "CONSUMER-ID HOST"},
 	{regexp.MustCompile(`(?m)^\s+at [\w.$/]+.*\n`), ""},
@@ -159,9 +159,9 @@ var normalisers = []struct {
 	{regexp.MustCompile(`(?m)^Bootstrap metadata: .*\n`), ""},
 	{regexp.MustCompile(`(?m)^[A-Za-z0-9_-]{22}$`), "<uuid>"},
 	{regexp.MustCompile(`Cluster ID: [A-Za-z0-9_-]{22}`), "Cluster ID: <uuid>"},
-	// Only printed if one of them is not empty: see docs/decisions.
+	// These columns are printed only if one of them is non-empty; see docs/decisions.
 	{regexp.MustCompile(`(?m)\tElr: \tLastKnownElr: $`), ""},
-	// Warnings of the Java consumers about themselves.
+	// Warnings that the Java consumers log about their own state.
 	{
 		regexp.MustCompile(`(?m)^.*(Heartbeat to leave group cannot be sent|Consumer triggered an unsubscribe ` +
 			`event|Close timeout of \d+ ms expired).*\n`), "",
@@ -169,12 +169,12 @@ var normalisers = []struct {
 	{regexp.MustCompile(`(?m)^.*Not updating high watermark for partition .*\n`), ""},
 	// kafka-acls puts an extra space before its first rule, and the order of the rules is random.
 	{regexp.MustCompile(`(?m)^ \t\(principal=`), "\t(principal="},
-	// An advertisement for the new protocol, not part of the result.
+	// A notice that promotes the new protocol and is not part of the result.
 	{regexp.MustCompile(`(?m)^The consumer rebalance protocol \(KIP-848\) is production-ready!.*\n`), ""},
 }
 
-// anonymise replaces whatever differs from run to run.
-func (r *replay) anonymise(s string) string {
+// anonymize replaces run-specific values with placeholders.
+func (r *replay) anonymize(s string) string {
 	if host, port, ok := strings.Cut(r.Controller, ":"); ok {
 		s = strings.ReplaceAll(s, r.Controller, "{{controller}}")
 		s = strings.ReplaceAll(s, host+" "+port, "{{controller}}")
@@ -190,12 +190,13 @@ func (r *replay) anonymise(s string) string {
 	if s != "" && !strings.HasSuffix(s, "\n") {
 		s += "<no newline>\n"
 	}
-	return normalise(s)
+	return normalize(s)
 }
 
-// normalise is applied to recordings too, so that a new rule does not require new recordings.
-func normalise(s string) string {
-	for _, n := range normalisers {
+// normalize removes insignificant differences. It is also applied to the recordings, so that a new rule does not
+// require recording them again.
+func normalize(s string) string {
+	for _, n := range normalizers {
 		s = n.pattern.ReplaceAllString(s, n.with)
 	}
 	return collapseRepeats(hashOrder.ReplaceAllStringFunc(s, sortList))
@@ -258,7 +259,7 @@ func sortedLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// lineDiff returns the lines that only one of the texts has, in order.
+// lineDiff returns the lines that appear in only one of the two texts, in order.
 func lineDiff(want, got string) string {
 	w, g := strings.Split(want, "\n"), strings.Split(got, "\n")
 	var b strings.Builder

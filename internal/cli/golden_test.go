@@ -25,13 +25,13 @@ import (
 var (
 	recordDir   = flag.String("record", "", "record golden files into this directory instead of comparing")
 	recordTool  = flag.String("record-tool", "", "program that runs the original tool: PROGRAM TOOL ARGS…")
-	recordAs    = flag.String("record-version", "", "record as this version of the tools, not as that of goldenOf")
+	recordAs    = flag.String("record-version", "", "record as this version of the tools, instead of the one in goldenVersions")
 	onlyCase    = flag.String("case", "", "run only the cases whose name contains this (setup steps always run)")
 	showDiffers = flag.Bool("show", false, "print what was printed, not only that it differs")
 )
 
-// goldenOf has the Kafka version of each scenario's recorded tool.
-var goldenOf = map[string]string{
+// goldenVersions maps each scenario to the Kafka version that it was recorded with.
+var goldenVersions = map[string]string{
 	"topics":                    "4.4.0",
 	"get_offsets":               "4.4.0",
 	"console_producer":          "4.4.0",
@@ -75,11 +75,11 @@ func TestGolden(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, file := range files {
-		if goldenOf[strings.TrimSuffix(file.Name(), ".txt")] == "" {
+		if goldenVersions[strings.TrimSuffix(file.Name(), ".txt")] == "" {
 			t.Errorf("the scenario %s never runs, want it listed in goldenOf", file.Name())
 		}
 	}
-	for name, version := range goldenOf {
+	for name, version := range goldenVersions {
 		if *recordAs != "" {
 			version = *recordAs
 		}
@@ -125,8 +125,7 @@ func runScenario(t *testing.T, name, version string) {
 // clusterSizes lists the scenarios that need several brokers.
 var clusterSizes = map[string]int{"three_brokers": 3}
 
-// brokerSettings are what the broker of a scenario is told beside the usual; record-golden.sh has
-// the same.
+// brokerSettings holds the additional broker settings of each scenario. It must match record-golden.sh.
 var brokerSettings = map[string][]string{
 	"acls": {"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"},
 }
@@ -208,8 +207,8 @@ func (r *replay) runCase(s step) {
 	})
 }
 
-// absent explains why cases with the flag absent:WHAT are skipped although brolga serves their
-// API. All other cases run unless they need one of unsupportedAPIs.
+// absent maps WHAT in the flag absent:WHAT to the reason why such cases are skipped although brolga supports their API.
+// All other cases run unless they need one of unsupportedAPIs.
 var absent = map[string]string{
 	"static-quorum": "every quorum of brolga takes controllers in and out, also one from controller.quorum.voters (kraft.version 0 in Kafka)",
 	"share-start": "where a share group begins is stored as soon as it is decided or moves; " +

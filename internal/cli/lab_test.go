@@ -10,9 +10,8 @@ import (
 	"testing"
 )
 
-// labDifferences lists the command lines of the lab whose output changed between Kafka 3.1.2,
-// for which the lab was written, and the tools that brolga follows. Each has patterns that
-// match both versions, as a script might use.
+// labDifferences lists the lab commands whose output changed between Kafka 3.1.2, for which the lab was written, and
+// the version that brolga follows. Each entry has patterns that match both outputs, such as a script might use.
 var labDifferences = []struct {
 	name, why string
 	both      []string
@@ -63,7 +62,7 @@ func TestLabOfOldVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		before, now := labRecording(t, "3.1.2", e.Name()), labRecording(t, goldenOf["lab"], e.Name())
+		before, now := labRecording(t, "3.1.2", e.Name()), labRecording(t, goldenVersions["lab"], e.Name())
 		i, listed := differs[e.Name()]
 		delete(differs, e.Name())
 		switch {
@@ -93,5 +92,5 @@ func labRecording(t *testing.T, version, name string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimRight(normalise(string(raw)), "\n")
+	return strings.TrimRight(normalize(string(raw)), "\n")
 }

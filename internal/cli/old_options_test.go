@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
-// These options exist in some version since 2.8 but not in the recorded one. Scripts that use
-// them must continue to work.
+// TestOptionsOfOtherVersions verifies that options that exist in some release since 2.8, but not in the recorded one,
+// are still accepted.
 func TestOptionsOfOtherVersions(t *testing.T) {
 	for command, options := range map[string]string{
 		"kafka-topics": "--disable-rack-aware --delete-config=x",

@@ -12,14 +12,14 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// Run runs a tool and returns its exit code. The tool is determined by the name that the
-// program was called by or, if that is brolga, by the first argument.
+// Run runs a tool and returns its exit code. The tool is selected by the program name or, if that is not a kafka-*
+// name, by the first argument.
 func Run(env *process.Env, program string, args []string) int {
 	if t, ok := find(program); ok && strings.HasPrefix(filepath.Base(program), "kafka-") {
 		if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd {
 			return t.start(env, args)
 		}
-		args = slices.Insert(slices.Clone(args), 1, t.name) // the shell asks for completions
+		args = slices.Insert(slices.Clone(args), 1, t.name) // a completion request from the shell
 	}
 	code := 0
 	root := commandLine(env, &code)
@@ -31,23 +31,23 @@ func Run(env *process.Env, program string, args []string) int {
 	return code
 }
 
-// verb is a command of brolga that is not one of Kafka's tools.
+// verb is a brolga command that is not one of Kafka's tools.
 type verb struct {
 	name, usage, about string
-	of                 func(*process.Env) runVerb // returns nil if this binary does not have it
+	of                 func(*process.Env) runVerb // returns nil if the command is not linked into this binary
 }
 
 func verbs() []verb {
 	return []verb{
 		{"server", "server [server.properties] [--override key=value …]", "start a broker", func(e *process.Env) runVerb { return e.Server }},
-		{"lab", "lab [--brokers 3]", "a cluster on this machine, to learn with and to break", func(e *process.Env) runVerb { return e.Lab }},
-		{"console", "console --bootstrap host:9092 [options]", "the web console for any Kafka", func(e *process.Env) runVerb {
+		{"lab", "lab [--brokers 3]", "run a local cluster for learning and fault injection", func(e *process.Env) runVerb { return e.Lab }},
+		{"console", "console --bootstrap host:9092 [options]", "run the web console for any Kafka cluster", func(e *process.Env) runVerb {
 			return e.WebConsole
 		}},
 		{"quorum", "quorum recover [server.properties]", "recover a metadata quorum that has lost its majority", func(e *process.Env) runVerb {
 			return e.Quorum
 		}},
-		{"container", "container run", "what the image starts: a node as its environment wants it", func(e *process.Env) runVerb {
+		{"container", "container run", "start a node from environment variables (image entry point)", func(e *process.Env) runVerb {
 			return e.Container
 		}},
 	}
@@ -56,20 +56,20 @@ func verbs() []verb {
 type runVerb = func(args []string, stdout, stderr io.Writer) int
 
 func printOverview(env *process.Env) {
-	env.Outf(`brolga is a message broker that speaks Apache Kafka's protocol, and Kafka's command line tools.
+	env.Outf(`brolga is an Apache Kafka-compatible broker that includes Kafka's command-line tools.
 
 `)
 	for _, v := range verbs() {
 		fmt.Fprintf(env.Stdout, "  brolga %-54s %s\n", v.usage, v.about)
 	}
-	env.Outf(`  brolga completion bash                                        have a shell complete commands, options, topics and groups
-  brolga config [server.properties]                             every key of a node, its value and where it comes from
-  brolga doctor [server.properties]                             what clients are told, what is unsafe, what runs out, and how to mend it
-  brolga secure                                                 make certificates, logins and client files; --check tells what is open
-  brolga health                                                 whether the node here takes clients, by the exit code
+	env.Outf(`  brolga completion bash                                        generate a shell completion script
+  brolga config [server.properties]                             show a node's effective configuration and its sources
+  brolga doctor [server.properties]                             diagnose connectivity, safety and capacity problems
+  brolga secure                                                 generate certificates and credentials; --check audits access
+  brolga health                                                 exit with 0 if the local node is ready for clients
   brolga TOOL [options]                                         run a tool, for example: brolga topics --list
 
-Each tool can also be called by its Kafka name through a link, with or without .sh:
+Each tool can also be invoked by its Kafka name through a symbolic link, with or without .sh:
 
 `)
 	for _, t := range tools() {

@@ -6,8 +6,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// runClass runs kafka-run-class, which scripts use for tools that used to have no script of
-// their own. The class may be in any package.
+// runClass runs kafka-run-class, which older scripts use for tools that had no wrapper script. The package part of the
+// class name is ignored.
 func runClass(env *process.Env, args []string) int {
 	if len(args) == 0 {
 		env.Errln("USAGE: kafka-run-class [-daemon] [-name servicename] [-loggc] classname [opts]")

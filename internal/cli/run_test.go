@@ -23,7 +23,7 @@ func TestRunUnknown(t *testing.T) {
 	}
 }
 
-// The name of a link selects the tool, as does a sub-command.
+// TestRunByName verifies that a tool can be selected by the program name or by a subcommand.
 func TestRunByName(t *testing.T) {
 	for _, call := range [][]string{{"/opt/kafka/bin/kafka-storage.sh", "random-uuid"}, {"kafka-storage", "random-uuid"},
 		{"brolga", "storage", "random-uuid"}, {"brolga", "kafka-storage.sh", "random-uuid"}} {

@@ -20,8 +20,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
-// stopCommands has arguments for each tool and verb with which it contacts a cluster, or does
-// whatever it does. TestEveryToolStops fails if a tool is missing.
+// stopCommands holds, for each tool and verb, arguments that make it contact a cluster or start its main work.
+// TestEveryToolStops fails if a tool is missing.
 var stopCommands = map[string][]string{
 	"kafka-topics":           {"--bootstrap-server ADDRESS --describe", "--bootstrap-server ADDRESS --create --topic new"},
 	"kafka-console-producer": {"--bootstrap-server ADDRESS --topic t", "--bootstrap-server ADDRESS --topic t --sync"},
@@ -72,8 +72,7 @@ var stopCommands = map[string][]string{
 	"container": {"cub kafka-ready -b ADDRESS 1 600"},
 }
 
-// stopInputs are the files that some of these commands read. The server's quorum has a second
-// voter, which does not exist.
+// stopInputs holds the input files of those commands. The server's quorum includes a second voter that does not exist.
 var stopInputs = map[string]string{
 	"offsets.json": `{"version":1,"partitions":[{"topic":"t","partition":0,"offset":0}]}`,
 	"server.properties": "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@127.0.0.1:CLOSED1,2@127.0.0.1:CLOSED2\n" +
@@ -81,50 +80,50 @@ var stopInputs = map[string]string{
 		"log.dirs=DIR/data\nconsole.listener=none\nmetrics.listener=none\n",
 }
 
-// trouble is a cluster with a fault.
-type trouble struct {
+// clusterFault is a cluster with a fault.
+type clusterFault struct {
 	address string
-	strike  func()   // causes the fault once the tools are running; nil if it exists from the start
-	within  []string // command that the tools are run by, usually none
+	inject  func()   // causes the fault once the tools are running; nil if it exists from the start
+	within  []string // optional wrapper command for the tools
 }
 
-var troubles = map[string]func(t *testing.T) trouble{
-	"no broker": func(t *testing.T) trouble { return trouble{address: "127.0.0.1:" + clitest.ClosedPort(t)} },
-	"a port that never answers": func(t *testing.T) trouble {
-		l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel accepts
+var clusterFaults = map[string]func(t *testing.T) clusterFault{
+	"no broker": func(t *testing.T) clusterFault { return clusterFault{address: "127.0.0.1:" + clitest.ClosedPort(t)} },
+	"a port that never answers": func(t *testing.T) clusterFault {
+		l, err := net.Listen("tcp", "127.0.0.1:0") // the kernel completes connections, but nothing reads from them
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { l.Close() })
-		return trouble{address: l.Addr().String()}
+		return clusterFault{address: l.Addr().String()}
 	},
-	"a proxy without a broker": func(t *testing.T) trouble { return trouble{address: closingPort(t)} },
-	"another protocol": func(t *testing.T) trouble {
+	"a proxy without a broker": func(t *testing.T) clusterFault { return clusterFault{address: closingPort(t)} },
+	"another protocol": func(t *testing.T) clusterFault {
 		web := httptest.NewUnstartedServer(nil)
 		web.Config.ErrorLog = log.New(io.Discard, "", 0)
 		web.StartTLS()
 		t.Cleanup(web.Close)
-		return trouble{address: web.Listener.Addr().String()}
+		return clusterFault{address: web.Listener.Addr().String()}
 	},
-	"names that nobody resolves": func(t *testing.T) trouble {
-		return trouble{address: "kafka.example:9092", within: silentResolver(t)}
+	"names that nobody resolves": func(t *testing.T) clusterFault {
+		return clusterFault{address: "kafka.example:9092", within: silentResolver(t)}
 	},
-	"no group coordinator": func(t *testing.T) trouble {
-		address, _ := startLoneBroker(t, "offsets.topic.replication.factor=3")
-		return trouble{address: address}
+	"no group coordinator": func(t *testing.T) clusterFault {
+		address, _ := startSingleBroker(t, "offsets.topic.replication.factor=3")
+		return clusterFault{address: address}
 	},
-	"a broker that freezes": func(t *testing.T) trouble {
-		address, broker := startLoneBroker(t)
-		return trouble{address: address, strike: func() { _ = broker.Signal(syscall.SIGSTOP) }}
+	"a broker that freezes": func(t *testing.T) clusterFault {
+		address, broker := startSingleBroker(t)
+		return clusterFault{address: address, inject: func() { _ = broker.Signal(syscall.SIGSTOP) }}
 	},
-	"a broker that dies": func(t *testing.T) trouble {
-		address, broker := startLoneBroker(t)
-		return trouble{address: address, strike: func() { _ = broker.Kill() }}
+	"a broker that dies": func(t *testing.T) clusterFault {
+		address, broker := startSingleBroker(t)
+		return clusterFault{address: address, inject: func() { _ = broker.Kill() }}
 	},
 }
 
-// closingPort returns an address where each connection is accepted and closed, as by Docker's
-// proxy while the broker behind it is not up.
+// closingPort returns an address that accepts each connection and closes it, as Docker's proxy does while the broker
+// behind it is starting.
 func closingPort(t *testing.T) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -144,8 +143,7 @@ func closingPort(t *testing.T) string {
 	return l.Addr().String()
 }
 
-// silentResolver returns a command that runs another one with a name server that never
-// answers.
+// silentResolver returns a wrapper command that runs its arguments with a DNS server that never responds.
 func silentResolver(t *testing.T) []string {
 	t.Helper()
 	const address = "127.9.9.9"
@@ -165,13 +163,13 @@ func silentResolver(t *testing.T) []string {
 	return within
 }
 
-func startLoneBroker(t *testing.T, overrides ...string) (string, *os.Process) {
+func startSingleBroker(t *testing.T, overrides ...string) (string, *os.Process) {
 	t.Helper()
 	address := "127.0.0.1:" + clitest.ClosedPort(t)
-	return address, startLoneBrokerAt(t, address, overrides...)
+	return address, startSingleBrokerAt(t, address, overrides...)
 }
 
-func startLoneBrokerAt(t *testing.T, address string, overrides ...string) *os.Process {
+func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *os.Process {
 	t.Helper()
 	args := []string{"server"}
 	for _, o := range append([]string{"log.dirs=" + t.TempDir(), "listeners=PLAINTEXT://" + address, "console.listener=none",
@@ -195,8 +193,8 @@ func startLoneBrokerAt(t *testing.T, address string, overrides ...string) *os.Pr
 	return cmd.Process
 }
 
-// TestEveryToolStops: whatever is wrong with the cluster, SIGINT and SIGTERM end every tool
-// within two seconds, with the exit code of a JVM. It asserts latency, so it does not run in parallel.
+// TestEveryToolStops verifies that SIGINT and SIGTERM stop every tool within two seconds, with the JVM's exit code,
+// whatever the state of the cluster. It measures latency, so it does not run in parallel.
 func TestEveryToolStops(t *testing.T) {
 	var lines []string
 	add := func(name string) {
@@ -213,13 +211,13 @@ func TestEveryToolStops(t *testing.T) {
 	for _, v := range verbs() {
 		add(v.name)
 	}
-	for name, begin := range troubles {
+	for name, begin := range clusterFaults {
 		for _, signal := range []syscall.Signal{syscall.SIGINT, syscall.SIGTERM} {
 			t.Run(name+" "+signal.String(), func(t *testing.T) {
 				late := lines
-				// A busy machine may be late, but not three times.
+				// Retry up to three times to tolerate a busy machine.
 				for try := 0; try < 3 && len(late) > 0; try++ {
-					late = tooLate(t, late, signal, begin)
+					late = slowToStop(t, late, signal, begin)
 				}
 				for _, line := range late {
 					t.Errorf("brolga %s did not end within %s", line, stopLimit)
@@ -231,9 +229,9 @@ func TestEveryToolStops(t *testing.T) {
 
 const stopLimit = 2 * time.Second
 
-// tooLate starts all commands at once, causes the fault and sends the signal. It returns the
-// commands that did not end in time.
-func tooLate(t *testing.T, lines []string, signal syscall.Signal, begin func(*testing.T) trouble) []string {
+// slowToStop starts all commands concurrently, injects the fault and sends the signal. It returns the commands that did
+// not exit in time.
+func slowToStop(t *testing.T, lines []string, signal syscall.Signal, begin func(*testing.T) clusterFault) []string {
 	t.Helper()
 	at := begin(t)
 	var all []*stoppedTool
@@ -241,8 +239,8 @@ func tooLate(t *testing.T, lines []string, signal syscall.Signal, begin func(*te
 		all = append(all, startStopped(t, line, at))
 	}
 	awaitIdle(all)
-	if at.strike != nil {
-		at.strike()
+	if at.inject != nil {
+		at.inject()
 	}
 	var late []string
 	sent := time.Now()
@@ -274,7 +272,7 @@ type stoppedTool struct {
 	begun  bool // started to connect before the signal
 }
 
-func startStopped(t *testing.T, line string, at trouble) *stoppedTool {
+func startStopped(t *testing.T, line string, at clusterFault) *stoppedTool {
 	t.Helper()
 	dir := t.TempDir()
 	fill := strings.NewReplacer("ADDRESS", at.address, "DIR", dir, "CLOSED1", clitest.ClosedPort(t), "CLOSED2", clitest.ClosedPort(t))
@@ -294,7 +292,7 @@ func startStopped(t *testing.T, line string, at trouble) *stoppedTool {
 	if err := s.cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = stdin.Write([]byte("x\n")) // most do not read
+	_, _ = stdin.Write([]byte("x\n")) // most tools do not read stdin
 	go func() {
 		_ = s.cmd.Wait() // Wait's error is only the exit code
 		close(s.ended)
@@ -302,7 +300,7 @@ func startStopped(t *testing.T, line string, at trouble) *stoppedTool {
 	return s
 }
 
-// check checks the exit code and output of a tool that ended in time.
+// check verifies the exit code and output of a tool that exited in time.
 func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	t.Helper()
 	status := s.cmd.ProcessState.Sys().(syscall.WaitStatus)
@@ -346,14 +344,14 @@ func awaitIdle(all []*stoppedTool) {
 	}
 }
 
-// TestToolBeforeBroker: scripts start tools together with their broker, so a tool must wait
-// for it.
+// TestToolBeforeBroker verifies that a tool waits for a broker that is still starting, because scripts often start both
+// together.
 func TestToolBeforeBroker(t *testing.T) {
 	t.Parallel()
-	at := trouble{address: "127.0.0.1:" + clitest.ClosedPort(t)}
+	at := clusterFault{address: "127.0.0.1:" + clitest.ClosedPort(t)}
 	s := startStopped(t, "kafka-topics --bootstrap-server ADDRESS --create --topic early", at)
 	awaitIdle([]*stoppedTool{s})
-	startLoneBrokerAt(t, at.address)
+	startSingleBrokerAt(t, at.address)
 	select {
 	case <-s.ended:
 	case <-time.After(30 * time.Second):
@@ -365,8 +363,8 @@ func TestToolBeforeBroker(t *testing.T) {
 	}
 }
 
-// TestEveryToolWaits: no tool gives up at once if its broker is not up yet, or floods the terminal.
-// The exception is kafka-broker-api-versions, where Kafka's tool also asks each broker only once.
+// TestEveryToolWaits verifies that no tool gives up immediately or floods the terminal while its broker is down. The
+// exception is kafka-broker-api-versions, which tries each broker only once, as Kafka's tool does.
 func TestEveryToolWaits(t *testing.T) {
 	t.Parallel()
 	for name, address := range map[string]string{"no broker": "127.0.0.1:" + clitest.ClosedPort(t),
@@ -379,7 +377,7 @@ func TestEveryToolWaits(t *testing.T) {
 				for _, args := range lines {
 					if strings.HasPrefix(name, "kafka-") && strings.Contains(args, "ADDRESS") && name != "kafka-broker-api-versions" {
 						begun := time.Now()
-						s := startStopped(t, name+" "+args, trouble{address: address})
+						s := startStopped(t, name+" "+args, clusterFault{address: address})
 						tools.Go(func() { toolWaits(t, s, begun) })
 					}
 				}
@@ -388,9 +386,10 @@ func TestEveryToolWaits(t *testing.T) {
 	}
 }
 
-// toolWaits waits for a tool's sixth warning. That it comes late is no fault: the machine may be busy.
+// toolWaits waits for a tool's sixth warning. It checks only that the warning is not too early, because a busy machine
+// may delay it.
 func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
-	const warnings, soonest = 6, 1240 * time.Millisecond // pauses of 50 ms, doubled each time, less 20 %
+	const warnings, soonest = 6, 1240 * time.Millisecond // backoff from 50 ms, doubling each time, minus 20% jitter
 	limit := time.After(2 * time.Minute)
 	for strings.Count(s.stderr.String(), " Connection to node ") < warnings {
 		select {
@@ -411,11 +410,10 @@ func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
 	}
 }
 
-// TestConsumerTimeout: a consumer with a timeout ends in time, whatever is wrong with the
-// cluster.
+// TestConsumerTimeout verifies that a consumer with a timeout exits in time, whatever the state of the cluster.
 func TestConsumerTimeout(t *testing.T) {
 	t.Parallel()
-	for name, begin := range troubles {
+	for name, begin := range clusterFaults {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			at := begin(t)
@@ -427,9 +425,9 @@ func TestConsumerTimeout(t *testing.T) {
 				"kafka-share-consumer-perf-test --bootstrap-server ADDRESS --topic t --num-records 10 --timeout 1500"} {
 				all = append(all, startStopped(t, line, at))
 			}
-			if at.strike != nil {
+			if at.inject != nil {
 				awaitIdle(all)
-				at.strike()
+				at.inject()
 			}
 			const limit = 20 * time.Second // the timeout, 3 s for closing, and time for a busy machine
 			end := time.After(limit)

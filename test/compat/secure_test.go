@@ -46,7 +46,7 @@ func TestSecureCommand(t *testing.T) {
 		return conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
 	}
 	before := serial()
-	if out := brolga("secure", "--port", fmt.Sprint(port)); !strings.Contains(out, "is new, and valid until") {
+	if out := brolga("secure", "--port", fmt.Sprint(port)); !strings.Contains(out, "Renewed the certificate") {
 		t.Errorf("renewed: %s", out)
 	}
 
@@ -79,7 +79,7 @@ func TestSecureCommand(t *testing.T) {
 		t.Errorf("kcat with the new certificate: %+v", r)
 	}
 	out := brolga("secure", "--check", "--bootstrap-server", address, "--command-config", clients+"/client.properties")
-	for _, want := range []string{"SASL_SSL", "users with a password", "Nothing is open to other machines."} {
+	for _, want := range []string{"SASL_SSL", "users with a password", "No unprotected endpoints are exposed"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("--check lacks %q:\n%s", want, out)
 		}

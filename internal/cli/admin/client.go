@@ -52,10 +52,9 @@ func adminFailed(cause error) error {
 		Text: "Failed to create new KafkaAdminClient\n" + cause.Error(), Cause: cause}
 }
 
-// Retry retries a call until it succeeds, fails for good or runs out of time. Like Java's
-// admin client, it retries while a coordinator is moving, loading or not yet created. It also
-// retries while no broker is reachable, because scripts start their tools together with their
-// brokers.
+// Retry retries a call until it succeeds, fails with a non-retriable error or times out. Like Java's admin client, it
+// retries while a coordinator is moving, loading or not yet created. It also retries while no broker is reachable,
+// because scripts often start tools together with their brokers.
 func (a *Client) Retry(name string, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), a.Timeout)
 	defer cancel()
@@ -64,14 +63,14 @@ func (a *Client) Retry(name string, try func(context.Context) error) error {
 		if err == nil {
 			return nil
 		}
-		again := worthAnotherTry(err) || !a.Connected.Load() && kgo.IsRetryableBrokerErr(err)
+		again := isRetriable(err) || !a.Connected.Load() && kgo.IsRetryableBrokerErr(err)
 		if !again || process.Sleep(ctx, backoff) != nil {
 			return a.explain(ctx, name, err)
 		}
 	}
 }
 
-func worthAnotherTry(err error) bool {
+func isRetriable(err error) bool {
 	var k *kerr.Error
 	var connection *net.OpError
 	return errors.As(err, &k) && k.Retriable || errors.As(err, &connection) && connection.Op == "dial"
@@ -121,8 +120,8 @@ func CallEach[R kmsg.Response](a *Client, name string, req kmsg.Request, each fu
 	return nil
 }
 
-// CoordinatorCall names a call to a group's coordinator for error messages. Until a broker has
-// answered, the client is still looking for the coordinator, and Java's message says so.
+// CoordinatorCall returns the name of a group coordinator call for use in error messages. Until a broker has responded,
+// Java's message attributes the failure to FindCoordinator.
 func (a *Client) CoordinatorCall(name string) string {
 	if a.Connected.Load() {
 		return name
@@ -130,10 +129,10 @@ func (a *Client) CoordinatorCall(name string) string {
 	return name + "(api=FIND_COORDINATOR)"
 }
 
-// explain turns the error of a failed call into Java's.
+// explain converts the error of a failed call to the exception that Java's client would throw.
 func (a *Client) explain(ctx context.Context, name string, err error) error {
 	if own := (*java.Exception)(nil); errors.As(err, &own) && own.Code == wire.None {
-		return own // without what the library says around it
+		return own // drop the library's wrapping
 	}
 	if e, ok := java.AsBrokerError(err); ok {
 		return e
@@ -156,7 +155,7 @@ func (a *Client) explain(ctx context.Context, name string, err error) error {
 		name, now, now+100, now))
 }
 
-// IsUnsupported reports whether the cluster does not know the request.
+// IsUnsupported reports whether err means that the cluster does not support the request.
 func IsUnsupported(err error) bool { return java.HasCode(err, wire.UnsupportedVersion) }
 
 // ForNode returns a client that sends all requests to one node. It shares the connections of a, so

@@ -13,7 +13,7 @@ import (
 
 // ClusterQuery selects the nodes that DescribeCluster returns.
 type ClusterQuery struct {
-	controllers bool // return the quorum's controllers, which only they can answer (KIP-919)
+	controllers bool // return the controllers; only controllers support this (KIP-919)
 	Fenced      bool // include fenced brokers (KIP-1073)
 }
 

@@ -15,7 +15,7 @@ func SortConfigs(entries []kmsg.DescribeConfigsResponseResourceConfig) {
 	slices.SortFunc(entries, func(a, b kmsg.DescribeConfigsResponseResourceConfig) int { return strings.Compare(a.Name, b.Name) })
 }
 
-// ConfigSourceName is the name of a config source in Java's enum.
+// ConfigSourceName returns the name of a config source in Java's enum.
 func ConfigSourceName(source kmsg.ConfigSource) string {
 	switch source {
 	case kmsg.ConfigSourceDynamicTopicConfig:

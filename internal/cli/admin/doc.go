@@ -1,4 +1,3 @@
-// Package admin has what the tool families share: an admin client with the retries and error
-// messages of Java's, the requests that more than one family sends, and output formatting. Errors
-// of requests are java.Exception values.
+// Package admin provides the code shared by the tool families: an admin client with the retry behavior and error
+// messages of Java's, common requests, and output formatting. Request errors are java.Exception values.
 package admin

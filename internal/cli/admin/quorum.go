@@ -35,7 +35,7 @@ func (a *Client) DescribeQuorum() (*QuorumState, error) {
 		return nil, err
 	}
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, java.UnknownServer("DescribeMetadataQuorum received no or more than one partition of the metadata log")
+		return nil, java.UnknownServer("DescribeMetadataQuorum expected exactly one partition of the metadata log")
 	}
 	q := &QuorumState{DescribeQuorumResponseTopicPartition: resp.Topics[0].Partitions[0], Nodes: resp.Nodes}
 	if err := java.BrokerError(q.ErrorCode, q.ErrorMessage); err != nil {
@@ -43,7 +43,7 @@ func (a *Client) DescribeQuorum() (*QuorumState, error) {
 	}
 	i := slices.IndexFunc(q.CurrentVoters, func(v QuorumReplica) bool { return v.ReplicaID == q.LeaderID })
 	if i < 0 {
-		return nil, java.UnknownServer(fmt.Sprintf("The leader %d is none of the voters", q.LeaderID))
+		return nil, java.UnknownServer(fmt.Sprintf("Leader %d is not one of the voters", q.LeaderID))
 	}
 	q.Leader = &q.CurrentVoters[i]
 	return q, nil

@@ -27,13 +27,13 @@ type Client struct {
 	kind string // "AdminClient", "Producer", "Consumer", "ShareConsumer"
 
 	Connected  atomic.Bool
-	closing    atomic.Bool // we closed the connections ourselves, so do not warn
-	cut        context.CancelFunc
-	refusals   refusals // of a producer
+	closing    atomic.Bool // set by Close to suppress connection warnings
+	cancel     context.CancelFunc
+	rejections rejections // used only by producers
 	reconnects reconnects
-	// refused ends, with the reason, when a broker has refused the login or the certificate.
-	refused context.Context
-	refuse  context.CancelCauseFunc
+	// authFailed is canceled, with the cause, when a broker rejects the client's credentials or certificate.
+	authFailed context.Context
+	failAuth   context.CancelCauseFunc
 }
 
 // New creates a client from Java properties and the tool's own options.
@@ -48,26 +48,26 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 		}
 	}
 	c := &Client{Env: env, kind: kind, Name: fmt.Sprintf("[%s clientId=%s]", kind, ClientLabel(kind, props))}
-	c.refused, c.refuse = context.WithCancelCause(context.Background())
-	security, err := SecurityOptions(props, c.spaced)
+	c.authFailed, c.failAuth = context.WithCancelCause(context.Background())
+	security, err := SecurityOptions(props, c.withBackoff)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cut := context.WithCancel(env.UntilCut())
-	c.cut = cut
+	c.cancel = cut
 	base := []kgo.Opt{
 		kgo.WithContext(ctx),
 		kgo.SeedBrokers(seeds...),
 		kgo.ClientID(props["client.id"]),
 		kgo.WithHooks(c),
 		kgo.DisableClientMetrics(),
-		// The deadline of a call ends it, not a number of retries.
+		// A call is bounded by its deadline, not by a retry count.
 		kgo.RequestRetries(math.MaxInt32),
 		kgo.RetryTimeout(24 * time.Hour),
 		kgo.RetryBackoffFn(reconnectBackoff),
 		kgo.MetadataMinAge(100 * time.Millisecond),
-		// A broker that hangs accepts connections but never answers. Try another one soon.
-		kgo.RequestTimeoutOverhead(silentBroker),
+		// A hung broker accepts connections but never responds, so move on to another one quickly.
+		kgo.RequestTimeoutOverhead(requestTimeout),
 		// Docker's proxy accepts connections for a broker that is still starting, and closes them.
 		kgo.AlwaysRetryEOF(),
 	}
@@ -79,9 +79,9 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 	return c, nil
 }
 
-// silentBroker is how long a client waits for the answer to a request without a timeout of its
-// own. Java's 30 s would be too long for somebody at a terminal.
-const silentBroker = 3 * time.Second
+// requestTimeout is the timeout for requests that have no timeout of their own. Java's 30 seconds would be too long for
+// interactive use.
+const requestTimeout = 3 * time.Second
 
 // ClientLabel returns the client id, followed by the group id for consumers.
 func ClientLabel(kind string, props Props) string {
@@ -106,8 +106,8 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 	id, bootstrap := nodeID(meta.NodeID)
 	const logger = "org.apache.kafka.clients.NetworkClient"
-	if refused := refusalOf(err); refused != nil {
-		defer c.refuse(refused)
+	if refused := authenticationError(err); refused != nil {
+		defer c.failAuth(refused)
 		c.Env.Log("ERROR", fmt.Sprintf("%s Connection to node %d (%s) failed authentication due to: %s",
 			c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), refused.Text), logger)
 		return
@@ -117,8 +117,8 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 	why := "could not be established. Node may not be available."
 	if conn != nil {
-		why = fmt.Sprintf("was accepted, but not answered as a Kafka broker does (%v): "+
-			"it is still starting, another program has the port, or security.protocol is another one there.", RootCause(err))
+		why = fmt.Sprintf("was accepted, but the peer did not respond like a Kafka broker (%v). It may still be starting, another program "+
+			"may be using the port, or security.protocol may not match.", RootCause(err))
 	}
 	c.Env.Log("WARN", fmt.Sprintf("%s Connection to node %d (%s) %s", c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), why),
 		logger)
@@ -128,8 +128,8 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 }
 
-// refusalOf returns why a broker has refused the login or the certificate, nil if it has not.
-func refusalOf(err error) *java.Exception {
+// authenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one.
+func authenticationError(err error) *java.Exception {
 	if refused := (*java.Exception)(nil); errors.As(err, &refused) {
 		return refused
 	}
@@ -142,15 +142,15 @@ func refusalOf(err error) *java.Exception {
 	return refused
 }
 
-// PollRecords waits for records. It returns the reason if a broker has refused the login: the library
-// would try again for ever.
+// PollRecords waits for records. If authentication has failed, it returns that error, because the library would retry
+// indefinitely.
 func (c *Client) PollRecords(ctx context.Context, most int) kgo.Fetches {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stop := context.AfterFunc(c.refused, cancel)
+	stop := context.AfterFunc(c.authFailed, cancel)
 	defer stop()
 	fetches := c.Client.PollRecords(ctx, most)
-	if err := context.Cause(c.refused); err != nil && fetches.NumRecords() == 0 {
+	if err := context.Cause(c.authFailed); err != nil && fetches.NumRecords() == 0 {
 		return kgo.NewErrFetch(err)
 	}
 	return fetches
@@ -159,15 +159,15 @@ func (c *Client) PollRecords(ctx context.Context, most int) kgo.Fetches {
 // PollFetches is PollRecords without a limit.
 func (c *Client) PollFetches(ctx context.Context) kgo.Fetches { return c.PollRecords(ctx, 0) }
 
-// closeLimit is how long a client may take to leave its group and finish its requests.
-const closeLimit = 3 * time.Second
+// closeTimeout is how long a client may take to leave its group and finish its requests.
+const closeTimeout = 3 * time.Second
 
 // Close leaves the consumer group, if there is one, and closes the connections.
 func (c *Client) Close() {
 	c.closing.Store(true)
-	defer time.AfterFunc(closeLimit, c.cut).Stop()
+	defer time.AfterFunc(closeTimeout, c.cancel).Stop()
 	c.Client.CloseAllowingRebalance()
-	c.cut()
+	c.cancel()
 }
 
 // nodeID converts the library's ids for bootstrap brokers, which count up from the smallest

@@ -75,6 +75,6 @@ func longField(v reflect.Value) error {
 func FieldTooLong(what string, size int) error {
 	return &java.Exception{
 		Class: "java.lang.RuntimeException",
-		Text:  fmt.Sprintf("%s is too long: it has %d bytes, and Kafka's protocol takes %d.", what, size, math.MaxInt16),
+		Text:  fmt.Sprintf("%s is too long: it has %d bytes, but the Kafka protocol allows at most %d.", what, size, math.MaxInt16),
 	}
 }

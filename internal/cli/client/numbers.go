@@ -22,7 +22,7 @@ func (n *Numbers) Number(key string, def int64) int64 {
 	return v
 }
 
-// Int returns a property that is an int in Java and must be at least lowest.
+// Int returns the value of a property of Java type int, which must be at least lowest.
 func (n *Numbers) Int(key string, def, lowest int64) int64 {
 	text, set := n.Props[key]
 	if !set {

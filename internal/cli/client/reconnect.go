@@ -10,21 +10,20 @@ import (
 	"time"
 )
 
-// reconnects spaces the connections to an address that does not answer as a broker, as Java's
-// clients do. The library waits between requests, but several of them may connect at once, and
-// it tries three times where a connection is accepted and closed.
+// reconnects applies reconnect backoff per address, as Java's clients do. The library backs off between requests, but
+// several requests may dial concurrently, and it retries three times if a connection is accepted and then closed.
 type reconnects struct {
 	mu    sync.Mutex
 	after map[string]reconnect // by host:port
 }
 
 type reconnect struct {
-	fails    int       // since it has answered
-	next     time.Time // no connection before
-	answered time.Time
+	fails       int       // failures since the last successful connection
+	next        time.Time // earliest time of the next attempt
+	connectedAt time.Time
 }
 
-// wait returns when the address may be connected to.
+// wait blocks until the backoff for an address has elapsed.
 func (r *reconnects) wait(ctx context.Context, address string) error {
 	r.mu.Lock()
 	pause := time.Until(r.after[address].next)
@@ -42,14 +41,14 @@ func (r *reconnects) wait(ctx context.Context, address string) error {
 	}
 }
 
-// failed notes the failure of an attempt that began at begun. It reports whether to log it: the
-// first one since the address could be connected to again. An attempt from before the address last
-// answered says nothing; the library reports its three tries newest first.
+// failed records the failure of an attempt that started at begun. It reports whether to log the failure, which is true
+// once per backoff period. Attempts that started before the last successful connection are ignored, because the library
+// reports its three tries newest first.
 func (r *reconnects) failed(address string, begun time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	last := r.after[address]
-	if time.Until(last.next) > 0 || begun.Before(last.answered) {
+	if time.Until(last.next) > 0 || begun.Before(last.connectedAt) {
 		return false
 	}
 	last.fails++
@@ -58,11 +57,11 @@ func (r *reconnects) failed(address string, begun time.Time) bool {
 	return true
 }
 
-// succeeded forgets the failures of an address.
+// succeeded resets the backoff for an address.
 func (r *reconnects) succeeded(address string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.note(address, reconnect{answered: time.Now()})
+	r.note(address, reconnect{connectedAt: time.Now()})
 }
 
 func (r *reconnects) note(address string, now reconnect) {
@@ -72,7 +71,7 @@ func (r *reconnects) note(address string, now reconnect) {
 	r.after[address] = now
 }
 
-// reconnectBackoff follows Java's defaults: 50 ms, doubled up to 1 s, with 20 % jitter.
+// reconnectBackoff follows Java's defaults: 50 ms, doubling up to 1 s, with 20% jitter.
 func reconnectBackoff(fails int) time.Duration {
 	ms := 50 * math.Pow(2, float64(max(0, min(fails-1, 5))))
 	return time.Duration(min(ms, 1000) * (0.8 + 0.4*rand.Float64()) * float64(time.Millisecond))
@@ -81,8 +80,8 @@ func reconnectBackoff(fails int) time.Duration {
 // dialFunc opens a connection.
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// spaced adds the pauses to a dialer, and for producers the watching of refusals.
-func (c *Client) spaced(dial dialFunc) dialFunc {
+// withBackoff wraps a dialer with reconnect backoff. For producers, it also wraps the connection to record rejected batches.
+func (c *Client) withBackoff(dial dialFunc) dialFunc {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		if err := c.reconnects.wait(ctx, address); err != nil {
 			return nil, err
@@ -91,7 +90,7 @@ func (c *Client) spaced(dial dialFunc) dialFunc {
 		if err != nil || c.kind != "Producer" {
 			return conn, err
 		}
-		return c.refusals.watch(conn), nil
+		return c.rejections.watch(conn), nil
 	}
 }
 

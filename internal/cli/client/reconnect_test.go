@@ -15,23 +15,23 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// Three failures at once count as one, and the pauses grow to a second.
+// TestReconnects verifies that three simultaneous failures count as one and that the backoff grows to one second.
 func TestReconnects(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var r reconnects
-		begun, told := time.Now(), 0
+		begun, reported := time.Now(), 0
 		for range 10 {
 			if err := r.wait(t.Context(), "a:1"); err != nil {
 				t.Fatal(err)
 			}
 			for range 3 {
 				if r.failed("a:1", time.Now()) {
-					told++
+					reported++
 				}
 			}
 		}
-		if took := time.Since(begun); told != 10 || took < 4*time.Second || took > 8*time.Second {
-			t.Errorf("%d told in %v, want 10 in about 5 s", told, took)
+		if took := time.Since(begun); reported != 10 || took < 4*time.Second || took > 8*time.Second {
+			t.Errorf("%d told in %v, want 10 in about 5 s", reported, took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
@@ -46,8 +46,8 @@ func TestReconnects(t *testing.T) {
 	})
 }
 
-// A connection that succeeds at the third try gives no warning: the library tells of the two that
-// failed after it.
+// TestThirdTrySucceeds verifies that no warning is logged if the third connection attempt succeeds, although the
+// library reports the two failures afterward.
 func TestThirdTrySucceeds(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -64,10 +64,10 @@ func TestThirdTrySucceeds(t *testing.T) {
 				return
 			}
 			if tries++; tries < 3 {
-				_, _ = io.ReadFull(conn, make([]byte, 4)) // so that the client has written
-				_ = conn.(*net.TCPConn).SetLinger(0)      // a reset, after which the library tries again
+				_, _ = io.ReadFull(conn, make([]byte, 4)) // wait until the client has written
+				_ = conn.(*net.TCPConn).SetLinger(0)      // send a reset, which makes the library retry
 			} else {
-				answerApiVersions(conn)
+				serveAPIVersions(conn)
 			}
 			conn.Close()
 		}
@@ -91,9 +91,8 @@ func TestThirdTrySucceeds(t *testing.T) {
 	}
 }
 
-// answerApiVersions answers all requests of a connection as a broker that only knows version 0 of
-// ApiVersions.
-func answerApiVersions(conn net.Conn) {
+// serveAPIVersions serves a connection like a broker that supports only version 0 of ApiVersions.
+func serveAPIVersions(conn net.Conn) {
 	for {
 		header := make([]byte, 12) // length, key, version, correlation id
 		if _, err := io.ReadFull(conn, header); err != nil {

@@ -85,7 +85,7 @@ func saslMechanism(props Props) (sasl.Mechanism, error) {
 	return scramAuth(login).AsSha512Mechanism(), nil
 }
 
-// jaasEntry returns sasl.jaas.config or, if it is not set, the entry of the JAAS file that KAFKA_OPTS names.
+// jaasEntry returns sasl.jaas.config or, if it is not set, the entry from the JAAS file specified in KAFKA_OPTS.
 func jaasEntry(props Props, mechanism string) (auth.JAAS, error) {
 	if props["sasl.jaas.config"] == "" {
 		file, err := auth.LoadJAASFile(os.Getenv("KAFKA_OPTS"), os.ReadFile)
@@ -98,7 +98,8 @@ func jaasEntry(props Props, mechanism string) (auth.JAAS, error) {
 		case entry.Module != "":
 			return entry, nil
 		case file.Path != "":
-			return entry, ConfigError(file.Path + " has no entry for " + mechanism + " in a section KafkaClient: add one, or set sasl.jaas.config")
+			return entry, ConfigError(file.Path + " has no entry for " + mechanism + " in its KafkaClient section: add one, or set " +
+				"sasl.jaas.config")
 		}
 	}
 	entry, err := auth.ParseJAAS(props["sasl.jaas.config"])
@@ -110,12 +111,12 @@ func jaasEntry(props Props, mechanism string) (auth.JAAS, error) {
 
 const firstTokenTimeout = 20 * time.Second
 
-// tokenMechanism logs in with tokens of an identity provider.
+// tokenMechanism returns an OAUTHBEARER mechanism that obtains tokens from an identity provider.
 func tokenMechanism(props Props, options map[string]string) (sasl.Mechanism, error) {
 	settings := oauth.Settings{Get: func(key string) string { return props[key] }, Options: options, Now: time.Now}
 	token, err := settings.Token()
 	if err == nil {
-		// The first token comes before the first connection, so that a wrong secret is told at once.
+		// Fetch the first token before connecting, so that a wrong secret is reported immediately.
 		ctx, cancel := context.WithTimeout(context.Background(), firstTokenTimeout)
 		defer cancel()
 		_, err = token(ctx)

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/auth"
 )
 
-func TestSecurityMistakes(t *testing.T) {
+func TestSecurityConfigErrors(t *testing.T) {
 	for _, c := range []struct {
 		props Props
 		want  string

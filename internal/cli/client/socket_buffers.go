@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// dialOptions returns the options for new connections: TLS if conf is set, and the socket
-// buffer sizes from the properties. Without such a property the system chooses the size, which
-// is faster than Java's fixed defaults. If wrap is set, it wraps the dialer.
+// dialOptions returns the options for new connections: TLS if secure is not nil, and the socket buffer sizes from the
+// properties. Sizes that are not set are left to the operating system, which performs better than Java's fixed
+// defaults. If wrap is not nil, it wraps the dialer.
 func dialOptions(props Props, secure secureHost, wrap func(dialFunc) dialFunc) ([]kgo.Opt, error) {
 	n := Numbers{Props: props}
 	receive := n.Int("receive.buffer.bytes", -1, -1)
@@ -44,7 +44,7 @@ type bufferedDialer struct {
 }
 
 func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := (&net.Dialer{Timeout: silentBroker}).DialContext(ctx, network, address)
+	conn, err := (&net.Dialer{Timeout: requestTimeout}).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
@@ -71,8 +71,8 @@ func (d *bufferedDialer) dial(ctx context.Context, network, address string) (net
 	return secure, nil
 }
 
-// handshakeError returns Java's error if the broker has answered, but not as TLS wants it. A
-// connection that just broke may be tried again.
+// handshakeError converts a failed TLS handshake to Java's SslAuthenticationException. Network errors are returned
+// unchanged, so that they are retried.
 func handshakeError(err error) error {
 	var network net.Error
 	if errors.Is(err, io.EOF) || errors.As(err, &network) && !isAlert(err) {
@@ -81,7 +81,7 @@ func handshakeError(err error) error {
 	return &java.Exception{Class: java.ErrorsPackage + "SslAuthenticationException", Text: "SSL handshake failed: " + err.Error(), Cause: err}
 }
 
-// isAlert reports whether the broker has refused the handshake, which Go wraps in a network error.
+// isAlert reports whether err is a TLS alert from the broker, which Go wraps in a network error.
 func isAlert(err error) bool {
 	var alert tls.AlertError
 	return errors.As(err, &alert) || strings.Contains(err.Error(), "remote error: tls:")

@@ -41,7 +41,7 @@ func TestDialOptions(t *testing.T) {
 	}
 }
 
-// Linux doubles the requested size.
+// TestBufferedDialer verifies the socket buffer sizes. Linux doubles the requested size.
 func TestBufferedDialer(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -70,7 +70,7 @@ func TestBufferedDialer(t *testing.T) {
 	}
 }
 
-// TestUntrustedCertificate: the cause is told, not that the broker may be down.
+// TestUntrustedCertificate verifies that a certificate error is reported as such, not as an unavailable broker.
 func TestUntrustedCertificate(t *testing.T) {
 	broker := httptest.NewUnstartedServer(nil)
 	broker.Config.ErrorLog = log.New(io.Discard, "", 0)

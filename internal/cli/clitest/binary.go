@@ -56,8 +56,8 @@ func Main(m *testing.M) {
 
 const mainPackage = "github.com/brolga-io/brolga/cmd/brolga"
 
-// listSources reads the source directories of the binary. go test caches a result until something
-// that the test process has opened changes, and does not see what a child process compiles.
+// listSources reads the binary's source directories to make them inputs of the test cache. go test tracks only the
+// files that the test process opens, not those that a child process compiles.
 func listSources() error {
 	const ownDirs = "{{if and .Module .Module.Main}}{{.Dir}}{{end}}"
 	dirs, err := exec.Command("go", "list", "-buildvcs=false", "-deps", "-f", ownDirs, mainPackage).Output()

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Broker has the addresses of node 1 of a test cluster.
+// Broker holds the addresses of node 1 of a test cluster.
 type Broker struct {
 	Bootstrap  string // host:port of the client listener
 	Controller string // host:port of the controller listener
@@ -32,8 +32,7 @@ func StartFake(t *testing.T) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	// In the recordings the only broker has node id 1 and is the controller, so whatever node is
-	// left must be that one.
+	// In the recordings, the only broker has node ID 1 and is the controller, so remove node 0.
 	if err := c.RemoveNode(0); err != nil {
 		t.Fatal(err)
 	}
@@ -59,12 +58,12 @@ func StartBroker(t *testing.T, brokers int, settings ...string) Broker {
 	}
 	AwaitPort(t, first.Bootstrap)
 	if !formsCluster(first.Bootstrap, brokers) {
-		t.Fatalf("%d nodes do not form a cluster", brokers)
+		t.Fatalf("%d nodes failed to form a cluster", brokers)
 	}
 	return first
 }
 
-// formsCluster waits until a broker knows all started brokers.
+// formsCluster waits up to a minute for the metadata to list all brokers, and reports whether it did.
 func formsCluster(addr string, brokers int) bool {
 	cl, err := kgo.NewClient(kgo.SeedBrokers(addr), kgo.RetryTimeout(time.Second))
 	if err != nil {
@@ -91,7 +90,7 @@ func StartNode(t *testing.T, id int, bootstrap, controller, voters string, forma
 	dir := t.TempDir()
 	file := filepath.Join(dir, "server.properties")
 	offsetsReplicas := 1
-	if format { // one of several
+	if format { // part of a multi-node cluster
 		offsetsReplicas = 3
 	}
 	text := fmt.Sprintf(`process.roles=broker,controller
@@ -129,7 +128,7 @@ metrics.listener=none
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
 		if t.Failed() {
-			t.Logf("the log of broker %d:\n%s", id, LastLines(log.String(), 20))
+			t.Logf("log of broker %d:\n%s", id, LastLines(log.String(), 20))
 		}
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// givenPorts has the ports that closedPort has returned: the system may offer one again.
+// givenPorts records the ports that ClosedPort has returned, because the kernel may assign one again.
 var givenPorts sync.Map
 
 // ClosedPort returns a loopback port on which nothing listens, a different one each time.
@@ -34,7 +34,7 @@ func AwaitPort(t *testing.T, addr string) {
 			return
 		}
 	}
-	t.Fatalf("nothing listens on %s", addr)
+	t.Fatalf("nothing is listening on %s", addr)
 }
 
 // reserve closes a listener and leaves a connection to its port in TIME_WAIT. For the next minute the

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// apiVersionsText lists a node's APIs as Kafka's NodeApiVersions does: one per line, ordered
-// by key, including those that the node lacks but brokers have.
+// apiVersionsText formats a node's API versions as Kafka's NodeApiVersions does: one per line, ordered by key,
+// including the broker APIs that the node does not support.
 func apiVersionsText(keys []kmsg.ApiVersionsResponseApiKey) string {
 	has := map[int16]bool{}
 	for _, k := range keys {

@@ -30,9 +30,9 @@ func TestAPIVersionText(t *testing.T) {
 	}
 }
 
-// A node that reports no APIs gets a line for every API of a broker, but none for those that
-// only controllers have.
-func TestAPIVersionsTextOfNothing(t *testing.T) {
+// TestAPIVersionsTextWithNoAPIs verifies that a node that reports no APIs gets a line for every broker API, but none for
+// controller-only APIs.
+func TestAPIVersionsTextWithNoAPIs(t *testing.T) {
 	lines := strings.Split(apiVersionsText(nil), "\n")
 	if lines[0] != "(" || lines[len(lines)-1] != ")" {
 		t.Fatalf("brackets: %q … %q", lines[0], lines[len(lines)-1])

@@ -59,14 +59,13 @@ func printBrokerAPIVersions(env *process.Env, set *joptsimple.OptionSet, bootstr
 	return nil
 }
 
-// nodesFromMetadata asks the bootstrap brokers in turn, once each, for the brokers of the
-// cluster.
+// nodesFromMetadata fetches the broker list, trying each bootstrap server once.
 func nodesFromMetadata(c *client.Client, seeds []string) ([]admin.Node, error) {
-	var asked []string
+	var tried []string
 	for i, seed := range c.SeedBrokers() {
 		resp, err := seed.Request(context.Background(), kmsg.NewPtrMetadataRequest())
 		if err != nil {
-			asked = append(asked, fmt.Sprintf("%s (id: %d rack: null isFenced: false)", strings.TrimSpace(seeds[min(i, len(seeds)-1)]), -1-i))
+			tried = append(tried, fmt.Sprintf("%s (id: %d rack: null isFenced: false)", strings.TrimSpace(seeds[min(i, len(seeds)-1)]), -1-i))
 			continue
 		}
 		var nodes []admin.Node
@@ -77,11 +76,11 @@ func nodesFromMetadata(c *client.Client, seeds []string) ([]admin.Node, error) {
 		return nodes, nil
 	}
 	return nil, &java.Exception{
-		Class: "java.lang.RuntimeException", Text: "Request METADATA failed on brokers [" + strings.Join(asked, ", ") + "]",
+		Class: "java.lang.RuntimeException", Text: "Request METADATA failed on brokers [" + strings.Join(tried, ", ") + "]",
 	}
 }
 
-// printAPIVersions prints the APIs of a node, or the error if it did not answer.
+// printAPIVersions prints the API versions of a node, or the error if the request fails.
 func printAPIVersions(env *process.Env, n admin.Node, node *kgo.Broker) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "brolga", process.Version

@@ -95,15 +95,15 @@ func (t *clusterTool) unregister() error {
 			return err
 		}
 	}
-	kind, ask, option := "broker", unregisterBroker, t.args.id
+	kind, send, option := "broker", unregisterBroker, t.args.id
 	if t.given.Parser == t.args.unregisterController {
-		kind, ask, option = "controller", unregisterController, t.args.controllerID
+		kind, send, option = "controller", unregisterController, t.args.controllerID
 	}
 	id, err := java.ParseInt32(t.given.Value(option))
 	if err != nil {
 		return err
 	}
-	switch err := ask(a, id); {
+	switch err := send(a, id); {
 	case err == nil:
 		t.env.Outf("%s %d is no longer registered.\n", capital(kind), id)
 		return nil
@@ -186,7 +186,7 @@ func (t *clusterTool) apiVersions() error {
 	}
 	for _, n := range cluster.Nodes {
 		if t.quorum == nil {
-			// Metadata tells the client library the node's address.
+			// The client library learns the node's address from the Metadata response.
 			if _, err := t.brokers.Metadata("listNodes", []string{}); err != nil {
 				return java.ExecutionFailed(err)
 			}

@@ -46,7 +46,7 @@ type featureTool struct {
 	env    *process.Env
 	args   *featureArgs
 	given  *argparse.Result
-	admin  *admin.Client // the node to ask
+	admin  *admin.Client // sends the requests
 	quorum *admin.Controllers
 }
 
@@ -77,8 +77,7 @@ func last(values []string) string {
 	return values[len(values)-1]
 }
 
-// open creates the client. A client for brokers connects on first use, one for controllers at
-// once.
+// open creates the client. A broker client connects on first use; a controller client connects immediately.
 func (t *featureTool) open() error {
 	props := client.Props{}
 	if t.given.Has(t.args.config) {
@@ -87,13 +86,13 @@ func (t *featureTool) open() error {
 			return err
 		}
 	}
-	asks := t.given.Parser != t.args.mapping && t.given.Parser != t.args.dependencies
+	needsCluster := t.given.Parser != t.args.mapping && t.given.Parser != t.args.dependencies
 	switch {
 	case !t.given.Has(t.args.server) && !t.given.Has(t.args.controller):
 		return t.args.Wrong("You must specify either --bootstrap-controller or --bootstrap-server.")
 	case t.given.Has(t.args.server) && t.given.Has(t.args.controller):
 		return t.args.Wrong("You cannot specify both --bootstrap-controller and --bootstrap-server.")
-	case !asks:
+	case !needsCluster:
 		return nil
 	case t.given.Has(t.args.server):
 		var err error
@@ -160,7 +159,7 @@ func (t *featureTool) node(id int32) (*admin.Client, error) {
 	return t.admin.ForNode(t.admin.Broker(int(id))), nil
 }
 
-// apiVersions asks the node itself and bypasses the library's cached response.
+// apiVersions sends an ApiVersions request to the node, bypassing the library's cached response.
 func apiVersions(a *admin.Client) (*kmsg.ApiVersionsResponse, error) {
 	req := kmsg.NewPtrApiVersionsRequest()
 	req.ClientSoftwareName, req.ClientSoftwareVersion = "brolga", process.Version

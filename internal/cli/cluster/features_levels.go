@@ -13,7 +13,7 @@ type metadataVersion struct {
 	release string
 }
 
-// metadataVersions are the levels up to Kafka 4.4, and the one under development.
+// metadataVersions returns the levels up to Kafka 4.4, followed by the one under development.
 func metadataVersions() []metadataVersion {
 	names := strings.Fields("3.3-IV3 3.4-IV0 3.5-IV0 3.5-IV1 3.5-IV2 3.6-IV0 3.6-IV1 3.6-IV2 3.7-IV0 3.7-IV1 3.7-IV2 3.7-IV3 3.7-IV4 " +
 		"3.8-IV0 3.9-IV0 4.0-IV0 4.0-IV1 4.0-IV2 4.0-IV3 4.1-IV0 4.1-IV1 4.2-IV0 4.2-IV1 4.3-IV0 4.4-IV0 4.4-IV1 4.4-IV2 4.5-IV0")
@@ -39,8 +39,8 @@ type feature struct {
 	needs int16
 }
 
-// features are in the order in which kafka-storage prints them. transaction.version goes
-// straight from 0 to 2, since level 1 was never a default.
+// features returns the features in the order in which kafka-storage prints them. The default of transaction.version
+// jumps from 0 to 2, because level 1 was never a default.
 func features() []feature {
 	return []feature{
 		{name: "kraft.version", max: 1, from: []int16{21}},
@@ -71,8 +71,8 @@ func releaseOf(level int16) string {
 	return ""
 }
 
-// parseRelease parses 4.0, 4.0.1 or 4.0-IV2 and returns the newest level of that release.
-// Levels that are not yet production-ready need unstable and their full name.
+// parseRelease parses a version such as 4.0, 4.0.1 or 4.0-IV2 and returns the newest matching level. A level that is
+// not production-ready is accepted only by its full name, and only if unstable is true.
 func parseRelease(text string, unstable bool) (int16, error) {
 	short := text
 	if parts := strings.SplitN(text, ".", 3); len(parts) == 3 {

@@ -34,8 +34,8 @@ func TestLevelText(t *testing.T) {
 	}
 }
 
-// Upgrading to a release sets every feature that has a level in it. A downgrade also resets
-// features to 0. The stand-in starts with the highest levels.
+// TestFeaturesOfRelease verifies that upgrading to a release sets every feature that has a level in it, and that a
+// downgrade also resets features to 0. The fake broker starts with the highest levels.
 func TestFeaturesOfRelease(t *testing.T) {
 	addr := clitest.StartFake(t)
 	for command, want := range map[string]string{

@@ -92,12 +92,12 @@ func (o *logDirsOptions) existingBrokers(a *admin.Client) ([]int32, error) {
 		return nil, java.ExecutionFailed(err)
 	}
 	known := cluster.IDs()
-	asked, err := o.set.List(o.brokers)
-	if err != nil || len(asked) == 0 {
+	requested, err := o.set.List(o.brokers)
+	if err != nil || len(requested) == 0 {
 		return known, err
 	}
 	var existing, missing []int32
-	for _, word := range asked {
+	for _, word := range requested {
 		id, err := strconv.ParseInt(word, 10, 32)
 		if err != nil {
 			return nil, java.NumberFormat(word)

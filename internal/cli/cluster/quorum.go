@@ -76,7 +76,7 @@ func (t *quorumTool) readConfig() (client.Props, error) {
 	return client.LoadProps(path)
 }
 
-// check reports options that the sub-command does not allow.
+// check rejects option combinations that the subcommand does not allow.
 func (t *quorumTool) check() error {
 	status, replication := t.given.Has(t.args.status), t.given.Has(t.args.replication)
 	switch {
@@ -240,21 +240,21 @@ type controllerConfig struct {
 	listeners []kmsg.AddRaftVoterRequestListener
 }
 
-const isItValid = " Is this a valid controller configuration file?"
+const validConfigHint = " Is this a valid controller configuration file?"
 
 func readControllerConfig(props client.Props) (*controllerConfig, error) {
 	text, set := props["node.id"]
 	if !set {
-		return nil, process.Terse("node.id not found in configuration file." + isItValid)
+		return nil, process.Terse("node.id not found in configuration file." + validConfigHint)
 	}
 	id, err := java.ParseInt32(text)
 	switch {
 	case err != nil:
 		return nil, err
 	case id < 0:
-		return nil, process.Terse("node.id was negative in configuration file." + isItValid)
+		return nil, process.Terse("node.id was negative in configuration file." + validConfigHint)
 	case !strings.Contains(props["process.roles"], "controller"):
-		return nil, process.Terse("process.roles did not contain 'controller' in configuration file." + isItValid)
+		return nil, process.Terse("process.roles did not contain 'controller' in configuration file." + validConfigHint)
 	}
 	c := &controllerConfig{id: id}
 	if c.directory, err = metadataDirectoryID(props); err != nil {
@@ -269,7 +269,7 @@ func metadataDirectoryID(props client.Props) (wire.UUID, error) {
 	if !set {
 		dirs, ok := props["log.dirs"]
 		if !ok {
-			return wire.UUID{}, process.Terse("Neither metadata.log.dir nor log.dirs were found." + isItValid)
+			return wire.UUID{}, process.Terse("Neither metadata.log.dir nor log.dirs were found." + validConfigHint)
 		}
 		dir, _, _ = strings.Cut(strings.TrimSpace(dirs), ",")
 	}
@@ -287,12 +287,12 @@ func metadataDirectoryID(props client.Props) (wire.UUID, error) {
 	return parseDirectoryID(text)
 }
 
-// controllerListeners returns the controller's listeners with their advertised addresses or,
-// without these, the ones they listen on.
+// controllerListeners returns the controller's listeners with their advertised addresses, falling back to their bind
+// addresses.
 func controllerListeners(props client.Props) ([]kmsg.AddRaftVoterRequestListener, error) {
 	names, set := props["controller.listener.names"]
 	if !set {
-		return nil, process.Terse("controller.listener.names was not found." + isItValid)
+		return nil, process.Terse("controller.listener.names was not found." + validConfigHint)
 	}
 	known := map[string]kmsg.AddRaftVoterRequestListener{}
 	for _, entry := range strings.Split(props["listeners"]+","+props["advertised.listeners"], ",") {
@@ -312,7 +312,7 @@ func controllerListeners(props client.Props) ([]kmsg.AddRaftVoterRequestListener
 	return listeners, nil
 }
 
-// parseEndpoint parses NAME://host:port. An empty host means this machine.
+// parseEndpoint parses NAME://host:port. An empty host means localhost.
 func parseEndpoint(entry string) (kmsg.AddRaftVoterRequestListener, bool) {
 	l := kmsg.NewAddRaftVoterRequestListener()
 	name, address, ok := strings.Cut(entry, "://")

@@ -110,8 +110,7 @@ func (t *quorumTool) describeReplication() error {
 	return nil
 }
 
-// timestamp formats a time in milliseconds, with --human-readable as the time that has passed
-// since then.
+// timestamp formats a time in epoch milliseconds or, with --human-readable, as the time elapsed since then.
 func (t *quorumTool) timestamp(ms int64, what string) (string, error) {
 	if ms < 0 {
 		return "-1", nil

@@ -13,9 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// bootstrapName is a file in the metadata directory. It holds the first records of the
-// metadata log, which the first controller writes, unless these are just the defaults. Kafka
-// up to 4.3 uses the same name.
+// bootstrapName is the file in the metadata directory that holds the bootstrap records, which the first active
+// controller appends to the metadata log. It is omitted if only defaults apply. Kafka uses the same name up to 4.3.
 const bootstrapName = "bootstrap.checkpoint"
 
 // writeBootstrap writes the requested feature levels and SCRAM credentials as a batch of
@@ -42,7 +41,7 @@ func (p *formatPlan) writeBootstrap(dir string) error {
 // of a dynamic quorum there (KIP-853).
 const votersName = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"
 
-// writeVoters writes the initial controllers. id is the id of this directory.
+// writeVoters writes the initial controllers. id is the directory ID of dir.
 func (p *formatPlan) writeVoters(dir string, id wire.UUID) error {
 	listener := p.static.AdvertisedControllerListeners()[0]
 	voters := slices.SortedFunc(maps.Values(p.voters), func(a, b wire.VotersRecordVoter) int {

@@ -8,8 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// newUUID returns a random UUID whose text does not start with a dash, because a command line
-// would take it for an option. It is never one of the reserved ids.
+// newUUID returns a random UUID that is never one of the reserved IDs. Its text does not start with a dash, which a
+// command line would mistake for an option.
 func newUUID() wire.UUID {
 	for {
 		var id wire.UUID

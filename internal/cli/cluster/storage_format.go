@@ -21,10 +21,10 @@ type formatPlan struct {
 	static          *config.Static
 	clusterID       string
 	metadata        int16            // level of metadata.version
-	levels          map[string]int16 // of the other features
+	levels          map[string]int16 // levels of the other features
 	levelGiven      bool             // a level was given on the command line
 	scram           []*wire.UserScramCredentialRecord
-	metadataDirKind string // what messages call the metadata directory
+	metadataDirKind string // description of the metadata directory in the output
 	dirID           wire.UUID
 	// voters are the initial controllers of a dynamic quorum. alone means that this node is the
 	// only one.
@@ -46,7 +46,7 @@ func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 		env.Outln("All of the log directories are already formatted.")
 		return nil
 	}
-	// Write the metadata directory last. A node counts as formatted once it exists.
+	// Write the metadata directory last, because a node is considered formatted once that directory is.
 	slices.SortStableFunc(todo, func(a, b string) int {
 		return btoi(a == p.static.MetadataLogDir()) - btoi(b == p.static.MetadataLogDir())
 	})

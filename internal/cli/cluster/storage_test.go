@@ -16,7 +16,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// nodeProps writes the properties file of a node whose data is below dir.
+// nodeProps writes the properties file of a node that stores its data under dir.
 func nodeProps(t *testing.T, dir, extra string) string {
 	t.Helper()
 	path := filepath.Join(dir, "node.properties")
@@ -51,8 +51,9 @@ func TestFormatWritesIdentity(t *testing.T) {
 	}
 }
 
-// kafka-storage never formats a directory that belongs to another node or cluster.
-func TestFormatRefusesForeignDirectories(t *testing.T) {
+// TestFormatRejectsForeignDirectories verifies that kafka-storage never formats a directory that belongs to another
+// node or cluster.
+func TestFormatRejectsForeignDirectories(t *testing.T) {
 	for want, meta := range map[string]logdir.MetaProperties{
 		"Invalid cluster.id in": {Version: 1, NodeID: 7, ClusterID: "another"},
 		"Invalid node.id in":    {Version: 1, NodeID: 8, ClusterID: "MkU3OEVBNTcwNTJENDM2Qg"},
@@ -72,7 +73,7 @@ func TestFormatRefusesForeignDirectories(t *testing.T) {
 	}
 }
 
-func TestFormatKeepsWhatWasAskedFor(t *testing.T) {
+func TestFormatWritesBootstrapRecords(t *testing.T) {
 	dir := t.TempDir()
 	code, out, errs := storage("format", "-t", "MkU3OEVBNTcwNTJENDM2Qg", "-c", nodeProps(t, dir, ""),
 		"-r", "4.1", "-f", "transaction.version=1", "-S", "SCRAM-SHA-256=[name=alice,password=secret]")
@@ -121,7 +122,7 @@ func batchValues(t *testing.T, raw []byte) [][]byte {
 	return values
 }
 
-// The credential comes from the example in RFC 7677.
+// TestScramCredential checks the derived credential against the example in RFC 7677.
 func TestScramCredential(t *testing.T) {
 	c, err := parseScram(`SCRAM-SHA-256=[name=user,password="pencil",salt=W22ZaJ0SNY7soEsUEjb6gQ==,iterations=4096]`)
 	if err != nil {
@@ -134,7 +135,7 @@ func TestScramCredential(t *testing.T) {
 	}
 }
 
-func TestScramMistakes(t *testing.T) {
+func TestScramErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"SCRAM-SHA-256":                                      "Failed to find equals sign in SCRAM argument 'SCRAM-SHA-256'",
 		"SCRAM-SHA-1=[name=a,password=b]":                    "The add-scram mechanism SCRAM-SHA-1 is not supported.",
@@ -210,7 +211,7 @@ func TestInfoProblems(t *testing.T) {
 		"The kafka configuration file appears to be for a cluster in KRaft mode, but the directories are formatted for legacy mode.")
 }
 
-// The levels that kafka-storage of Kafka 4.4.0 prints for these releases.
+// TestFeatureDefaults checks the default feature levels against the output of kafka-storage in Kafka 4.4.0.
 func TestFeatureDefaults(t *testing.T) {
 	for release, want := range map[string]string{
 		"3.8":     "20 0 0 0 0 0 0",

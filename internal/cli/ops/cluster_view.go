@@ -19,34 +19,34 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// connectionArgs are the options that say how to reach a cluster, named as in Kafka's tools.
+// connectionArgs holds the options for connecting to a cluster. They have the same names as in Kafka's tools.
 type connectionArgs struct {
 	servers, commandConfig string
 }
 
 func (a *connectionArgs) flags(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&a.servers, "bootstrap-server", "", "`host:port` of a running broker; several with commas")
-	cmd.Flags().StringVar(&a.commandConfig, "command-config", "", "properties `file` of the client: security and timeouts")
+	cmd.Flags().StringVar(&a.servers, "bootstrap-server", "", "comma-separated `host:port` list of running brokers")
+	cmd.Flags().StringVar(&a.commandConfig, "command-config", "", "client properties `file` with security settings and timeouts")
 }
 
 func (a *connectionArgs) given() bool { return a.servers != "" }
 
-// clusterView is what brolga's own commands know of a running cluster, brolga's or Kafka's.
+// clusterView is the view that brolga's own commands have of a running brolga or Kafka cluster.
 type clusterView struct {
 	*admin.Client
 	props   client.Props
-	cluster *admin.Cluster // the brokers that are up
-	fenced  []int32        // registered brokers that are down
+	cluster *admin.Cluster // live brokers
+	fenced  []int32        // brokers that are registered but fenced
 	self    int32          // the broker at the bootstrap address, -1 if unknown
 }
 
-// open connects to the cluster. If that fails, the error is a sentence for the user.
+// open connects to the cluster. Its errors are suitable for printing to the user.
 func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	props := client.Props{}
 	if a.commandConfig != "" {
 		var err error
 		if props, err = client.ReadProps(a.commandConfig); err != nil {
-			return nil, fmt.Errorf("Cannot read %s: %w", a.commandConfig, err)
+			return nil, fmt.Errorf("Failed to read %s: %w", a.commandConfig, err)
 		}
 	}
 	if err := reachable(a.servers, props); err != nil {
@@ -54,7 +54,7 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	}
 	props.OrDefault("default.api.timeout.ms", "10000")
 	quiet := *env
-	quiet.Stderr = io.Discard // the error below replaces a warning for each attempt
+	quiet.Stderr = io.Discard // suppress per-attempt warnings; the error below reports the failure
 	client, err := admin.New(&quiet, props, a.servers)
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	t := &clusterView{Client: client, props: props, self: -1}
 	if t.cluster, err = t.DescribeCluster(admin.ClusterQuery{}); err != nil {
 		t.Close()
-		return nil, fmt.Errorf("%s answers, but does not describe its cluster: %w", a.servers, err)
+		return nil, fmt.Errorf("Connected to %s, but failed to describe the cluster: %w", a.servers, err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), probeStepTimeout)
 	defer cancel()
@@ -79,7 +79,7 @@ func (a *connectionArgs) open(env *process.Env) (*clusterView, error) {
 	return t, nil
 }
 
-// reachable returns nil if a Kafka broker answers at any of the addresses.
+// reachable returns nil if a Kafka broker responds at any of the addresses.
 func reachable(servers string, props client.Props) error {
 	var why []string
 	for _, address := range strings.Split(servers, ",") {
@@ -89,7 +89,7 @@ func reachable(servers string, props client.Props) error {
 		}
 		why = append(why, strings.TrimSpace(address)+" "+p.trouble)
 	}
-	return fmt.Errorf("No broker can be reached: %s", strings.Join(why, "; "))
+	return fmt.Errorf("No broker is reachable: %s", strings.Join(why, "; "))
 }
 
 // unreachable returns the brokers whose advertised addresses cannot be reached from here. If
@@ -112,7 +112,7 @@ func (t *clusterView) unreachable() map[int32]bool {
 	return lost
 }
 
-// chooseBroker returns the wanted broker or, if wanted is negative, the one at the bootstrap
+// chooseBroker returns wanted if that broker exists. If wanted is negative, it returns the broker at the bootstrap
 // address.
 func (t *clusterView) chooseBroker(wanted int32) (int32, error) {
 	ids := t.cluster.IDs()
@@ -126,27 +126,27 @@ func (t *clusterView) chooseBroker(wanted int32) (int32, error) {
 		}
 	}
 	if wanted >= 0 {
-		return 0, fmt.Errorf("There is no broker %d; the brokers are %s", wanted, admin.JoinIDs(ids, ", "))
+		return 0, fmt.Errorf("Broker %d not found. Available brokers: %s", wanted, admin.JoinIDs(ids, ", "))
 	}
 	if len(ids) == 0 {
-		return 0, errors.New("The cluster has no broker")
+		return 0, errors.New("The cluster has no live brokers")
 	}
 	return ids[0], nil
 }
 
-// localPort returns the port of a broker that runs on this machine or in this container,
-// otherwise 0. The advertised address may be wrong, so the bootstrap address counts too.
+// localPort returns the port of a broker that runs on this host or in this container, or 0 for a remote broker. It also
+// considers the bootstrap address, because the advertised address may be wrong.
 func (t *clusterView) localPort(broker int32) int {
-	var ways []string
+	var addresses []string
 	if broker == t.self {
-		ways = strings.Split(t.props["bootstrap.servers"], ",")[:1]
+		addresses = strings.Split(t.props["bootstrap.servers"], ",")[:1]
 	}
 	for _, n := range t.cluster.Nodes {
 		if n.ID == broker {
-			ways = append(ways, net.JoinHostPort(n.Host, fmt.Sprint(n.Port)))
+			addresses = append(addresses, net.JoinHostPort(n.Host, fmt.Sprint(n.Port)))
 		}
 	}
-	for _, address := range ways {
+	for _, address := range addresses {
 		host, _, _ := net.SplitHostPort(strings.TrimSpace(address))
 		if ips, _ := net.LookupHost(host); slices.ContainsFunc(ips, ownAddress) {
 			return portOf(strings.TrimSpace(address))
@@ -155,7 +155,7 @@ func (t *clusterView) localPort(broker int32) int {
 	return 0
 }
 
-// localServerArgs returns the arguments of a broker that runs on this machine, otherwise nil.
+// localServerArgs returns the command-line arguments of a broker that runs on this host, or nil.
 func (t *clusterView) localServerArgs(broker int32) *localArgs {
 	if port := t.localPort(broker); port > 0 {
 		if p := listenerProcess(port); p != nil {
@@ -165,11 +165,11 @@ func (t *clusterView) localServerArgs(broker int32) *localArgs {
 	return nil
 }
 
-// identifyBroker finds out which broker a connection leads to: only that one describes its own
-// configuration.
+// identifyBroker determines which broker is at the other end of a connection. It relies on a broker describing only its
+// own configuration.
 func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, bool) {
 	for _, id := range ids {
-		resp, err := b.Request(ctx, askConfigs(id, "node.id"))
+		resp, err := b.Request(ctx, describeConfigsRequest(id, "node.id"))
 		if err != nil {
 			return 0, false
 		}
@@ -182,7 +182,7 @@ func identifyBroker(ctx context.Context, b *kgo.Broker, ids []int32) (int32, boo
 	return 0, false
 }
 
-func askConfigs(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
+func describeConfigsRequest(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, fmt.Sprint(broker)
@@ -191,18 +191,18 @@ func askConfigs(broker int32, names ...string) *kmsg.DescribeConfigsRequest {
 	return req
 }
 
-// brokerConfigs returns the configuration that a broker runs with.
+// brokerConfigs returns the effective configuration of a running broker.
 func (t *clusterView) brokerConfigs(broker int32, names ...string) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
-	asked := *t.Client
-	if asked.Only != nil && broker != t.self {
-		asked.Only = t.Broker(int(broker))
+	target := *t.Client
+	if target.Only != nil && broker != t.self {
+		target.Only = t.Broker(int(broker))
 	}
-	resp, err := admin.Call[*kmsg.DescribeConfigsResponse](&asked, "describeConfigs", askConfigs(broker, names...))
+	resp, err := admin.Call[*kmsg.DescribeConfigsResponse](&target, "describeConfigs", describeConfigsRequest(broker, names...))
 	if err != nil {
 		return nil, err
 	}
 	if len(resp.Resources) == 0 {
-		return nil, fmt.Errorf("Broker %d does not describe its configuration", broker)
+		return nil, fmt.Errorf("Broker %d returned no configuration", broker)
 	}
 	r := resp.Resources[0]
 	if err := java.BrokerError(r.ErrorCode, r.ErrorMessage); err != nil {

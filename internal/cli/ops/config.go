@@ -28,14 +28,14 @@ func RunConfig(env *process.Env, args []string) int {
 	a := configArgs{broker: -1}
 	cmd := &cobra.Command{
 		Use:   "config [server.properties]",
-		Short: "Show every key of a node's configuration, its value and where that comes from",
-		Long: `Shows every key of a node's configuration, its value and where that comes from: the default,
-the file, the environment (of a container), the command line, or a dynamic config, of this
-broker or of all.
+		Short: "Show a node's effective configuration and the source of each value",
+		Long: `Shows each configuration key of a node with its value and its source: the default, the
+properties file, the container environment, the command line, or a per-broker or cluster-wide
+dynamic config.
 
-Without --bootstrap-server it is what a server would start with: the same file and --override
-arguments as for brolga server; without a file, in a container of the image, what its
-environment says. With --bootstrap-server it is what a running broker has, brolga or Kafka.`,
+Without --bootstrap-server, shows the configuration that brolga server would start with, given
+the same file and --override arguments. In a container, the environment is used if no file is
+given. With --bootstrap-server, shows the configuration of a running brolga or Kafka broker.`,
 		Example: `  brolga config server.properties --changed
   brolga config --bootstrap-server localhost:9092 --name 'log.retention.*'
   brolga config --bootstrap-server localhost:9092 --broker 2 --json`,
@@ -49,15 +49,14 @@ environment says. With --bootstrap-server it is what a running broker has, brolg
 	f := cmd.Flags()
 	a.local.flags(cmd)
 	a.connection.flags(cmd)
-	f.Int32Var(&a.broker, "broker", a.broker, "the `node.id` of the broker to ask; otherwise the one behind the address")
-	f.BoolVar(&a.changed, "changed", false, "only keys that are not left at their default")
-	f.StringArrayVar(&a.names, "name", nil, "only keys with this `text` in their name, or of this form: 'log.*.ms'; may be repeated")
+	f.Int32Var(&a.broker, "broker", a.broker, "`node.id` of the broker to describe; defaults to the bootstrap broker")
+	f.BoolVar(&a.changed, "changed", false, "show only keys that are explicitly set")
+	f.StringArrayVar(&a.names, "name", nil, "show only keys that contain `text` or match a pattern such as 'log.*.ms'; may be repeated")
 	f.BoolVar(&a.json, "json", false, "print JSON")
 	return runCobra(env, cmd, args)
 }
 
-// runCobra runs one of brolga's own commands. Errors are printed as a sentence, without the
-// usage.
+// runCobra runs one of brolga's own commands. Errors are printed without the usage text.
 func runCobra(env *process.Env, cmd *cobra.Command, args []string) int {
 	root := &cobra.Command{Use: "brolga", SilenceUsage: true, SilenceErrors: true}
 	root.AddCommand(cmd)
@@ -107,13 +106,13 @@ func (a *configArgs) run(env *process.Env) error {
 func (a *configArgs) settings(env *process.Env) (all []setting, about string, err error) {
 	if !a.connection.given() {
 		if a.broker >= 0 {
-			return nil, "", errors.New("--broker needs --bootstrap-server")
+			return nil, "", errors.New("--broker requires --bootstrap-server")
 		}
 		cfg, err := loadLocal(env, &a.local)
 		if err != nil {
 			return nil, "", err
 		}
-		return cfg.settings(), "What a server starts with by " + cfg.about, nil
+		return cfg.settings(), "Startup configuration from " + cfg.about, nil
 	}
 	t, err := a.connection.open(env)
 	if err != nil {
@@ -128,19 +127,18 @@ func (a *configArgs) settings(env *process.Env) (all []setting, about string, er
 	if err != nil {
 		return nil, "", err
 	}
-	about = fmt.Sprintf("What broker %d runs with", broker)
+	about = fmt.Sprintf("Effective configuration of broker %d", broker)
 	if started := a.startedWith(t, broker); started != nil {
 		if cfg, err := loadLocal(env, started); err == nil && cfg.given {
 			cfg.addSources(all)
 			return all, about, nil
 		}
 	}
-	return all, about + "; a static value is from its file, environment or command line", nil
+	return all, about + " (static values come from its properties file, environment or command line)", nil
 }
 
-// startedWith returns the arguments that a running broker was started with, from our command
-// line or from the broker's process if it runs on this machine. It returns nil if they are
-// unknown.
+// startedWith returns the arguments that a running broker was started with. They come from this command's own
+// arguments, or from the broker's process if it runs on this host. It returns nil if they are unknown.
 func (a *configArgs) startedWith(t *clusterView, broker int32) *localArgs {
 	if a.local.file != "" || len(a.local.overrides) > 0 || t.Env.ContainerConfig != nil {
 		return &a.local

@@ -22,12 +22,12 @@ type localArgs struct {
 }
 
 func (a *localArgs) flags(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&a.overrides, "override", nil, "`key=value` that wins over the file, as for brolga server; may be repeated")
+	cmd.Flags().StringArrayVar(&a.overrides, "override", nil, "`key=value` that overrides the file, as in brolga server; may be repeated")
 }
 
 func (a *localArgs) parse(args []string) error {
 	if len(args) > 1 {
-		return fmt.Errorf("One configuration file is read, not %d: %s", len(args), strings.Join(args, " "))
+		return fmt.Errorf("Expected at most one configuration file, got %d: %s", len(args), strings.Join(args, " "))
 	}
 	if len(args) == 1 {
 		a.file = args[0]
@@ -49,9 +49,9 @@ func (a *localArgs) server() []string {
 // localConfig is the configuration that a server would start with here.
 type localConfig struct {
 	*config.Static
-	about string // the file, or a description if there is none
-	given bool   // false if there is no file, container or override, only defaults
-	// source and from say where each key is set.
+	about string // the file name, or a description of the source if there is no file
+	given bool   // false if only defaults apply: no file, container environment or overrides
+	// source and from record where each key is set.
 	source, from map[string]string
 	raw          config.Properties // before config.providers are resolved
 	unknown      []string
@@ -75,10 +75,10 @@ func loadLocal(env *process.Env, a *localArgs) (*localConfig, error) {
 		c.Static, err = config.LoadFrom(props, a.overrides, config.Sources{Env: os.LookupEnv, File: os.ReadFile})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("A server does not start by %s: %w", c.about, err)
+		return nil, fmt.Errorf("Invalid configuration in %s: %w", c.about, err)
 	}
 	c.unknown = c.Unknown()
-	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // one is the other
+	for key, other := range map[string]string{"node.id": "broker.id", "broker.id": "node.id"} { // the two keys are synonyms
 		if c.source[key] == "" {
 			c.source[key], c.from[key] = c.source[other], c.from[other]
 		}
@@ -86,8 +86,8 @@ func loadLocal(env *process.Env, a *localArgs) (*localConfig, error) {
 	return c, nil
 }
 
-// properties returns the configuration before the overrides, and the server arguments that
-// lead to it, or nil if there are none.
+// properties returns the configuration before overrides are applied, and the equivalent server arguments. The arguments
+// are nil if the configuration comes from the container environment.
 func (c *localConfig) properties(env *process.Env, a *localArgs) (config.Properties, []string, error) {
 	if a.file != "" {
 		props, err := readPropertiesFile(a.file)
@@ -100,32 +100,32 @@ func (c *localConfig) properties(env *process.Env, a *localArgs) (config.Propert
 	if env.ContainerConfig != nil {
 		props, variables, err := env.ContainerConfig()
 		if err != nil {
-			return nil, nil, fmt.Errorf("A container with this environment does not start: %w", err)
+			return nil, nil, fmt.Errorf("Invalid container environment: %w", err)
 		}
 		if props != nil {
-			c.about = "the environment of this container"
+			c.about = "the container environment"
 			for key, variable := range variables {
 				c.source[key], c.from[key] = fromEnvironment, variable
 			}
 			return props, nil, nil
 		}
 	}
-	c.about, c.given = "its defaults, without a file", len(a.overrides) > 0
+	c.about, c.given = "the built-in defaults", len(a.overrides) > 0
 	return config.Standalone(), a.server(), nil
 }
 
 func readPropertiesFile(name string) (config.Properties, error) {
 	f, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("There is no file %s", name)
+		return nil, fmt.Errorf("File not found: %s", name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("Cannot read the configuration: %w", err)
+		return nil, fmt.Errorf("Failed to read the configuration: %w", err)
 	}
 	defer f.Close()
 	props, err := config.Parse(f)
 	if err != nil {
-		return nil, fmt.Errorf("Cannot read %s: %w", name, err)
+		return nil, fmt.Errorf("Failed to read %s: %w", name, err)
 	}
 	return props, nil
 }
@@ -169,12 +169,12 @@ func (c *localConfig) setting(name string) setting {
 	}
 	s.Source, s.From = c.source[name], c.from[name]
 	if w := c.raw[name]; s.Source == fromFile && strings.Contains(w, "${") {
-		s.Note = "written " + w
+		s.Note = "resolved from " + w
 	}
-	if s.Source == "" { // added by brolga for a node without a file, or by an image for its containers
-		s.Source, s.Note = fromDefault, "of a node without a file"
+	if s.Source == "" { // set by brolga for a node without a file, or by the container image
+		s.Source, s.Note = fromDefault, "standalone mode"
 		if c.given {
-			s.Note = "of the image"
+			s.Note = "container image"
 		}
 	}
 	return s
@@ -191,7 +191,7 @@ func (c *localConfig) addSources(running []setting) {
 		if v, _, ok := c.Get(s.Name); s.Sensitive || ok && s.Value != nil && v == *s.Value {
 			s.Source, s.From = c.source[s.Name], c.from[s.Name]
 		} else if ok {
-			s.Note = c.about + " says " + v + ", which a restart brings into force"
+			s.Note = c.about + " sets " + v + ", which takes effect after a restart"
 		}
 	}
 }

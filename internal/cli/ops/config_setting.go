@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// Where a value comes from. A running broker only tells that a value is static.
+// Sources of a value. A running broker reports file, environment and command-line values only as static.
 const (
 	fromDefault     = "default"
 	fromFile        = "file"
@@ -35,7 +35,7 @@ type setting struct {
 	Update string `json:"update,omitempty"`
 }
 
-// text is the value as it is printed.
+// text returns the value as it is printed.
 func (s *setting) text() string {
 	switch {
 	case s.Sensitive && s.Source != fromDefault:
@@ -61,7 +61,7 @@ func (s *setting) describe() {
 	s.Default, s.Update = d.Default, d.Update.String()
 }
 
-// brokerSettings returns the configuration that a broker runs with.
+// brokerSettings returns the effective configuration of a running broker.
 func (t *clusterView) brokerSettings(broker int32) ([]setting, error) {
 	entries, err := t.brokerConfigs(broker)
 	if err != nil {

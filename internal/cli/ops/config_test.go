@@ -72,7 +72,7 @@ func (s setting) is(t *testing.T, value, source, from string) {
 	}
 }
 
-func TestConfigOfAFile(t *testing.T) {
+func TestConfigFromFile(t *testing.T) {
 	file := writeFile(t, "process.roles=broker,controller\nnode.id=7\nlog.retention.hours=5\nnum.partitions=2\n"+
 		"config.providers=env\nconfig.providers.env.class=org.apache.kafka.common.config.provider.EnvVarConfigProvider\n"+
 		"broker.rack=${env:BROLGA_TEST_RACK}\n"+
@@ -96,7 +96,7 @@ func TestConfigOfAFile(t *testing.T) {
 	}
 }
 
-func TestConfigOfAContainer(t *testing.T) {
+func TestConfigFromContainerEnvironment(t *testing.T) {
 	inContainer := func(env *process.Env) {
 		env.ContainerConfig = func() (config.Properties, map[string]string, error) {
 			return config.Properties{"process.roles": "broker,controller", "node.id": "1", "num.partitions": "4"},
@@ -111,19 +111,19 @@ func TestConfigOfAContainer(t *testing.T) {
 	}
 }
 
-func TestConfigTellsMistakesInASentence(t *testing.T) {
+func TestConfigReportsErrorsWithoutUsage(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		args []string
 		want string
 	}{
-		{[]string{filepath.Join(t.TempDir(), "missing")}, "There is no file"},
+		{[]string{filepath.Join(t.TempDir(), "missing")}, "File not found"},
 		{[]string{writeFile(t, "node.id=1\n")}, `Missing required configuration "process.roles"`},
-		{[]string{"--broker", "1"}, "--broker needs --bootstrap-server"},
+		{[]string{"--broker", "1"}, "--broker requires --bootstrap-server"},
 		{[]string{"--loud"}, "unknown flag: --loud"},
-		{[]string{"a", "b"}, "One configuration file is read, not 2: a b"},
-		{[]string{"--bootstrap-server", "localhost:1"}, "No broker can be reached: localhost:1 refuses connections"},
-		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "this machine does not know the name no.such.host.invalid"},
+		{[]string{"a", "b"}, "Expected at most one configuration file, got 2: a b"},
+		{[]string{"--bootstrap-server", "localhost:1"}, "No broker is reachable: localhost:1 refuses connections"},
+		{[]string{"--bootstrap-server", "no.such.host.invalid:1"}, "unknown host no.such.host.invalid"},
 	} {
 		code, out, errs := runOwnCommand(t, nil, append([]string{"config"}, c.args...)...)
 		if code != 1 || out != "" || strings.Count(errs, "\n") != 1 || !strings.Contains(errs, c.want) {
@@ -132,7 +132,7 @@ func TestConfigTellsMistakesInASentence(t *testing.T) {
 	}
 }
 
-func TestConfigOfARunningBroker(t *testing.T) {
+func TestConfigFromRunningBroker(t *testing.T) {
 	t.Parallel()
 	b := clitest.StartBroker(t, 1)
 	for _, entity := range [][]string{{"--entity-default", "log.retention.ms=123456"}, {"--entity-name=1", "log.cleaner.threads=2"}} {
@@ -144,10 +144,10 @@ func TestConfigOfARunningBroker(t *testing.T) {
 	all["log.cleaner.threads"].is(t, "2", fromBroker, "")
 	all["log.retention.bytes"].is(t, "-1", fromDefault, "")
 	if s := all["log.dirs"]; s.Source != fromFile || filepath.Base(s.From) != "server.properties" {
-		t.Errorf("%+v", s) // found through the broker's process
+		t.Errorf("%+v", s) // the source is found by inspecting the broker's process
 	}
 	code, _, errs := runOwnCommand(t, nil, "config", "--bootstrap-server", b.Bootstrap, "--broker", "5")
-	if code != 1 || !strings.Contains(errs, "There is no broker 5") {
+	if code != 1 || !strings.Contains(errs, "Broker 5 not found") {
 		t.Errorf("exit %d, %s", code, errs)
 	}
 }

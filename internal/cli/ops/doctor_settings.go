@@ -162,8 +162,8 @@ func (d *doctor) checkSecurity(of []int32, open []string) {
 // checkEntrances reports a console that is open to other machines, and certificates that cannot be
 // used or end soon. Listeners for clients are checked by checkSecurity.
 func (d *doctor) checkEntrances(of []int32, n *nodeAccess, set func(key, value string) []string) {
-	for _, e := range n.entrances() {
-		if e.name == consoleEntrance && e.open != "" {
+	for _, e := range n.endpoints() {
+		if e.name == consoleEndpoint && e.open != "" {
 			_, port, _ := net.SplitHostPort(e.hostPort)
 			fix := set("console.listener", "http://localhost:"+port)
 			if d.env.ContainerConfig != nil {
@@ -173,7 +173,7 @@ func (d *doctor) checkEntrances(of []int32, n *nodeAccess, set func(key, value s
 			}
 			d.addFinding(warning, of, fmt.Sprintf("The console at %s: %s", e.address, e.open), fix...)
 		}
-		if trouble := n.certificateTrouble(e, d.env.Now()); trouble != "" {
+		if trouble := n.certificateWarning(e, d.env.Now()); trouble != "" {
 			d.addFinding(warning, of, fmt.Sprintf("Listener %s: %s", e.name, trouble), ownTool("secure")+" # renews what it has made")
 		}
 	}

@@ -168,7 +168,7 @@ func TestDoctorFindsClientsSentAstray(t *testing.T) {
 	if code != 1 || len(r.Listeners) != 1 || r.Listeners[0].Reached || r.Listeners[0].Listener != "PLAINTEXT" {
 		t.Errorf("exit %d, %+v", code, r.Listeners)
 	}
-	f := r.finding(t, serious, "are sent to no.such.host.invalid:9092, which cannot be followed")
+	f := r.finding(t, serious, "are sent to no.such.host.invalid:9092, which cannot be resolved")
 	if !strings.Contains(strings.Join(f.Fix, "\n"), "/etc/hosts") {
 		t.Errorf("%+v", f)
 	}

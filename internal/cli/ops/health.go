@@ -19,15 +19,13 @@ import (
 // healthUsage is printed for invalid arguments of `brolga health`.
 const healthUsage = "USAGE: brolga health [--watch 1m] [http://host:port]"
 
-// RunHealth runs `brolga health`. It requests /readyz from a node's metrics.listener. The exit
-// code is 0 if the node is ready for clients, otherwise 1 with the reason on stderr.
-// Containers use this as their health check, so the default address comes from
-// KAFKA_METRICS_LISTENER, which configures the listener there.
+// RunHealth runs `brolga health`, which requests /readyz from a node's metrics.listener. It exits with 0 if the node is
+// ready for clients, and otherwise prints the reason to stderr and exits with 1. Containers use it as their health
+// check, so the default address comes from KAFKA_METRICS_LISTENER.
 //
-// With --watch, it continues to check for that long if the previous check was successful too.
-// Starting a process in a container costs far more than a request. So a container engine with
-// an interval of two seconds notices changes at once, but starts only about one process a
-// minute while the node is healthy.
+// With --watch, it keeps polling for the given duration, provided that the previous health check also succeeded.
+// Starting a process in a container is far more expensive than an HTTP request. This lets a container engine with a
+// two-second interval detect changes promptly while starting only about one process per minute on a healthy node.
 func RunHealth(env *process.Env, args []string) int {
 	var watch time.Duration
 	if len(args) >= 2 && args[0] == "--watch" {
@@ -50,8 +48,8 @@ func RunHealth(env *process.Env, args []string) int {
 		address = args[0]
 	}
 	check := func() error {
-		const patience = 5 * time.Second
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		const timeout = 5 * time.Second
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
 		err := checkReady(ctx, dialAddress(address))
 		if len(args) == 0 && errors.Is(err, syscall.ECONNREFUSED) && checkReady(ctx, consoleAddress(env)) == nil {
@@ -70,12 +68,13 @@ func RunHealth(env *process.Env, args []string) int {
 	return 0
 }
 
-// watchHealth repeats the check for a while if the previous health check was successful too.
+// watchHealth repeats check for the watch duration or until it fails, provided that the previous health check also
+// succeeded.
 func watchHealth(err error, watch time.Duration, check func() error) error {
 	last, this := filepath.Join(os.TempDir(), "brolga-was-healthy"), containerStart()
 	if before, _ := os.ReadFile(last); err == nil && string(before) == this {
-		const most = 5 * time.Second
-		pause := min(most, watch/4)
+		const limit = 5 * time.Second
+		pause := min(limit, watch/4)
 		for end := time.Now().Add(watch); err == nil && time.Now().Before(end); err = check() {
 			time.Sleep(pause)
 		}
@@ -89,8 +88,7 @@ func watchHealth(err error, watch time.Duration, check func() error) error {
 	return err
 }
 
-// containerStart identifies one start of a container by the time when its first process
-// started.
+// containerStart returns a string that identifies the current run of a container, based on the start time of PID 1.
 func containerStart() string {
 	stat, _ := os.ReadFile("/proc/1/stat")
 	_, fields, _ := strings.Cut(string(stat), ") ")
@@ -101,12 +99,12 @@ func containerStart() string {
 	return "since ever"
 }
 
-// dialAddress replaces 0.0.0.0, on which a server listens, by an address to connect to.
+// dialAddress replaces the wildcard address 0.0.0.0 with localhost.
 func dialAddress(address string) string {
 	return strings.Replace(address, "//0.0.0.0:", "//localhost:", 1)
 }
 
-// consoleAddress is the address of the container's console, which serves /readyz too.
+// consoleAddress returns the address of the container's console, which also serves /readyz.
 func consoleAddress(env *process.Env) string {
 	if a := env.Getenv("KAFKA_CONSOLE_LISTENER"); a != "" {
 		return dialAddress(a)
@@ -118,8 +116,8 @@ func consoleAddress(env *process.Env) string {
 	return "http://localhost:" + port + env.Getenv("SERVER_SERVLET_CONTEXT_PATH")
 }
 
-// healthClient accepts any certificate: that of a node here is seldom for localhost, and nothing
-// secret is asked.
+// healthClient skips certificate verification. A node's certificate rarely covers localhost, and the request contains
+// nothing sensitive.
 //
 //nolint:gosec // see above
 var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
@@ -127,15 +125,15 @@ var healthClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls
 func checkReady(ctx context.Context, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(address, "/")+"/readyz", nil)
 	if err != nil {
-		return fmt.Errorf("%s is no address of the form http://host:port", address)
+		return fmt.Errorf("Invalid address %s: expected http://host:port", address)
 	}
 	resp, err := healthClient.Do(req)
 	if err != nil {
-		return fmt.Errorf("The node does not answer: %w", err)
+		return fmt.Errorf("The node is unreachable: %w", err)
 	}
 	defer resp.Body.Close()
-	const most = 1 << 10
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, most)) // part of the reason is better than none
+	const limit = 1 << 10
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, limit)) // a partial body is still useful
 	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("The node is not ready: %s", strings.TrimSpace(string(body)))
 	}

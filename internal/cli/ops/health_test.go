@@ -47,8 +47,8 @@ func TestHealth(t *testing.T) {
 	}
 }
 
-// With --watch, a check that follows a successful one continues until the node is no longer
-// ready or the time is up.
+// TestHealthWatches verifies that with --watch, a check that follows a successful one keeps polling until the node
+// becomes unready or the duration elapses.
 func TestHealthWatches(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	asked := 0
@@ -84,8 +84,8 @@ func TestHealthWatches(t *testing.T) {
 	}
 }
 
-// A container that only runs the console has no metrics listener, so the console's answer
-// counts.
+// TestHealthOfConsole verifies that the console's readiness is used in a container that runs only the console and has
+// no metrics listener.
 func TestHealthOfConsole(t *testing.T) {
 	ready := true
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

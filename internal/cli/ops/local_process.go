@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// localProcess describes the process of a server on this machine, brolga's or Kafka's. It is
-// only available on Linux and for processes of the same user.
+// localProcess describes a brolga or Kafka server process on this host. It is available only on Linux, for processes of
+// the same user.
 type localProcess struct {
 	pid             int
 	files, maxFiles int
 	memory          int64
-	// memoryLimit is the limit of the control group or, without one, the machine's memory.
+	// memoryLimit is the cgroup's memory limit, or the host's total memory if there is no limit.
 	memoryLimit int64
 	group       bool
 }
@@ -108,14 +108,14 @@ func serverArguments(pid int) *localArgs {
 		}
 	}
 	if a.file != "" && !filepath.IsAbs(a.file) {
-		dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)) // an empty directory leads to a file that does not exist
+		dir, _ := os.Readlink(fmt.Sprintf("/proc/%d/cwd", pid)) // on error, the resulting path will not exist
 		a.file = filepath.Join(dir, a.file)
 	}
 	return a
 }
 
-// setCommands returns the commands that change a setting of a server, either in its file or by
-// starting it with other arguments.
+// setCommands returns the commands that change a server setting, either by editing its file or by restarting it with
+// different arguments.
 func (a *localArgs) setCommands(key, value string) []string {
 	if a == nil {
 		return []string{setInFile("", key, value)}
@@ -134,7 +134,7 @@ func (a *localArgs) setCommands(key, value string) []string {
 	return []string{strings.Join(words, " ")}
 }
 
-// procField returns the first number after a name in a file of /proc, or 0.
+// procField returns the first number after name in a /proc file, or 0.
 func procField(file, name string) int64 {
 	text, _ := os.ReadFile(file)
 	_, rest, _ := strings.Cut(string(text), name)
@@ -149,7 +149,7 @@ func (p *localProcess) memoryFix() []string {
 	if p.group {
 		return []string{"# for a container:", fmt.Sprintf("docker update --memory %d --memory-swap -1 <container>", 2*p.memoryLimit)}
 	}
-	return []string{"# what else uses memory on this machine:", "ps aux --sort -rss | head"}
+	return []string{"# list the processes that use the most memory:", "ps aux --sort -rss | head"}
 }
 
 func portOf(address string) int {
@@ -158,7 +158,7 @@ func portOf(address string) int {
 	return n
 }
 
-// ownAddress reports whether this machine has the address.
+// ownAddress reports whether address is an IP address of this host.
 func ownAddress(address string) bool {
 	ip := net.ParseIP(address)
 	if ip == nil || ip.IsLoopback() {

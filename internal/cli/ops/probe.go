@@ -15,35 +15,35 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/client"
 )
 
-// probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker
-// that needs longer has a problem anyway.
+// probeStepTimeout is the timeout for each step of a probe. Clients wait longer, but a broker that is this slow is
+// unhealthy anyway.
 const probeStepTimeout = 3 * time.Second
 
-// probeResult describes how far a client gets that connects to an address.
+// probeResult records how far a connection attempt to an address got.
 type probeResult struct {
 	address     string
 	resolved    []string // IP addresses of the host name
 	connected   bool
-	speaksKafka bool // Kafka's protocol
+	speaksKafka bool // the peer responded to a Metadata request
 	clusterID   string
-	brokers     []int32 // that it knows
-	node        int32   // the id of the broker at this address, -1 if unknown
-	trouble     string  // why the probe failed: "refuses connections, …"
+	brokers     []int32 // broker IDs in the Metadata response
+	node        int32   // ID of the broker at this address; -1 if unknown
+	trouble     string  // why the probe failed, as a predicate such as "refuses connections"
 }
 
-// probe resolves an address, connects to it and requests the cluster's metadata. If props is
-// nil, it only connects, because it does not know the security protocol.
+// probe resolves an address, connects to it and requests the cluster metadata. If props is nil, the security protocol
+// is unknown and probe stops after connecting.
 func probe(ctx context.Context, address string, props client.Props) *probeResult {
 	p := &probeResult{address: address, node: -1}
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		p.trouble = "is no address of the form host:port"
+		p.trouble = "is not a valid host:port address"
 		return p
 	}
 	step, cancel := context.WithTimeout(ctx, probeStepTimeout)
 	defer cancel()
 	if p.resolved, err = net.DefaultResolver.LookupHost(step, host); err != nil {
-		p.trouble = "cannot be followed: this machine does not know the name " + host
+		p.trouble = "cannot be resolved: unknown host " + host
 		return p
 	}
 	conn, err := new(net.Dialer).DialContext(step, "tcp", address)
@@ -56,9 +56,9 @@ func probe(ctx context.Context, address string, props client.Props) *probeResult
 	if props == nil {
 		return p
 	}
-	if err := p.askMetadata(ctx, props); err != nil {
-		p.trouble = "accepts connections, but does not answer as a Kafka broker does (" + client.RootCause(err) +
-			"): another program is there, or security.protocol is another one"
+	if err := p.fetchMetadata(ctx, props); err != nil {
+		p.trouble = "accepts connections but does not respond like a Kafka broker (" + client.RootCause(err) +
+			"): another program may be using the port, or security.protocol does not match"
 	}
 	return p
 }
@@ -67,15 +67,15 @@ func notConnected(err error, port string) string {
 	var timeout net.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return "refuses connections: nothing listens on port " + port + " there"
+		return "refuses connections: nothing is listening on port " + port
 	case errors.As(err, &timeout) && timeout.Timeout():
-		return fmt.Sprintf("does not answer within %v: it is in another network, or a firewall is between", probeStepTimeout)
+		return fmt.Sprintf("did not respond within %v: it may be on another network or behind a firewall", probeStepTimeout)
 	}
-	return "cannot be connected to: " + client.RootCause(err)
+	return "is unreachable: " + client.RootCause(err)
 }
 
-// askMetadata sends a Metadata request, which any Kafka supports, and identifies the broker.
-func (p *probeResult) askMetadata(ctx context.Context, props client.Props) error {
+// fetchMetadata sends a Metadata request, which all Kafka versions support, and identifies the broker.
+func (p *probeResult) fetchMetadata(ctx context.Context, props client.Props) error {
 	security, err := client.SecurityOptions(props, nil)
 	if err != nil {
 		return err

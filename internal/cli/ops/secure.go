@@ -26,20 +26,20 @@ type secureArgs struct {
 	check      bool
 }
 
-// RunSecure runs `brolga secure`, which creates certificates, logins and client files.
+// RunSecure runs `brolga secure`, which generates certificates, credentials and client configuration files.
 func RunSecure(env *process.Env, args []string) int {
 	a := secureArgs{}
 	cmd := &cobra.Command{
 		Use:   "secure",
-		Short: "Make certificates, an administrator and client files for a secured cluster",
-		Long: `Makes all that a node with encryption, logins and rights needs: a certificate authority, a
-certificate, an administrator, a configuration, and ready files for clients in Java, Python,
-Node and Go and for kcat. A data directory that exists is used on.
+		Short: "Generate certificates, an admin user and client configurations for a secured cluster",
+		Long: `Generates everything a node needs for encryption, authentication and authorization: a certificate
+authority, a certificate, an admin user, a server configuration, and client configurations for
+Java, Python, Node.js, Go and kcat. An existing data directory is reused.
 
-Run it again to renew the certificate, also while the node runs. Everything else stays as it is.
+Run it again to renew the certificate, even while the node is running. Nothing else is changed.
 
-With --check it makes nothing, but tells who gets in and what is open: into a node that would
-start by a server.properties or, with --bootstrap-server, into each running broker.`,
+With --check, generates nothing and instead reports who can access each endpoint and which are
+exposed. It checks a server.properties file or, with --bootstrap-server, every running broker.`,
 		Example: `  brolga secure && brolga server brolga-secure/server.properties
   brolga secure --host broker.example.com
   brolga secure --check server.properties
@@ -52,17 +52,18 @@ start by a server.properties or, with --bootstrap-server, into each running brok
 				return a.runCheck(env)
 			}
 			if len(args) > 0 || a.connection.given() || a.local.overrides != nil {
-				return errors.New("A server.properties, --bootstrap-server and --override go with --check only")
+				return errors.New("A server.properties file, --bootstrap-server and --override can only be used with --check")
 			}
 			return a.make(env)
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&a.dir, "dir", "brolga-secure", "`directory` for all the files")
-	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "`name` or address by which clients reach the node; may be repeated")
-	f.IntVar(&a.port, "port", 9092, "`port` for clients")
-	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes that get a private key; at least 3")
-	f.BoolVar(&a.check, "check", false, "tell who gets in and what is open")
+	f.StringVar(&a.dir, "dir", "brolga-secure", "output `directory`")
+	f.StringArrayVar(&a.hosts, "host", []string{"localhost"}, "host `name` or IP address that clients use to reach the node; may be "+
+		"repeated")
+	f.IntVar(&a.port, "port", 9092, "client listener `port`")
+	f.IntVar(&a.nodeCount, "nodes", 3, "`number` of nodes to generate private keys for; at least 3")
+	f.BoolVar(&a.check, "check", false, "report who can access each endpoint and which are exposed")
 	a.connection.flags(cmd)
 	a.local.flags(cmd)
 	return runCobra(env, cmd, args)
@@ -70,11 +71,11 @@ start by a server.properties or, with --bootstrap-server, into each running brok
 
 func (a *secureArgs) make(env *process.Env) error {
 	if a.port < 1 || a.port > 65535 {
-		return fmt.Errorf("%d is no port: it must be between 1 and 65535", a.port)
+		return fmt.Errorf("Invalid port %d: must be between 1 and 65535", a.port)
 	}
 	for _, host := range a.hosts {
 		if host == "" || strings.ContainsAny(host, " ,/\"'`\\") {
-			return fmt.Errorf("%q is no name of a host", host)
+			return fmt.Errorf("Invalid host name %q", host)
 		}
 	}
 	data, err := filepath.Abs(config.Standalone()["log.dirs"])
@@ -88,22 +89,23 @@ func (a *secureArgs) make(env *process.Env) error {
 		return err
 	}
 	if d.Renewed {
-		env.Outf("The certificate in %s is new, and valid until %s. Running nodes use it within ten seconds.\nAll else is as it was.\n",
+		env.Outf("Renewed the certificate in %s; it is valid until %s. Running nodes will load it within ten seconds.\nNothing else was "+
+			"changed.\n",
 			a.dir, d.Until.Format(time.DateOnly))
 		return nil
 	}
 	at := func(name string) string { return filepath.Join(a.dir, name) }
-	env.Outf(`Made %s, with certificates that are valid until %s.
+	env.Outf(`Created %s, with certificates valid until %s.
 
 Start the node:
   %s %s
 or, with Docker:
   docker compose -f docker-compose.yml -f %s up --detach
 
-Connect to it as the user admin:
+Connect as the admin user:
   kafka-topics --bootstrap-server %s --command-config %s --list
   kcat -F %s -L
-Files for Python, Node and Go are in %s.
+Client configurations for Python, Node.js and Go are in %s.
 `, a.dir, d.Until.Format(time.DateOnly), ownTool("server"), at("server.properties"), at("docker-compose.yml"),
 		net.JoinHostPort(a.hosts[0], fmt.Sprint(a.port)), at("clients/client.properties"), at("clients/kcat.conf"), at("clients"))
 	return nil

@@ -20,31 +20,31 @@ import (
 	"github.com/brolga-io/brolga/internal/config"
 )
 
-// nodeAccess says who gets into a node, going by its configuration.
+// nodeAccess determines from a node's configuration who can access it.
 type nodeAccess struct {
 	about string
 	get   config.Lookup
-	isSet func(key string) bool // get also returns defaults
-	// certificate returns the certificate of a listener, or nil if it cannot be known here.
+	isSet func(key string) bool // needed because get also returns defaults
+	// certificate returns the certificate of a listener, or nil if it is not accessible from this host.
 	certificate func(listener, address string) (*x509.Certificate, error)
 }
 
-// consoleEntrance is the name of the console among the entrances.
-const consoleEntrance = "console"
+// consoleEndpoint is the name of the console's entry in the report.
+const consoleEndpoint = "console"
 
-// entrance is a way into a node.
-type entrance struct {
+// endpoint is a network endpoint of a node.
+type endpoint struct {
 	name      string
 	address   string // as configured
 	hostPort  string
 	encrypted bool
-	foreign   bool   // it belongs to another node
-	who       string // who gets in
-	open      string // why it should not stay so, or ""
+	foreign   bool   // the endpoint belongs to another node
+	who       string // description of who has access
+	open      string // why the endpoint is exposed, or "" if it is not
 }
 
-// runCheck prints who gets into a node that would start here or, with --bootstrap-server, into
-// all running brokers. The exit code is 1 if something is open to other machines.
+// runCheck reports who can access the locally configured node or, with --bootstrap-server, each running broker. The
+// exit code is 1 if any endpoint is exposed to other hosts.
 func (a *secureArgs) runCheck(env *process.Env) error {
 	nodes, err := a.nodes(env)
 	if err != nil {
@@ -60,7 +60,7 @@ func (a *secureArgs) runCheck(env *process.Env) error {
 	if open {
 		return &process.ExitError{Code: 1}
 	}
-	env.Outln("\nNothing is open to other machines.")
+	env.Outln("\nNo unprotected endpoints are exposed to other hosts.")
 	return nil
 }
 
@@ -81,14 +81,14 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeAccess, error) {
 	for _, broker := range t.cluster.Nodes {
 		entries, err := t.brokerConfigs(broker.ID)
 		if err != nil {
-			return nil, fmt.Errorf("Broker %d does not describe itself: %w", broker.ID, err)
+			return nil, fmt.Errorf("Failed to describe the configuration of broker %d: %w", broker.ID, err)
 		}
 		values := map[string]string{}
 		for _, e := range entries {
 			if e.Value != nil {
 				values[e.Name] = *e.Value
-			} else if e.Name == everyoneKey {
-				values[e.Name] = t.hiddenEveryone(broker.ID)
+			} else if e.Name == allowEveryoneKey {
+				values[e.Name] = t.describeAllowEveryone(broker.ID)
 			}
 		}
 		all = append(all, newRemoteAccess(broker, values))
@@ -96,29 +96,29 @@ func (a *secureArgs) nodes(env *process.Env) ([]nodeAccess, error) {
 	return all, nil
 }
 
-const everyoneKey = "allow.everyone.if.no.acl.found"
+const allowEveryoneKey = "allow.everyone.if.no.acl.found"
 
-// hiddenEveryone returns allow.everyone.if.no.acl.found, which brolga discloses only if it is requested
-// by name. It is "unknown" for Kafka and earlier releases.
-func (t *clusterView) hiddenEveryone(broker int32) string {
-	entries, _ := t.brokerConfigs(broker, everyoneKey) // the check reports an unknown value
+// describeAllowEveryone returns the value of allow.everyone.if.no.acl.found, which brolga discloses only when it is requested
+// by name. It returns "unknown" for Kafka and for earlier brolga releases.
+func (t *clusterView) describeAllowEveryone(broker int32) string {
+	entries, _ := t.brokerConfigs(broker, allowEveryoneKey) // on error, the value is reported as unknown
 	for _, e := range entries {
-		if e.Name == everyoneKey && e.Value != nil {
+		if e.Name == allowEveryoneKey && e.Value != nil {
 			return *e.Value
 		}
 	}
 	return "unknown"
 }
 
-// newLocalAccess describes a node that would start here.
+// newLocalAccess describes a node from its local configuration.
 func newLocalAccess(cfg *localConfig) nodeAccess {
-	n := nodeAccess{about: fmt.Sprintf("Node %d as it would start by %s", cfg.NodeID(), cfg.about)}
+	n := nodeAccess{about: fmt.Sprintf("Node %d, as configured by %s", cfg.NodeID(), cfg.about)}
 	super, everyone, _ := cfg.Authorizer()
 	n.get = func(key string) (string, bool) {
-		switch key { // the authorizer's own keys are not among the server's
+		switch key { // the authorizer's keys are not part of the server's config definitions
 		case "super.users":
 			return super, true
-		case everyoneKey:
+		case allowEveryoneKey:
 			return strconv.FormatBool(everyone), true
 		}
 		return cfg.Lookup(key)
@@ -139,14 +139,14 @@ func newRemoteAccess(broker admin.Node, values map[string]string) nodeAccess {
 		isSet: func(key string) bool { return values[key] != "" },
 		certificate: func(_, address string) (*x509.Certificate, error) {
 			if loopback(address) && !loopback(net.JoinHostPort(broker.Host, "0")) {
-				return nil, nil // only its own machine can see that one
+				return nil, nil // a loopback listener is reachable only from the broker's host
 			}
-			return shownCertificate(broker.Host, address)
+			return peerCertificate(broker.Host, address)
 		},
 	}
 }
 
-// value returns a key's value, for a listener if it is not "".
+// value returns the value of key, preferring the listener-specific override if listener is not empty.
 func (n *nodeAccess) value(listener, key string) string {
 	if listener != "" {
 		if v, ok := n.get("listener.name." + strings.ToLower(listener) + "." + key); ok {
@@ -157,12 +157,12 @@ func (n *nodeAccess) value(listener, key string) string {
 	return v
 }
 
-// print reports whether something is open to other machines.
+// print prints the report for a node and reports whether any endpoint is exposed to other hosts.
 func (n *nodeAccess) print(env *process.Env) bool {
 	env.Outln(n.about + "\n")
-	all := n.entrances()
+	all := n.endpoints()
 	table := tabwriter.NewWriter(env.Stdout, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(table, "LISTENER\tADDRESS\tENCRYPTED\tWHO GETS IN")
+	fmt.Fprintln(table, "LISTENER\tADDRESS\tENCRYPTED\tACCESS")
 	for _, e := range all {
 		encrypted := "no"
 		if e.encrypted {
@@ -171,7 +171,7 @@ func (n *nodeAccess) print(env *process.Env) bool {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", e.name, e.address, encrypted, e.who)
 	}
 	_ = table.Flush() // the output is a buffer
-	env.Outln("\n" + n.rights())
+	env.Outln("\n" + n.authorizationSummary())
 	open := false
 	for _, e := range all {
 		if e.open != "" {
@@ -180,35 +180,36 @@ func (n *nodeAccess) print(env *process.Env) bool {
 		}
 	}
 	for _, e := range all {
-		if trouble := n.certificateTrouble(e, env.Now()); trouble != "" {
+		if trouble := n.certificateWarning(e, env.Now()); trouble != "" {
 			env.Outf("\nWARNING  %s: %s\n", e.name, trouble)
 		}
 	}
 	return open
 }
 
-func (n *nodeAccess) rights() string {
+func (n *nodeAccess) authorizationSummary() string {
 	if n.value("", "authorizer.class.name") == "" {
-		return "Whoever gets in may do everything: there is no authorizer.class.name."
+		return "All clients that can connect have full access: authorizer.class.name is not set."
 	}
 	super := "The super users"
 	if names := n.value("", "super.users"); names != "" {
 		super = strings.ReplaceAll(names, ";", ", ")
 	}
-	switch n.value("", everyoneKey) {
+	switch n.value("", allowEveryoneKey) {
 	case "true":
-		return super + " may do everything, others all that no ACL is about."
+		return super + " may do everything; other users have full access to resources that have no ACLs."
 	case "unknown":
-		return super + " may do everything, others possibly all that no ACL is about: the broker hides the value of " + everyoneKey + "."
+		return super + " may do everything; other users may have full access to resources that have no ACLs: the broker hides the value " +
+			"of " + allowEveryoneKey + "."
 	}
 	return super + " may do everything, others what ACLs allow them."
 }
 
-// entrances returns the listeners of a node, the controllers of a broker, its console and its metrics.
-func (n *nodeAccess) entrances() []entrance {
-	var all []entrance
+// endpoints returns a node's listeners, its console and metrics endpoints and, for a broker-only node, its controllers.
+func (n *nodeAccess) endpoints() []endpoint {
+	var all []endpoint
 	node := config.NodeAuth{
-		DenyByDefault: n.value("", "authorizer.class.name") != "" && n.value("", everyoneKey) != "true",
+		DenyByDefault: n.value("", "authorizer.class.name") != "" && n.value("", allowEveryoneKey) != "true",
 		UsersFile:     n.value("", "console.users.file") != "",
 	}
 	optIn, canLock := n.get("console.allow.anonymous")
@@ -228,13 +229,13 @@ func (n *nodeAccess) entrances() []entrance {
 	}
 	access := node.Console()
 	if access.Mode == config.ConsoleLocked && !canLock {
-		access.Mode = config.ConsoleAnonymous // an earlier release
+		access.Mode = config.ConsoleAnonymous // earlier releases cannot lock the console
 	}
 	if len(controllers) > 0 && !strings.Contains(n.value("", "process.roles"), "controller") {
 		all = append(all, n.controllers(controllers[0], access.Secured)...)
 	}
 	for _, key := range []string{"console.listener", "metrics.listener"} {
-		if where := n.value("", key); strings.Contains(where, "://") { // not none
+		if where := n.value("", key); strings.Contains(where, "://") { // skip the value "none"
 			all = append(all, n.web(key, where, access.Mode))
 		}
 	}
@@ -254,7 +255,7 @@ func (n *nodeAccess) protocol(listener string) string {
 	return "PLAINTEXT"
 }
 
-// ownClientAuth returns ssl.client.auth for a listener to which the global value does not apply.
+// ownClientAuth returns the listener-specific ssl.client.auth, for listeners that ignore the global value.
 func (n *nodeAccess) ownClientAuth(listener string) string {
 	if n.isSet("listener.name." + strings.ToLower(listener) + ".ssl.client.auth") {
 		return n.value(listener, "ssl.client.auth")
@@ -276,14 +277,14 @@ func (n *nodeAccess) authentication(name string) config.ListenerAuth {
 	return l
 }
 
-func (n *nodeAccess) listener(name, address string) entrance {
-	e := entrance{name: name, address: address, hostPort: address, encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
+func (n *nodeAccess) listener(name, address string) endpoint {
+	e := endpoint{name: name, address: address, hostPort: address, encrypted: strings.HasSuffix(n.protocol(name), "SSL")}
 	local, l := loopback(address), n.authentication(name)
 	const jwks = "sasl.oauthbearer.jwks.endpoint.url"
 	tokens := l.SASL && slices.Contains(l.Mechanisms, auth.OAuthBearer)
 	switch {
 	case tokens && n.value(name, jwks)+n.value(name, "oauthbearer."+jwks) == "" && l.ClientAuth != "required":
-		e.who = "everybody, as any user (unsigned tokens)"
+		e.who = "anyone, as any user (unsigned tokens)"
 		if !local {
 			e.open = "OAUTHBEARER tokens are not verified; set " + jwks
 		}
@@ -294,30 +295,30 @@ func (n *nodeAccess) listener(name, address string) entrance {
 		}
 		e.who = "users with " + credential + " (" + n.value(name, "sasl.enabled.mechanisms") + ")"
 		if !local && !e.encrypted {
-			e.open = "whoever is between can read records and logins; make it SASL_SSL"
+			e.open = "records and credentials are sent unencrypted; use SASL_SSL"
 		}
 	case l.ClientAuth == "required":
-		e.who = "those with a certificate"
+		e.who = "clients with a certificate"
 	case local:
-		e.who = "everybody on this machine"
+		e.who = "anyone on this host"
 	default:
-		e.who, e.open = "everybody", "whoever reaches it gets in; `brolga secure` makes logins and certificates"
+		e.who, e.open = "anyone", "no authentication is required; run `brolga secure` to generate credentials and certificates"
 	}
 	return e
 }
 
-// controllers describes the controllers of a broker if it reaches them without authentication. A
-// loopback address does not show that they are closed, because they may listen on all interfaces.
-func (n *nodeAccess) controllers(listener string, secured bool) []entrance {
+// controllers describes a broker's controllers if it connects to them without authentication. A loopback address does
+// not prove that they are protected, because they may listen on all interfaces.
+func (n *nodeAccess) controllers(listener string, secured bool) []endpoint {
 	if l := n.authentication(listener); l.SASL || l.ClientAuth == "required" {
 		return nil
 	}
-	var all []entrance
+	var all []endpoint
 	quorum := cmp.Or(n.value("", "controller.quorum.voters"), n.value("", "controller.quorum.bootstrap.servers"))
 	for _, entry := range config.SplitList(quorum) {
 		address := entry[strings.Index(entry, "@")+1:]
-		e := entrance{name: "controller", address: address, hostPort: address, encrypted: n.protocol(listener) == "SSL", foreign: true}
-		if e.who = "everybody who reaches it"; secured || !loopback(address) {
+		e := endpoint{name: "controller", address: address, hostPort: address, encrypted: n.protocol(listener) == "SSL", foreign: true}
+		if e.who = "anyone who can connect"; secured || !loopback(address) {
 			e.open = "the broker connects to the controller or ZooKeeper stand-in at " + address + " without authentication, " +
 				"so any client that reaches it can change topics, ACLs and users; use controllers with a secured listener"
 		}
@@ -326,39 +327,40 @@ func (n *nodeAccess) controllers(listener string, secured bool) []entrance {
 	return all
 }
 
-// web describes the console or the metrics.
-func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) entrance {
+// web describes the console or metrics endpoint.
+func (n *nodeAccess) web(key, where string, mode config.ConsoleMode) endpoint {
 	name, _, _ := strings.Cut(key, ".")
 	scheme, address, _ := strings.Cut(where, "://")
 	address, _, _ = strings.Cut(address, "/")
-	e := entrance{name: name, address: where, hostPort: address, encrypted: scheme == "https", who: "everybody on this machine"}
-	local, isConsole := loopback(address), name == consoleEntrance
+	e := endpoint{name: name, address: where, hostPort: address, encrypted: scheme == "https", who: "anyone on this host"}
+	local, isConsole := loopback(address), name == consoleEndpoint
 	switch {
 	case isConsole && mode == config.ConsoleLocked:
-		e.who = "nobody: it is locked until a login is configured"
+		e.who = "no one (locked until a login method is configured)"
 		return e
 	case isConsole && mode == config.ConsoleClusterLogin:
-		e.who = "users of the cluster, with a password"
+		e.who = "cluster users with a password"
 	case isConsole && mode == config.ConsoleUsersFile:
-		e.who = "people in console.users.file"
+		e.who = "users in console.users.file"
 	case e.encrypted && n.ownClientAuth(name) == "required":
-		e.who = "those with a certificate"
+		e.who = "clients with a certificate"
 	case local:
 	case isConsole:
-		e.who, e.open = "everybody", "whoever reaches it sees and changes the cluster; set console.users.file, or "+key+
-			" to an address on localhost"
+		e.who, e.open = "anyone", "anyone who can connect can view and change the cluster; set console.users.file, or set "+key+
+			" to a loopback address"
 	default:
-		e.who, e.open = "everybody", "/metrics exposes the names of topics and groups; set "+key+
-			" to an address on localhost, or to https with listener.name.metrics.ssl.client.auth=required"
+		e.who, e.open = "anyone", "/metrics exposes the names of topics and groups; set "+key+
+			" to a loopback address, or to https with listener.name.metrics.ssl.client.auth=required"
 	}
 	if !local && !e.encrypted && e.open == "" {
-		e.open = "passwords cross the network in the clear; give " + key + " an address with https"
+		e.open = "passwords are sent unencrypted; set " + key + " to an https address"
 	}
 	return e
 }
 
-// certificateTrouble says that a certificate cannot be used or ends soon.
-func (n *nodeAccess) certificateTrouble(e entrance, now time.Time) string {
+// certificateWarning returns a warning if an endpoint's certificate is unusable or expires within 30 days, and ""
+// otherwise.
+func (n *nodeAccess) certificateWarning(e endpoint, now time.Time) string {
 	if !e.encrypted || e.foreign {
 		return ""
 	}
@@ -366,14 +368,15 @@ func (n *nodeAccess) certificateTrouble(e entrance, now time.Time) string {
 	const soon = 30 * 24 * time.Hour
 	switch {
 	case err != nil:
-		return "its certificate cannot be used: " + err.Error()
+		return "the certificate is unusable: " + err.Error()
 	case c != nil && c.NotAfter.Sub(now) < soon:
-		return "its certificate is valid until " + c.NotAfter.Format(time.DateOnly) + " only; if `brolga secure` made it, run that again"
+		return "the certificate expires on " + c.NotAfter.Format(time.DateOnly) + "; if `brolga secure` generated it, run that command " +
+			"again to renew it"
 	}
 	return ""
 }
 
-// storedCertificate reads the certificate that the configuration names.
+// storedCertificate loads the certificate that is configured for a listener.
 func (n *nodeAccess) storedCertificate(listener, _ string) (*x509.Certificate, error) {
 	found, err := auth.LoadTLS(func(key string) (string, bool) {
 		return n.get("listener.name." + strings.ToLower(listener) + "." + key)
@@ -387,8 +390,8 @@ func (n *nodeAccess) storedCertificate(listener, _ string) (*x509.Certificate, e
 	return found.Certificate(), nil
 }
 
-// shownCertificate asks a running broker for its certificate.
-func shownCertificate(host, address string) (*x509.Certificate, error) {
+// peerCertificate returns the certificate that a running broker presents in the TLS handshake.
+func peerCertificate(host, address string) (*x509.Certificate, error) {
 	bound, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
@@ -408,7 +411,7 @@ func shownCertificate(host, address string) (*x509.Certificate, error) {
 		conn.Close()
 	}
 	if shown == nil {
-		return nil, errors.Join(errors.New("the broker shows none"), err)
+		return nil, errors.Join(errors.New("the broker presented no certificate"), err)
 	}
 	return shown, nil
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// --check names every way into a node, and fails if one is open to other machines.
+// TestSecureCheck verifies that --check lists every endpoint of a node and fails if one is exposed to other hosts.
 func TestSecureCheck(t *testing.T) {
 	const roles = "process.roles=broker,controller\nnode.id=1\n"
 	const mutualTLS = "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nconsole.listener=http://:8080\n"
@@ -16,20 +16,20 @@ func TestSecureCheck(t *testing.T) {
 		want []string
 	}{
 		{roles + "listeners=PLAINTEXT://localhost:9092\n", 0,
-			[]string{"everybody on this machine", "Whoever gets in may do everything", "Nothing is open"}},
-		{roles + "listeners=PLAINTEXT://:9092\n", 1, []string{"OPEN     PLAINTEXT: whoever reaches it gets in"}},
+			[]string{"anyone on this host", "All clients that can connect have full access", "No unprotected endpoints"}},
+		{roles + "listeners=PLAINTEXT://:9092\n", 1, []string{"OPEN     PLAINTEXT: no authentication is required"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092,OUT://:9093\nlistener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:SASL_PLAINTEXT\n" +
 			"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\nsuper.users=User:a;User:b\n", 1,
-			[]string{"OPEN     OUT: whoever is between can read", "User:a, User:b may do everything, others what ACLs allow them"}},
+			[]string{"OPEN     OUT: records and credentials are sent unencrypted", "User:a, User:b may do everything, others what ACLs allow them"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nconsole.listener=http://0.0.0.0:8080\n", 1,
-			[]string{"OPEN     console: whoever reaches it sees and changes the cluster"}},
+			[]string{"OPEN     console: anyone who can connect can view and change the cluster"}},
 		{roles + "listeners=SASL_PLAINTEXT://localhost:9092\nsecurity.inter.broker.protocol=SASL_PLAINTEXT\n" +
 			"sasl.enabled.mechanisms=PLAIN\nsasl.mechanism.inter.broker.protocol=PLAIN\nconsole.listener=http://0.0.0.0:8080\n", 1,
-			[]string{"users of the cluster, with a password", "OPEN     console: passwords cross the network in the clear"}},
+			[]string{"cluster users with a password", "OPEN     console: passwords are sent unencrypted"}},
 		{roles + "listeners=SSL://:9092\nsecurity.inter.broker.protocol=SSL\nssl.client.auth=required\nssl.keystore.location=/none\n", 0,
-			[]string{"those with a certificate", "WARNING  SSL: its certificate cannot be used"}},
+			[]string{"clients with a certificate", "WARNING  SSL: the certificate is unusable"}},
 		{roles + "listeners=PLAINTEXT://localhost:9092\nmetrics.listener=http://:9404\n", 1, []string{"OPEN     metrics:"}},
-		{roles + mutualTLS, 0, []string{"nobody: it is locked"}},
+		{roles + mutualTLS, 0, []string{"no one (locked"}},
 		{roles + mutualTLS + "console.allow.anonymous=true\n", 1, []string{"OPEN     console:"}},
 		{"process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlistener.security.protocol.map=C:PLAINTEXT,SSL:SSL\n" +
 			"controller.quorum.bootstrap.servers=zoo1:2181\n" + mutualTLS, 1, []string{"OPEN     controller:", "zoo1:2181"}},
@@ -46,7 +46,7 @@ func TestSecureCheck(t *testing.T) {
 	}
 }
 
-func TestSecureRefuses(t *testing.T) {
+func TestSecureRejectsInvalidArguments(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "s")
 	for _, args := range [][]string{{"--port", "0"}, {"--host", "a b"}, {"server.properties"}, {"--override", "a=b"}} {
 		if code, _, errs := runOwnCommand(t, nil, append([]string{"secure", "--dir", dir}, args...)...); code != 1 ||

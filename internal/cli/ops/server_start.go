@@ -12,8 +12,7 @@ import (
 
 const serverStartUsage = "USAGE: kafka-server-start [-daemon] server.properties [--override property=value]*"
 
-// RunServerStart runs kafka-server-start, which starts the server, with -daemon in the
-// background.
+// RunServerStart runs kafka-server-start. With -daemon, the server runs in the background.
 func RunServerStart(env *process.Env, args []string) int {
 	daemon := len(args) > 0 && args[0] == "-daemon"
 	if daemon {
@@ -38,40 +37,40 @@ func RunServerStart(env *process.Env, args []string) int {
 		return startDaemon(env, args)
 	}
 	if env.Server == nil {
-		env.Errln("This binary has no server.")
+		env.Errln("This binary does not include the server.")
 		return 1
 	}
 	env.RunsServer()
 	return env.Server(args, env.UnbufferedStdout(), env.Stderr) // a crash must not lose the last log lines
 }
 
-// startDaemon starts the server in a session of its own, so that it survives the terminal. As
-// with Kafka's script, its output goes to kafkaServer.out in LOG_DIR, or in logs by default.
+// startDaemon starts the server in a new session, so that it outlives the terminal. As with Kafka's script, its output
+// is written to kafkaServer.out in LOG_DIR, which defaults to logs.
 func startDaemon(env *process.Env, args []string) int {
 	logDir := os.Getenv("LOG_DIR")
 	if logDir == "" {
 		logDir = "logs"
 	}
 	if err := os.MkdirAll(logDir, 0o755); err != nil {
-		env.Errln("Cannot create the log directory: " + err.Error())
+		env.Errln("Failed to create the log directory: " + err.Error())
 		return 1
 	}
 	out, err := os.OpenFile(filepath.Join(logDir, "kafkaServer.out"), os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o644)
 	if err != nil {
-		env.Errln("Cannot write the log: " + err.Error())
+		env.Errln("Failed to open the log file: " + err.Error())
 		return 1
 	}
 	defer out.Close()
 	self, err := os.Executable()
 	if err != nil {
-		env.Errln("Cannot find the own executable: " + err.Error())
+		env.Errln("Failed to locate the brolga executable: " + err.Error())
 		return 1
 	}
 	cmd := exec.Command(self, append([]string{"server"}, args...)...)
 	cmd.Stdout, cmd.Stderr = out, out
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := cmd.Start(); err != nil {
-		env.Errln("Cannot start the server: " + err.Error())
+		env.Errln("Failed to start the server: " + err.Error())
 		return 1
 	}
 	return 0

@@ -13,9 +13,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// RunServerStop runs kafka-server-stop. It sends SIGTERM, or the signal that SIGNAL names, to
-// all server processes of this executable that the user may signal. With a role or a node id
-// it selects servers by their properties file.
+// RunServerStop runs kafka-server-stop. It sends SIGTERM, or the signal named by the SIGNAL variable, to all server
+// processes of this executable that the user may signal. --process-role and --node-id select servers by their
+// configuration.
 func RunServerStop(env *process.Env, args []string) int {
 	want, err := parseStopArgs(args)
 	if err != "" {
@@ -24,7 +24,7 @@ func RunServerStop(env *process.Env, args []string) int {
 	}
 	self, linkErr := os.Readlink("/proc/self/exe")
 	if linkErr != nil {
-		env.Errln("Cannot find the own executable: " + linkErr.Error())
+		env.Errln("Failed to locate the brolga executable: " + linkErr.Error())
 		return 1
 	}
 	stopped := 0
@@ -82,8 +82,8 @@ type serverProcess struct {
 	dir  string // working directory
 }
 
-// serverProcesses scans a /proc directory for processes of the executable that run the server.
-// The tools run the same executable, so the arguments decide.
+// serverProcesses scans a /proc directory for server processes of the executable. The tools share that executable, so
+// servers are identified by their arguments.
 func serverProcesses(proc, executable string, own int) []serverProcess {
 	entries, err := os.ReadDir(proc)
 	if err != nil {
@@ -96,7 +96,7 @@ func serverProcesses(proc, executable string, own int) []serverProcess {
 			continue
 		}
 		exe, err := os.Readlink(filepath.Join(proc, e.Name(), "exe"))
-		// Linux appends this if the binary has been replaced since.
+		// Linux appends this suffix if the binary was replaced after the process started.
 		if err != nil || strings.TrimSuffix(exe, " (deleted)") != executable {
 			continue
 		}

@@ -104,8 +104,8 @@ func TestServerStartUsage(t *testing.T) {
 	}
 }
 
-// kafka-server-stop ends a server that kafka-server-start -daemon has started, and then finds
-// no other.
+// TestStartAndStop verifies that kafka-server-stop stops a server started by kafka-server-start -daemon, and that a
+// second call finds no server.
 func TestStartAndStop(t *testing.T) {
 	// Use a copy of the binary so that servers of other tests are not stopped. The test is not
 	// parallel: a fork during the copy would keep the file open for writing (ETXTBSY).
@@ -155,8 +155,8 @@ func TestStartAndStop(t *testing.T) {
 	}
 }
 
-// awaitLine waits for a text in the server's output file, since its port opens before it is
-// ready.
+// awaitLine waits for text to appear in the server's output file. The server opens its port before it is ready, so
+// waiting for the port is not enough.
 func awaitLine(t *testing.T, file, text string) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; <-time.After(20 * time.Millisecond) {

@@ -1,3 +1,2 @@
-// Package process gives a tool access to its process: output streams, clock, signals and exit
-// codes.
+// Package process provides a tool's process environment: standard streams, clock, signals and exit codes.
 package process

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// ExitError ends a tool without printing anything else.
+// ExitError makes a tool exit with Code without printing anything further.
 type ExitError struct{ Code int }
 
 func (e *ExitError) Error() string { return fmt.Sprintf("exit %d", e.Code) }
@@ -47,7 +47,7 @@ func ExitCode(err error) int {
 	return 1
 }
 
-// SignalExit returns the exit code of a JVM that was ended by a signal.
+// SignalExit returns the exit code of a JVM that was terminated by the signal s.
 func SignalExit(s os.Signal) int {
 	if n, ok := s.(syscall.Signal); ok {
 		return 128 + int(n)

@@ -20,7 +20,7 @@ import (
 // it.
 const Version = version.Kafka
 
-// Env is a tool's access to its process. Tests replace parts of it.
+// Env is the process environment of a tool. Tests replace parts of it.
 type Env struct {
 	Stdin  io.Reader
 	Stdout io.Writer
@@ -44,15 +44,15 @@ type Env struct {
 	// ServerConfig returns the validated configuration of "brolga server" with these arguments. It
 	// is nil in a binary without the server.
 	ServerConfig func(args []string) (*config.Static, error)
-	// ContainerConfig returns the properties with which a container of the image starts its
-	// server, and the environment variable of each. Outside a container the properties are nil.
+	// ContainerConfig returns the server properties derived from the container environment, and the variable that sets
+	// each of them. Outside a container, the properties are nil.
 	ContainerConfig func() (props config.Properties, variables map[string]string, err error)
 	// Getenv returns an environment variable.
 	Getenv func(name string) string
 	// Interrupts returns a channel for SIGINT and SIGTERM, and a function that stops listening.
 	Interrupts func() (<-chan os.Signal, func())
-	// KeepWithoutReader makes a write fail if the reader of the output has gone away, instead of
-	// ending the process. It may be nil.
+	// KeepWithoutReader ignores SIGPIPE, so that writing to a closed pipe returns an error instead of terminating the
+	// process. It may be nil.
 	KeepWithoutReader func()
 
 	stopping *stopping // nil unless the tool was started by runStoppable

@@ -6,25 +6,24 @@ import (
 	"time"
 )
 
-// outputBuffer buffers what a tool prints. Several goroutines may write to it, as client
-// libraries use their own for callbacks.
+// outputBuffer buffers a tool's output. It is safe for concurrent use, because client libraries run callbacks on their
+// own goroutines.
 type outputBuffer struct {
-	turn   chan struct{} // holds an item during a write; with a mutex, synctest's clock would not advance
-	buf    *bufio.Writer
-	soon   bool // a flush is coming
-	direct bool // every write is flushed
+	sem            chan struct{} // used as a lock; blocking on a mutex would stop synctest's clock
+	buf            *bufio.Writer
+	flushScheduled bool // a delayed flush is scheduled
+	direct         bool // every write is flushed
 }
 
-// flushAfter is how long a line stays in the buffer while a tool prints no more, because it waits
-// for the cluster.
+// flushAfter is the longest time that output stays buffered, for example while a tool waits for the cluster.
 const flushAfter = 100 * time.Millisecond
 
 func newOutputBuffer(w io.Writer) *outputBuffer {
-	return &outputBuffer{turn: make(chan struct{}, 1), buf: bufio.NewWriterSize(w, 32<<10)}
+	return &outputBuffer{sem: make(chan struct{}, 1), buf: bufio.NewWriterSize(w, 32<<10)}
 }
 
-func (o *outputBuffer) lock()   { o.turn <- struct{}{} }
-func (o *outputBuffer) unlock() { <-o.turn }
+func (o *outputBuffer) lock()   { o.sem <- struct{}{} }
+func (o *outputBuffer) unlock() { <-o.sem }
 
 func (o *outputBuffer) Write(p []byte) (int, error) {
 	o.lock()
@@ -33,13 +32,13 @@ func (o *outputBuffer) Write(p []byte) (int, error) {
 	if o.direct && err == nil {
 		return n, o.buf.Flush()
 	}
-	if !o.soon && o.buf.Buffered() > 0 {
-		o.soon = true
+	if !o.flushScheduled && o.buf.Buffered() > 0 {
+		o.flushScheduled = true
 		time.AfterFunc(flushAfter, func() {
 			o.lock()
 			defer o.unlock()
-			o.soon = false
-			_ = o.buf.Flush() // the buffer keeps the error for the tool
+			o.flushScheduled = false
+			_ = o.buf.Flush() // bufio.Writer retains the error for the next write
 		})
 	}
 	return n, err
@@ -66,7 +65,7 @@ func (f flushFirst) Write(p []byte) (int, error) {
 	return f.err.Write(p)
 }
 
-// Flush writes out the buffer of stdout. It returns an error if the reader has gone away.
+// Flush flushes the stdout buffer. It returns an error if the pipe has been closed.
 func (e *Env) Flush() error {
 	if b, ok := e.Stdout.(*outputBuffer); ok {
 		return b.Flush()
@@ -87,7 +86,7 @@ func (f flushEach) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Run runs a tool and buffers its output. Tools that run for long flush it themselves.
+// Run runs a tool with buffered output and returns its exit code.
 func Run(env *Env, run func(*Env) int) int {
 	out := newOutputBuffer(env.Stdout)
 	inner := *env
@@ -96,7 +95,7 @@ func Run(env *Env, run func(*Env) int) int {
 	code, ended := runStoppable(&inner, run)
 	flushed := make(chan error, 1)
 	go func() { flushed <- out.Flush() }()
-	if !ended { // the tool may be blocked in a write that nobody reads
+	if !ended { // the tool may be blocked writing to a full pipe
 		select {
 		case <-flushed: //nolint:errcheck // the tool was interrupted, and its exit code says so
 		case <-time.After(closePeriod / 2):

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// TestStopsWithoutReader: a signal ends a tool even if nobody reads its output, as with a
-// pager.
+// TestStopsWithoutReader verifies that a signal stops a tool even if its output is not being read, as with a pager.
 func TestStopsWithoutReader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := &Env{Stdout: io.Discard, Stderr: io.Discard}
@@ -33,8 +32,8 @@ func TestStopsWithoutReader(t *testing.T) {
 	})
 }
 
-// TestWaitingToolHasPrinted: what a tool says before it waits for the cluster is seen.
-func TestWaitingToolHasPrinted(t *testing.T) {
+// TestOutputIsFlushedWhileToolWaits verifies that buffered output is flushed while a tool waits for the cluster.
+func TestOutputIsFlushedWhileToolWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var seen strings.Builder
 		env := &Env{Stdout: &seen, Stderr: io.Discard}
@@ -51,13 +50,13 @@ func TestWaitingToolHasPrinted(t *testing.T) {
 	})
 }
 
-// TestSignalSentTwice: timeout(1) sends a signal to the tool and to its process group at the
-// same time, which counts as one signal. A later second signal ends the tool at once.
+// TestSignalSentTwice verifies that two near-simultaneous signals, as sent by timeout(1), count as one, and that a
+// later second signal stops the tool immediately.
 func TestSignalSentTwice(t *testing.T) {
 	for _, c := range []struct {
-		second time.Duration // after the first
+		second time.Duration // delay between the two signals
 		code   int
-	}{{0, 7}, {sameSignal * 2, 130}} {
+	}{{0, 7}, {duplicateSignalWindow * 2, 130}} {
 		synctest.Test(t, func(t *testing.T) {
 			env := &Env{Stdout: io.Discard, Stderr: io.Discard}
 			signals := make(chan os.Signal, 2)

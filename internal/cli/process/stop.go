@@ -8,40 +8,39 @@ import (
 	"time"
 )
 
-// After SIGINT or SIGTERM a tool ends within two seconds, whatever state the cluster is in. It
-// has gracePeriod to finish its work. Then its requests are cancelled, and after closePeriod
-// more Run returns without waiting for it.
+// A tool exits within two seconds of SIGINT or SIGTERM, whatever the state of the cluster. It has gracePeriod to finish
+// its work. Its requests are then canceled, and after a further closePeriod, Run returns without waiting for it.
 const (
 	gracePeriod = time.Second
 	closePeriod = 500 * time.Millisecond
-	// sameSignal is the time within which a repeated signal counts as one, because timeout(1)
-	// sends it to the tool and to its process group, which includes the tool.
-	sameSignal = 200 * time.Millisecond
+	// duplicateSignalWindow is the interval within which a repeated signal counts as one. timeout(1) signals both the tool and its
+	// process group, so the tool receives the signal twice.
+	duplicateSignalWindow = 200 * time.Millisecond
 )
 
-// stopping informs a tool that its process is about to end.
+// stopping notifies a tool that its process is shutting down.
 type stopping struct {
-	// requested ends with the signal; cancelled ends when requests in progress must be given up.
+	// requested is canceled when the signal arrives, and cancelled when in-flight requests must be abandoned.
 	requested, cancelled context.Context
 	mode                 atomic.Int32
 }
 
-// How a tool reacts to a signal: it can be ended at any point, it finishes its work first, or
-// it is a server, which decides itself how long that takes.
+// Shutdown modes. On a signal, a tool exits immediately, finishes its work within the grace period, or handles the
+// signal itself as a server.
 const (
-	stopsAtOnce int32 = iota
+	stopsImmediately int32 = iota
 	stopsGracefully
 	stopsAsServer
 )
 
-// SignalError is the cause of a context that a signal has ended.
+// SignalError is the cause of a context that was canceled by a signal.
 type SignalError struct{ Signal os.Signal }
 
 func (e *SignalError) Error() string { return e.Signal.String() }
 
-// UntilStopped returns a context that ends with a signal. A tool that calls it must then
-// return by itself; any other tool is ended at once. After the call, writing to an output
-// whose reader has gone away returns an error instead of ending the process.
+// UntilStopped returns a context that is canceled by a signal. A tool that calls it must return when the context is
+// canceled; other tools are terminated immediately. After the call, writing to a closed pipe returns an error instead
+// of terminating the process.
 func (e *Env) UntilStopped() context.Context {
 	if e.stopping == nil {
 		return context.Background()
@@ -52,8 +51,8 @@ func (e *Env) UntilStopped() context.Context {
 	return e.stopping.requested
 }
 
-// UntilCut returns a context that ends a little later than that of UntilStopped, for work that
-// should still be finished.
+// UntilCut returns a context that is canceled one grace period after that of UntilStopped. It is for work that should
+// complete during shutdown.
 func (e *Env) UntilCut() context.Context {
 	if e.stopping == nil {
 		return context.Background()
@@ -61,7 +60,7 @@ func (e *Env) UntilCut() context.Context {
 	return e.stopping.cancelled
 }
 
-// RunsServer leaves the handling of signals to the server that the tool runs from now on.
+// RunsServer disables output buffering and leaves signal handling to the server that the tool is about to run.
 func (e *Env) RunsServer() {
 	if out, ok := e.Stdout.(*outputBuffer); ok { // a crash must not lose the last lines of the log
 		out.lock()
@@ -87,46 +86,46 @@ func (e *Env) Stopped() error {
 func runStoppable(env *Env, run func(*Env) int) (code int, ended bool) {
 	signals, release := env.Interrupts()
 	defer release()
-	asked, ask := context.WithCancelCause(context.Background())
+	requested, requestStop := context.WithCancelCause(context.Background())
 	cut, cutOff := context.WithCancelCause(context.Background())
-	defer ask(nil)
+	defer requestStop(nil)
 	defer cutOff(nil)
-	s := &stopping{requested: asked, cancelled: cut}
+	s := &stopping{requested: requested, cancelled: cut}
 	inner := *env
 	inner.stopping = s
 	done := make(chan int, 1)
 	go func() { done <- run(&inner) }()
-	var told os.Signal
+	var received os.Signal
 	select {
 	case code = <-done:
 		return code, true
-	case told = <-signals:
+	case received = <-signals:
 	}
 	switch s.mode.Load() {
-	case stopsAtOnce:
-		return SignalExit(told), false
+	case stopsImmediately:
+		return SignalExit(received), false
 	case stopsAsServer:
 		return <-done, true
 	}
-	ask(&SignalError{told})
+	requestStop(&SignalError{received})
 	begun, late, end := time.Now(), time.After(gracePeriod), time.After(gracePeriod+closePeriod)
 	for {
 		select {
 		case code = <-done:
 			return code, true
 		case <-signals:
-			if time.Since(begun) > sameSignal { // the user is impatient
-				return SignalExit(told), false
+			if time.Since(begun) > duplicateSignalWindow { // a second signal forces an immediate exit
+				return SignalExit(received), false
 			}
 		case <-late:
-			cutOff(&SignalError{told})
+			cutOff(&SignalError{received})
 		case <-end:
-			return SignalExit(told), false
+			return SignalExit(received), false
 		}
 	}
 }
 
-// Sleep waits until the time is up or the context ends.
+// Sleep waits for d to elapse, or returns the context's error if ctx is done first.
 func Sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -16,31 +16,31 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// refusals holds the error messages of rejected batches (KIP-467). The client library only
+// rejections holds the error messages of rejected batches (KIP-467). The client library only
 // keeps the error codes, so we read the messages from the connections. A tool writes to one
 // topic, so the partition is enough to match a record to its batch.
-type refusals struct {
+type rejections struct {
 	mu    sync.Mutex
-	queue map[int32][]*refusal // by partition, in the order of the responses
+	queue map[int32][]*rejection // by partition, in the order of the responses
 }
 
-// refusal is the response to a rejected batch.
-type refusal struct {
-	code    int16
-	message *string
-	records []kmsg.ProduceResponseTopicPartitionErrorRecord
-	count   int // records in the batch
-	told    int // records whose error has been reported
+// rejection is the response to a rejected batch.
+type rejection struct {
+	code     int16
+	message  *string
+	records  []kmsg.ProduceResponseTopicPartitionErrorRecord
+	count    int // records in the batch
+	reported int // records whose errors have been reported
 }
 
 // watch wraps a connection so that the responses to its Produce requests are recorded.
-func (r *refusals) watch(conn net.Conn) net.Conn {
-	return &watchedConn{Conn: conn, refusals: r, sent: map[int32]sentProduce{}}
+func (r *rejections) watch(conn net.Conn) net.Conn {
+	return &watchedConn{Conn: conn, rejections: r, sent: map[int32]sentProduce{}}
 }
 
-// exception returns the error of a record as Java's producer words it. Callbacks come in the
-// order of the batch, in Java as in the library.
-func (r *refusals) exception(record *kgo.Record, code int16) error {
+// exception returns a record's error as Java's producer would report it. It relies on callbacks running in batch order,
+// as they do in both Java and the library.
+func (r *rejections) exception(record *kgo.Record, code int16) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	queue := r.queue[record.Partition]
@@ -52,15 +52,15 @@ func (r *refusals) exception(record *kgo.Record, code int16) error {
 		return java.BrokerError(code, nil)
 	}
 	batch := queue[0]
-	index := int32(batch.told)
-	if batch.told++; batch.told >= batch.count {
+	index := int32(batch.reported)
+	if batch.reported++; batch.reported >= batch.count {
 		queue = queue[1:]
 	}
 	r.queue[record.Partition] = queue
 	return batch.exception(index)
 }
 
-func (b *refusal) exception(index int32) error {
+func (b *rejection) exception(index int32) error {
 	if len(b.records) == 0 {
 		return java.BrokerError(b.code, b.message)
 	}
@@ -84,10 +84,10 @@ func (b *refusal) exception(index int32) error {
 // watchedConn parses the Produce requests and responses that pass through a connection.
 type watchedConn struct {
 	net.Conn
-	refusals *refusals
-	mu       sync.Mutex
-	sent     map[int32]sentProduce // by correlation id
-	answer   []byte                // the part of the response that has arrived
+	rejections *rejections
+	mu         sync.Mutex
+	sent       map[int32]sentProduce // by correlation id
+	response   []byte                // bytes of the response received so far
 }
 
 type sentProduce struct {
@@ -119,7 +119,7 @@ func (c *watchedConn) Write(b []byte) (int, error) {
 }
 
 func recordCounts(req *kmsg.ProduceRequest) map[int32]int {
-	const countAt = 57 // in a batch
+	const countAt = 57 // offset of the record count in a batch header
 	counts := map[int32]int{}
 	for _, t := range req.Topics {
 		for _, p := range t.Partitions {
@@ -133,21 +133,21 @@ func recordCounts(req *kmsg.ProduceRequest) map[int32]int {
 
 func (c *watchedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	c.answer = append(c.answer, b[:n]...)
-	for len(c.answer) >= 4 {
-		size := int(binary.BigEndian.Uint32(c.answer))
-		if size < 0 || len(c.answer)-4 < size {
+	c.response = append(c.response, b[:n]...)
+	for len(c.response) >= 4 {
+		size := int(binary.BigEndian.Uint32(c.response))
+		if size < 0 || len(c.response)-4 < size {
 			break
 		}
-		c.noteRefusals(c.answer[4 : 4+size])
-		c.answer = append(c.answer[:0], c.answer[4+size:]...)
+		c.recordRejections(c.response[4 : 4+size])
+		c.response = append(c.response[:0], c.response[4+size:]...)
 	}
 	return n, err
 }
 
-// noteRefusals records the rejected batches of a response.
-func (c *watchedConn) noteRefusals(answer []byte) {
-	r := kbin.Reader{Src: answer}
+// recordRejections records the rejected batches of a response.
+func (c *watchedConn) recordRejections(response []byte) {
+	r := kbin.Reader{Src: response}
 	correlation := r.Int32()
 	c.mu.Lock()
 	sent, ok := c.sent[correlation]
@@ -164,23 +164,23 @@ func (c *watchedConn) noteRefusals(answer []byte) {
 	if !r.Ok() || resp.ReadFrom(r.Src) != nil {
 		return // the library will report the malformed response
 	}
-	c.refusals.mu.Lock()
-	defer c.refusals.mu.Unlock()
+	c.rejections.mu.Lock()
+	defer c.rejections.mu.Unlock()
 	for _, t := range resp.Topics {
 		for _, p := range t.Partitions {
 			if p.ErrorCode == 0 || kerr.IsRetriable(kerr.ErrorForCode(p.ErrorCode)) {
 				continue
 			}
-			if c.refusals.queue == nil {
-				c.refusals.queue = map[int32][]*refusal{}
+			if c.rejections.queue == nil {
+				c.rejections.queue = map[int32][]*rejection{}
 			}
-			c.refusals.queue[p.Partition] = append(c.refusals.queue[p.Partition],
-				&refusal{code: p.ErrorCode, message: p.ErrorMessage, records: p.ErrorRecords, count: sent.counts[p.Partition]})
+			c.rejections.queue[p.Partition] = append(c.rejections.queue[p.Partition],
+				&rejection{code: p.ErrorCode, message: p.ErrorMessage, records: p.ErrorRecords, count: sent.counts[p.Partition]})
 		}
 	}
 }
 
-// ProduceError turns an error of the client library into that of Java's producer.
+// ProduceError converts a client library error to the exception that Java's producer would throw.
 func (c *Client) ProduceError(r *kgo.Record, err error) error {
 	var known *java.Exception
 	var k *kerr.Error
@@ -188,7 +188,7 @@ func (c *Client) ProduceError(r *kgo.Record, err error) error {
 	case errors.As(err, &known):
 		return err
 	case errors.As(err, &k):
-		return c.refusals.exception(r, k.Code)
+		return c.rejections.exception(r, k.Code)
 	case errors.Is(err, kgo.ErrRecordTimeout):
 		return java.TimedOut(fmt.Sprintf("Expiring 1 record(s) for %s-%d: the delivery timeout has passed", r.Topic, r.Partition))
 	}
