@@ -75,7 +75,7 @@ func tools() []tool {
 }
 
 // find returns the tool with this name, which may be kafka-topics, kafka-topics.sh or, as a
-// sub-command, topics.
+// subcommand, topics.
 func find(name string) (tool, bool) {
 	name = strings.TrimSuffix(filepath.Base(name), ".sh")
 	for _, t := range tools() {

@@ -59,10 +59,10 @@ func (o *aclOptions) run(env *process.Env) error {
 type aclTool struct {
 	*aclOptions
 	env    *process.Env
-	admin  *admin.Client      // of the brokers, else of the active controller
-	quorum *admin.Controllers // with --bootstrap-controller
-	// answers are the lines of standard input, once something was asked.
-	answers *bufio.Scanner
+	admin  *admin.Client      // connected to the brokers or to the active controller
+	quorum *admin.Controllers // set with --bootstrap-controller
+	// replies reads replies to prompts from standard input. It is created on first use.
+	replies *bufio.Scanner
 }
 
 func (t *aclTool) open(props client.Props) error {
@@ -174,16 +174,16 @@ func (t *aclTool) removeRules() error {
 	return nil
 }
 
-// confirmed asks, unless --force says yes.
+// confirmed prompts the user for confirmation. With --force, it returns true without prompting.
 func (t *aclTool) confirmed(question string) bool {
 	if t.set.Has(t.force) {
 		return true
 	}
 	t.env.Outln(question)
-	if t.answers == nil {
-		t.answers = bufio.NewScanner(t.env.Stdin)
+	if t.replies == nil {
+		t.replies = bufio.NewScanner(t.env.Stdin)
 	}
-	return t.answers.Scan() && strings.EqualFold(t.answers.Text(), "y")
+	return t.replies.Scan() && strings.EqualFold(t.replies.Text(), "y")
 }
 
 func (t *aclTool) removeFrom(r aclRules) error {
@@ -250,7 +250,7 @@ func (t *aclTool) listRules() error {
 	return nil
 }
 
-// print lists the entries of one principal, or all.
+// print lists the entries of one principal, or of all principals if principal is empty.
 func (t *aclTool) print(all []aclRules, principal string) {
 	for _, r := range all {
 		entries := slices.DeleteFunc(slices.Clone(r.entries), func(e aclEntry) bool { return principal != "" && e.principal != principal })
@@ -260,7 +260,7 @@ func (t *aclTool) print(all []aclRules, principal string) {
 	}
 }
 
-// describe returns what is there for a pattern, or everything.
+// describe returns the ACLs that match a pattern, or all ACLs if p is nil.
 func (t *aclTool) describe(p *aclPattern) ([]aclRules, error) {
 	req := kmsg.NewPtrDescribeACLsRequest()
 	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeAny, kmsg.ACLResourcePatternTypeAny

@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// aclPattern names the resources that rules are about.
+// aclPattern is a resource pattern, which selects the resources that ACLs apply to.
 type aclPattern struct {
 	kind    kmsg.ACLResourceType
 	name    string
@@ -18,24 +18,24 @@ type aclPattern struct {
 
 var clusterPattern = aclPattern{kmsg.ACLResourceTypeCluster, "kafka-cluster", kmsg.ACLResourcePatternTypeLiteral}
 
-// String is how Java prints a ResourcePattern.
+// String formats the pattern like Java's ResourcePattern.toString.
 func (p aclPattern) String() string {
 	return fmt.Sprintf("ResourcePattern(resourceType=%s, name=%s, patternType=%s)", p.kind, p.name, p.pattern)
 }
 
-// aclEntry says who may do something, or may not.
+// aclEntry allows or denies an operation for a principal and host.
 type aclEntry struct {
 	principal, host string
 	operation       aclOperation
 	permission      kmsg.ACLPermissionType
 }
 
-// String is how Java prints an AccessControlEntry.
+// String formats the entry like Java's AccessControlEntry.toString.
 func (e aclEntry) String() string {
 	return fmt.Sprintf("(principal=%s, host=%s, operation=%s, permissionType=%s)", e.principal, e.host, e.operation, e.permission)
 }
 
-// aclRules are all entries of one pattern.
+// aclRules holds the entries for one resource pattern.
 type aclRules struct {
 	aclPattern
 	entries []aclEntry
@@ -54,7 +54,7 @@ func joinACLs(entries []aclEntry) string {
 	return strings.Join(lines, "\n")
 }
 
-// aclOperation is an operation by its number on the wire.
+// aclOperation is an ACL operation, represented by its protocol code.
 type aclOperation int8
 
 const (
@@ -74,7 +74,7 @@ const (
 	aclTwoPhaseCommit
 )
 
-// aclOperationNames are the spellings of --operation, from aclAll on.
+// aclOperationNames returns the names that --operation accepts, in code order starting at aclAll.
 func aclOperationNames() []string {
 	return []string{
 		"All", "Read", "Write", "Create", "Delete", "Alter", "Describe", "ClusterAction", "DescribeConfigs", "AlterConfigs", "IdempotentWrite",
@@ -82,7 +82,8 @@ func aclOperationNames() []string {
 	}
 }
 
-// aclOperationOf is 0 for a name that no operation has; idempotentwrite and IDEMPOTENT_WRITE are one.
+// aclOperationOf returns the operation with the given name, or 0 if there is none. Case and underscores are ignored, so
+// idempotentwrite equals IDEMPOTENT_WRITE.
 func aclOperationOf(name string) aclOperation {
 	name = strings.ReplaceAll(name, "_", "")
 	if i := slices.IndexFunc(aclOperationNames(), func(n string) bool { return strings.EqualFold(n, name) }); i >= 0 {
@@ -91,7 +92,7 @@ func aclOperationOf(name string) aclOperation {
 	return 0
 }
 
-// String is the name that Java prints: IDEMPOTENT_WRITE.
+// String returns the name of the Java enum constant, such as IDEMPOTENT_WRITE.
 func (o aclOperation) String() string {
 	names := aclOperationNames()
 	if o < aclAll || int(o-aclAll) >= len(names) {
@@ -107,7 +108,7 @@ func (o aclOperation) String() string {
 	return strings.ToUpper(b.String())
 }
 
-// aclOperationsOf are the operations that rules for a type of resource can be about.
+// aclOperationsOf returns the operations that are valid for a resource type.
 func aclOperationsOf(kind kmsg.ACLResourceType) []aclOperation {
 	switch kind {
 	case kmsg.ACLResourceTypeTopic:

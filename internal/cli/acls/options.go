@@ -97,7 +97,7 @@ func (o *aclOptions) acceptPrincipals(p *joptsimple.Parser) {
 		WithRequired("deny-host")
 }
 
-// parse parses a command line and refuses combinations of options, in the order of the original.
+// parse parses a command line and rejects invalid option combinations, in the same order as Kafka's tool.
 func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, "This tool helps to manage acls on kafka."); err != nil {
 		return err
@@ -111,12 +111,12 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	case joptsimple.CountGiven(o.set, o.add, o.remove, o.list) != 1:
 		return joptsimple.Usage("Command must include exactly one action: --list, --add, --remove. ")
 	}
-	for _, refused := range [][]*joptsimple.Option{
+	for _, conflicting := range [][]*joptsimple.Option{
 		{o.list, o.producer, o.consumer, o.allowHost, o.allowed, o.denyHost, o.denied},
 		{o.producer, o.operation, o.denied, o.denyHost},
 		{o.consumer, o.operation, o.denied, o.denyHost},
 	} {
-		if err := joptsimple.RefuseOptions(o.set, refused[0], refused[1:]...); err != nil {
+		if err := joptsimple.RejectOptions(o.set, conflicting[0], conflicting[1:]...); err != nil {
 			return err
 		}
 	}
@@ -134,7 +134,7 @@ func (o *aclOptions) parse(env *process.Env, args []string) (err error) {
 	return nil
 }
 
-// patterns are the resources that the options name.
+// patterns returns the resource patterns that the options select.
 func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	kind, err := o.pattern()
 	if err != nil {
@@ -166,7 +166,7 @@ func (o *aclOptions) patterns(needed bool) ([]aclPattern, error) {
 	return all, nil
 }
 
-// pattern is the value of --resource-pattern-type.
+// pattern returns the value of --resource-pattern-type.
 func (o *aclOptions) pattern() (kmsg.ACLResourcePatternType, error) {
 	text, err := o.set.Value(o.patternType)
 	if err != nil {
@@ -184,7 +184,7 @@ func (o *aclOptions) pattern() (kmsg.ACLResourcePatternType, error) {
 	}
 }
 
-// principals are the values of an option, each a type and a name.
+// principals returns the values of an option, each of which must have the form type:name.
 func (o *aclOptions) principals(option *joptsimple.Option) ([]string, error) {
 	var all []string
 	for _, p := range o.set.All(option) {
@@ -198,7 +198,7 @@ func (o *aclOptions) principals(option *joptsimple.Option) ([]string, error) {
 	return all, nil
 }
 
-// hosts are those of an option, every one if there are only principals.
+// hosts returns the values of a host option, or the wildcard if the option is absent.
 func (o *aclOptions) hosts(option *joptsimple.Option) []string {
 	if !o.set.Has(option) {
 		return []string{"*"}
@@ -212,7 +212,7 @@ func (o *aclOptions) hosts(option *joptsimple.Option) []string {
 	return all
 }
 
-// entries are the rules that the options describe, for each of the operations.
+// entries returns the entries that the options describe, for each of the given operations.
 func (o *aclOptions) entries(operations ...aclOperation) ([]aclEntry, error) {
 	var all []aclEntry
 	for _, side := range []struct {
@@ -234,7 +234,7 @@ func (o *aclOptions) entries(operations ...aclOperation) ([]aclEntry, error) {
 	return all, nil
 }
 
-// operations are the values of --operation.
+// operations returns the values of --operation.
 func (o *aclOptions) operations() []aclOperation {
 	var all []aclOperation
 	names := o.set.All(o.operation)
@@ -249,8 +249,8 @@ func (o *aclOptions) operations() []aclOperation {
 	return all
 }
 
-// rules are the entries for each resource that the options ask for: one's own, or those of a
-// producer and a consumer.
+// rules returns the entries for each selected resource: either the explicit operations, or those implied by --producer
+// and --consumer.
 func (o *aclOptions) rules() ([]aclRules, error) {
 	patterns, err := o.patterns(true)
 	if err != nil {

@@ -17,7 +17,7 @@ type ClusterQuery struct {
 	Fenced      bool // include fenced brokers (KIP-1073)
 }
 
-// Cluster is the result of DescribeCluster. Nodes is sorted by id.
+// Cluster is the result of DescribeCluster. Nodes is sorted by ID.
 type Cluster struct {
 	ID           string
 	ControllerID int32 // the active controller if controllers were requested, else any broker
@@ -59,12 +59,12 @@ func (a *Client) DescribeCluster(q ClusterQuery) (*Cluster, error) {
 	return c, nil
 }
 
-// SortNodes sorts nodes by id, in place.
+// SortNodes sorts nodes by ID, in place.
 func SortNodes(nodes []Node) {
 	slices.SortFunc(nodes, func(a, b Node) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// IDs returns the ids of the nodes in ascending order.
+// IDs returns the IDs of the nodes in ascending order.
 func (c *Cluster) IDs() []int32 {
 	ids := make([]int32, len(c.Nodes))
 	for i, n := range c.Nodes {
@@ -86,7 +86,7 @@ func (n Node) String() string {
 	return fmt.Sprintf("%s:%d (id: %d rack: %s isFenced: %t)", n.Host, n.Port, n.ID, n.RackText(), n.Fenced)
 }
 
-// DescribeLogDirs returns the log directories of the given brokers, by broker id. It fails if any
+// DescribeLogDirs returns the log directories of the given brokers, by broker ID. It fails if any
 // broker of the cluster does not respond.
 func (a *Client) DescribeLogDirs(brokers []int32) (map[int32][]kmsg.DescribeLogDirsResponseDir, error) {
 	dirs := map[int32][]kmsg.DescribeLogDirsResponseDir{}

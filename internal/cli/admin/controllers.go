@@ -40,7 +40,7 @@ func OpenControllers(env *process.Env, props client.Props, bootstrap string) (*C
 // Active returns a client that sends all requests to the active controller.
 func (c *Controllers) Active() (*Client, error) { return c.Node(c.Cluster.ControllerID) }
 
-// Node returns a client that sends all requests to one controller, or a TimeoutException if the id is unknown.
+// Node returns a client that sends all requests to one controller, or a TimeoutException if the ID is unknown.
 func (c *Controllers) Node(id int32) (*Client, error) {
 	if a := c.open[id]; a != nil {
 		return a, nil

@@ -15,7 +15,7 @@ import (
 // is the protocol type, such as "consumer".
 type ListedGroup struct{ ID, Type, Protocol string }
 
-// ListGroups returns the groups of all brokers, sorted by id.
+// ListGroups returns the groups of all brokers, sorted by ID.
 func (a *Client) ListGroups() ([]ListedGroup, error) {
 	var groups []ListedGroup
 	var failed error

@@ -7,8 +7,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// Run runs a tool: plan makes a request of the parsed command line, run carries it out. Without arguments
-// it prints the help. It returns the exit code.
+// Run runs a tool and returns its exit code. plan converts the parsed command line to a Plan, which run then executes.
+// Without arguments, Run prints the help.
 func Run[Plan any](
 	p *Parser, env *process.Env, args []string, plan func(*process.Env, *Result) (Plan, error), run func(*process.Env, Plan) error,
 ) int {
@@ -26,8 +26,7 @@ func Run[Plan any](
 	return p.EndTool(env, err)
 }
 
-// EndTool prints an error and returns the exit code, for tools that leave other failures than
-// the parser's uncaught.
+// EndTool prints an error and returns the exit code, for tools whose Java version catches only parser errors.
 func (p *Parser) EndTool(env *process.Env, err error) int {
 	var wrong *Error
 	var help *HelpWanted
@@ -46,13 +45,12 @@ func (p *Parser) EndTool(env *process.Env, err error) int {
 	return 1
 }
 
-// ArgumentParser returns an error in the command line that a tool finds only after parsing. It
-// is reported like any other failure.
+// ArgumentParser returns a command-line error that a tool detects after parsing. It is reported like any other failure.
 func ArgumentParser(text string) error {
 	return &java.Exception{Class: "net.sourceforge.argparse4j.inf.ArgumentParserException", Text: text}
 }
 
-// EndArgs prints an error and returns the exit code, for tools that catch every exception.
+// EndArgs prints an error and returns the exit code, for tools whose Java version catches every exception.
 func EndArgs(env *process.Env, err error) int {
 	var t *process.TerseError
 	if errors.As(err, &t) {

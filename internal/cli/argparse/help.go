@@ -27,7 +27,7 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 	var wrong *Error
 	if errors.As(err, &wrong) {
 		wrong.parser.printUsage(env.Stderr)
-		// argparse4j counts the line end when it wraps the text.
+		// argparse4j counts the trailing newline when it wraps the text.
 		_, _ = io.WriteString(env.Stderr, justify(p.Prog+": error: "+wrong.Text+"\n", 0))
 		wrong.printSuggestions(env.Stderr)
 		return 1
@@ -75,7 +75,7 @@ func (p *Parser) printUsage(w io.Writer) {
 	_, _ = io.WriteString(w, line+"\n")
 }
 
-// usages puts optional arguments in brackets.
+// usages returns the usage text of each argument, with optional ones in brackets.
 func usages(args []*Argument) []string {
 	var words []string
 	for _, a := range args {
@@ -88,8 +88,7 @@ func usages(args []*Argument) []string {
 	return words
 }
 
-// requiredUsage is the part of a sub-command's usage that shows the tool's own required
-// options.
+// requiredUsage returns the part of a subcommand's usage line that shows the tool's own required options.
 func (p *Parser) requiredUsage() []string {
 	var words []string
 	for _, a := range p.Args {
@@ -133,7 +132,7 @@ func (a *Argument) usage() string {
 	return a.Names[0] + " " + a.values()
 }
 
-// values shows the option's values in the usage line.
+// values returns the placeholder for the option's values in the usage line.
 func (a *Argument) values() string {
 	if a.Many {
 		return a.metavar() + " [" + a.metavar() + " ...]"

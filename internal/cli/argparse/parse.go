@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Parser describes a sub-command, or the tool itself, of tools that use argparse4j.
+// Parser describes a subcommand, or the tool itself, of tools that use argparse4j.
 // Sub-commands and long options may be abbreviated as long as they are unique.
 type Parser struct {
 	Prog        string // "kafka-storage"
@@ -18,13 +18,13 @@ type Parser struct {
 	NeedsOne    bool        // one of Exclusive is required
 	OneAbout    string      // if set, the help lists the exclusive options last, below this text
 	Ordered     []*Argument // order of the options in the help, if Exclusive does not come last
-	Titled      *Group      // options with a title of their own in the help
+	Titled      *Group      // options listed under their own title in the help
 	Groups      []*Group    // like Titled, but optional
-	Parent      *Parser     // the tool of a sub-command whose usage includes the tool's required options
+	Parent      *Parser     // the parent tool, if this subcommand's usage includes its required options
 	ShowDefault bool        // print default values in the help
 	Subcommands []*Parser
 
-	// CommandsTitle and CommandsMeta replace the list of sub-commands in braces in the help.
+	// CommandsTitle and CommandsMeta replace the list of subcommands in braces in the help.
 	CommandsTitle, CommandsMeta string
 }
 
@@ -47,10 +47,10 @@ type Argument struct {
 	JavaType string // Short, Integer, Long or Double: the type that the value must have
 	Choices  string // if set, the allowed values: "0,1,-1"
 	Def      string // default value
-	EmptyDef bool   // the default is an empty text, which the help shows
+	EmptyDef bool   // the default is the empty string, and the help shows it
 }
 
-// metavar is the placeholder for the value in the help.
+// metavar returns the placeholder for the value in the help.
 func (a *Argument) metavar() string {
 	if a.Meta != "" {
 		return a.Meta
@@ -71,7 +71,7 @@ func (p *Parser) all() []*Argument {
 	return all
 }
 
-// Result holds the parsed options of the tool or of one sub-command.
+// Result holds the parsed options of the tool or of one subcommand.
 type Result struct {
 	Parser *Parser
 	Values map[*Argument][]string
@@ -89,14 +89,14 @@ func (r *Result) Value(a *Argument) string {
 	return v[len(v)-1]
 }
 
-// Number returns the value of an Integer or Long option, whose format the parser has checked,
-// or 0 without a value.
+// Number returns the value of an Integer or Long option, or 0 if it has none. The parser has already validated the
+// format.
 func (r *Result) Number(a *Argument) int64 {
 	n, _ := strconv.ParseInt(r.Value(a), 10, 64)
 	return n
 }
 
-// Error is an invalid command line. Usage and message go to stderr.
+// Error reports an invalid command line. The usage and the message are printed to stderr.
 type Error struct {
 	parser     *Parser
 	Text       string
@@ -110,7 +110,7 @@ type HelpWanted struct{ Parser *Parser }
 
 func (e *HelpWanted) Error() string { return "help" }
 
-// Parse parses the tool's options, the name of the sub-command, and the sub-command's options.
+// Parse parses the tool's options, the name of the subcommand, and the subcommand's options.
 func (p *Parser) Parse(args []string) (*Result, error) {
 	r := &Result{Parser: p, Values: map[*Argument][]string{}}
 	if len(p.Subcommands) == 0 {
@@ -252,7 +252,7 @@ func (p *Parser) addOption(r *Result, a *Argument, value string, hasValue bool, 
 	return len(values), nil
 }
 
-// checkType returns why a value does not have the option's type, or "" if it has.
+// checkType returns the reason why value is invalid for the option's type, or "" if it is valid.
 func (a *Argument) checkType(value string) string {
 	var err error
 	switch a.JavaType {
@@ -363,14 +363,14 @@ func (p *Parser) checkExclusive(r *Result, a *Argument) error {
 	return nil
 }
 
-// With returns the option with another description, for sub-commands that share it.
+// With returns a copy of the option with a different description, for subcommands that share it.
 func (a *Argument) With(help string) *Argument {
 	b := *a
 	b.Help = help
 	return &b
 }
 
-// Given returns the values of an option that several sub-commands have.
+// Given returns the values of an option that is shared by several subcommands.
 func (r *Result) Given(a *Argument) []string {
 	for _, own := range r.Parser.all() {
 		if own.Names[0] == a.Names[0] {

@@ -10,7 +10,7 @@ func TestNearest(t *testing.T) {
 	names := []string{"--topic", "--num-records", "--num-headers", "--throughput"}
 	for word, want := range map[string][]string{
 		"topik":      {"--topic"},
-		"tpoic":      {"--topic"}, // neighbours swapped
+		"tpoic":      {"--topic"}, // adjacent letters transposed
 		"num":        {"--num-headers", "--num-records"},
 		"num-record": {"--num-records"},
 		"zzzzzzzz":   nil,

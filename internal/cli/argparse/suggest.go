@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Suggestions for unknown options and sub-commands, as argparse4j makes them: the names with
-// the smallest weighted edit distance, unless it is too large.
+// Parameters for suggesting alternatives to unknown options and subcommands. As in argparse4j, the names with the
+// smallest weighted edit distance are suggested, unless that distance is too large.
 const (
 	suggestCostSubstitute = 2
 	suggestCostAdd        = 1
@@ -63,8 +63,7 @@ func nearest(word string, names []string) []string {
 	return found
 }
 
-// editDistance returns the cost of turning a into b. Swapping two neighbouring letters is
-// free.
+// editDistance returns the cost of transforming a into b. Transposing two adjacent letters is free.
 func editDistance(a, b string) int {
 	var before, last, row []int
 	last = make([]int, len(b)+1)

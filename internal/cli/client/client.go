@@ -83,7 +83,7 @@ func New(env *process.Env, kind string, props Props, opts ...kgo.Opt) (*Client, 
 // interactive use.
 const requestTimeout = 3 * time.Second
 
-// ClientLabel returns the client id, followed by the group id for consumers.
+// ClientLabel returns the client ID, followed by the group ID for consumers.
 func ClientLabel(kind string, props Props) string {
 	if group := props["group.id"]; strings.HasSuffix(kind, "Consumer") && group != "" {
 		return props["client.id"] + ", groupId=" + group
@@ -106,10 +106,10 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 	}
 	id, bootstrap := nodeID(meta.NodeID)
 	const logger = "org.apache.kafka.clients.NetworkClient"
-	if refused := authenticationError(err); refused != nil {
-		defer c.failAuth(refused)
+	if authErr := authenticationError(err); authErr != nil {
+		defer c.failAuth(authErr)
 		c.Env.Log("ERROR", fmt.Sprintf("%s Connection to node %d (%s) failed authentication due to: %s",
-			c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), refused.Text), logger)
+			c.Name, id, javaAddress(c.Env.UntilCut(), meta.Host, meta.Port), authErr.Text), logger)
 		return
 	}
 	if !c.reconnects.failed(address, begun) {
@@ -130,16 +130,16 @@ func (c *Client) OnBrokerConnect(meta kgo.BrokerMetadata, took time.Duration, co
 
 // authenticationError returns the exception for a SASL or TLS authentication failure, or nil if err is not one.
 func authenticationError(err error) *java.Exception {
-	if refused := (*java.Exception)(nil); errors.As(err, &refused) {
-		return refused
+	if authErr := (*java.Exception)(nil); errors.As(err, &authErr) {
+		return authErr
 	}
 	failed := kerr.SaslAuthenticationFailed
 	if !errors.Is(err, failed) {
 		return nil
 	}
 	_, why, _ := strings.Cut(err.Error(), failed.Error()+": ")
-	refused, _ := java.BrokerError(failed.Code, &why).(*java.Exception)
-	return refused
+	authErr, _ := java.BrokerError(failed.Code, &why).(*java.Exception)
+	return authErr
 }
 
 // PollRecords waits for records. If authentication has failed, it returns that error, because the library would retry

@@ -24,7 +24,8 @@ func TestCheckFieldSizes(t *testing.T) {
 		want string
 	}{
 		{request(fits, fits, fits), ""},
-		{request("t", "retention.ms", long), "The value of retention.ms is too long: it has 32768 bytes, but the Kafka protocol allows at most 32767."},
+		{request("t", "retention.ms", long),
+			"The value of retention.ms is too long: it has 32768 bytes, but the Kafka protocol allows at most 32767."},
 		{request("t", long, "1"), "'yyyyyyyyyyyyyyyyyyyy…' is too long: it has 32768 bytes, but the Kafka protocol allows at most 32767."},
 		{request(long, "k", "1"), "'yyyyyyyyyyyyyyyyyyyy…' is too long: it has 32768 bytes, but the Kafka protocol allows at most 32767."},
 	} {

@@ -22,7 +22,7 @@ type Broker struct {
 	Controller string // host:port of the controller listener
 }
 
-// StartFake starts an in-process fake broker with node id 1 and returns its address. It stops when the
+// StartFake starts an in-process fake broker with node ID 1 and returns its address. It stops when the
 // test ends.
 func StartFake(t *testing.T) string {
 	t.Helper()
@@ -84,7 +84,7 @@ func formsCluster(addr string, brokers int) bool {
 
 // StartNode starts one brolga process with both roles and does not wait for it. voters is the value of
 // controller.quorum.voters. Set format for a node of a multi-node cluster: its directory is then
-// formatted with a fixed cluster id. The node stops when the test ends.
+// formatted with a fixed cluster ID. The node stops when the test ends.
 func StartNode(t *testing.T, id int, bootstrap, controller, voters string, format bool, settings ...string) {
 	t.Helper()
 	dir := t.TempDir()

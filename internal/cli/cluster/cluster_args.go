@@ -8,7 +8,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// clusterArgs holds the sub-commands and options of kafka-cluster.
+// clusterArgs holds the subcommands and options of kafka-cluster.
 type clusterArgs struct {
 	*argparse.Parser
 	clusterID, unregister, listEndpoints, unregisterController, apiVersions *argparse.Parser

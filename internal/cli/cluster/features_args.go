@@ -2,7 +2,7 @@ package cluster
 
 import "github.com/brolga-io/brolga/internal/cli/argparse"
 
-// featureArgs are the sub-commands and options of kafka-features.
+// featureArgs are the subcommands and options of kafka-features.
 type featureArgs struct {
 	*argparse.Parser
 	describe, upgrade, downgrade, disable, mapping, dependencies *argparse.Parser

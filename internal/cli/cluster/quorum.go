@@ -180,7 +180,7 @@ func (t *quorumTool) removeVoter(id int32, directory wire.UUID) error {
 	return java.BrokerError(resp.ErrorCode, resp.ErrorMessage)
 }
 
-// parseDirectoryID parses a directory id. Its errors have the text of Java's Uuid class.
+// parseDirectoryID parses a directory ID. Its errors have the text of Java's Uuid class.
 func parseDirectoryID(text string) (wire.UUID, error) {
 	if len(text) > 24 {
 		return wire.UUID{}, fmt.Errorf("Input string with prefix `%s` is too long to be decoded as a base64 UUID", text[:24])

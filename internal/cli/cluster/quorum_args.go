@@ -2,7 +2,7 @@ package cluster
 
 import "github.com/brolga-io/brolga/internal/cli/argparse"
 
-// quorumArgs are the sub-commands and options of kafka-metadata-quorum.
+// quorumArgs are the subcommands and options of kafka-metadata-quorum.
 type quorumArgs struct {
 	*argparse.Parser
 	describe, add, remove *argparse.Parser

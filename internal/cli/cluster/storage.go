@@ -5,7 +5,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// storageArgs are the sub-commands and options of kafka-storage.
+// storageArgs are the subcommands and options of kafka-storage.
 type storageArgs struct {
 	*argparse.Parser
 	info, format, mapping, dependencies, randomUUID *argparse.Parser

@@ -32,7 +32,7 @@ type formatPlan struct {
 	alone  bool
 }
 
-// runFormat runs the sub-command "format".
+// runFormat runs the subcommand "format".
 func (s *storageArgs) runFormat(env *process.Env, r *argparse.Result) error {
 	p, err := s.formatPlan(r)
 	if err != nil {

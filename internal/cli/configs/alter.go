@@ -37,7 +37,7 @@ func (t *configsTool) alterEntity() error {
 	return nil
 }
 
-// resourceType is the protocol's number for an entity type.
+// resourceType returns the config resource type for an entity type.
 func resourceType(entityType string) kmsg.ConfigResourceType {
 	switch entityType {
 	case entityTopics:
@@ -78,7 +78,7 @@ func (t *configsTool) alterResource(changes *configChanges) error {
 	return a.AlterConfigs(resource)
 }
 
-// alterLoggers rejects names that are not loggers of the broker.
+// alterLoggers changes broker log levels. It rejects names that are not loggers of the broker.
 func (t *configsTool) alterLoggers(changes *configChanges) error {
 	entries, err := t.resourceConfig(entityLoggers, t.names[0], false)
 	if err != nil {

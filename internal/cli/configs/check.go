@@ -17,7 +17,7 @@ type configsRequest struct {
 	types, names []string
 }
 
-// check finds the same errors as Kafka's tool, in the same order.
+// check validates the command line, reporting the same errors as Kafka's tool in the same order.
 func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest, error) {
 	if err := o.parser.HelpOrVersion(env, args, o.set,
 		"This tool helps to manipulate and describe entity config for a topic, client, user, broker, ip, client-metrics or group"); err != nil {
@@ -27,8 +27,8 @@ func (o *configsOptions) check(env *process.Env, args []string) (*configsRequest
 		return nil, joptsimple.Usage("Command must include exactly one action: --describe, --alter")
 	}
 	err := cmp.Or(
-		joptsimple.RefuseOptions(o.set, o.alter, o.describe),
-		joptsimple.RefuseOptions(o.set, o.describe, o.alter, o.add, o.remove),
+		joptsimple.RejectOptions(o.set, o.alter, o.describe),
+		joptsimple.RejectOptions(o.set, o.describe, o.alter, o.add, o.remove),
 		o.checkTypes())
 	if err != nil {
 		return nil, err

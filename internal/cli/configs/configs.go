@@ -42,8 +42,8 @@ func Run(env *process.Env, args []string) int {
 	return 1
 }
 
-// plainMessage reports whether Kafka's tool prints only the message of an error. It does so
-// for errors it finds itself, not for those of a broker, which are wrapped.
+// plainMessage reports whether Kafka's tool prints only the message of an error. That is the case for the tool's own
+// validation errors, but not for wrapped broker errors.
 func plainMessage(err error) bool {
 	var o *joptsimple.OptionError
 	if errors.As(err, &o) {

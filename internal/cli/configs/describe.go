@@ -40,8 +40,7 @@ func (t *configsTool) describeEntities() error {
 	return nil
 }
 
-// exists reports whether an entity exists and prints a message if not. With --all it does not
-// ask the cluster.
+// exists reports whether an entity exists, and prints a message if it does not. With --all, it skips the check.
 func (t *configsTool) exists(entityType, name string) (bool, error) {
 	if t.set.Has(t.all) {
 		return true, nil
@@ -150,8 +149,8 @@ func (t *configsTool) describeEntity(entityType, entity string) error {
 	return nil
 }
 
-// resourceConfig returns the configs of a resource by name: only those set on the resource
-// itself or, with --all, every effective one. Loggers always have values of their own.
+// resourceConfig returns the configs of a resource, sorted by name. It returns only those set on the resource itself
+// or, with --all, all effective configs. Logger levels are always returned.
 func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) ([]kmsg.DescribeConfigsResponseResourceConfig, error) {
 	a, err := t.nodeOf(entityType, entity)
 	if err != nil {
@@ -182,8 +181,8 @@ func (t *configsTool) resourceConfig(entityType, entity string, synonyms bool) (
 	return entries, nil
 }
 
-// nodeOf returns the node to ask about a resource. With --bootstrap-controller that is the
-// controller with the broker's id; otherwise the client library finds it.
+// nodeOf returns the client for the node that handles a resource. With --bootstrap-controller, that is the controller
+// with the broker's ID; otherwise the client library routes the request.
 func (t *configsTool) nodeOf(entityType, entity string) (*admin.Client, error) {
 	if t.quorum == nil {
 		return t.admin, nil
@@ -201,7 +200,7 @@ func (t *configsTool) nodeOf(entityType, entity string) (*admin.Client, error) {
 	return t.quorum.Node(id)
 }
 
-// ownSource is the config source of values that are set on the resource itself.
+// ownSource returns the config source of values that are set on the resource itself.
 func ownSource(entityType, entity string) (kmsg.ConfigSource, bool) {
 	switch entityType {
 	case entityTopics:

@@ -133,7 +133,7 @@ func (o *configsOptions) givenNames() ([]string, error) {
 	return names, nil
 }
 
-// knownConfigs is the part of the help that lists the available configs.
+// knownConfigs returns the part of the help that lists the available configs.
 func knownConfigs() string {
 	var broker, group, metrics []string
 	for _, d := range config.BrokerDefs() {
@@ -169,5 +169,5 @@ func clientQuotas() []string {
 
 func ipQuotas() []string { return []string{"connection_creation_rate"} }
 
-// singular removes the last letter of an entity type, for messages.
+// singular returns the singular form of an entity type, for use in messages.
 func singular(entityType string) string { return strings.TrimSuffix(entityType, "s") }

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// quotaEntity is the protocol's name for an entity type.
+// quotaEntity returns the protocol's name for an entity type.
 func quotaEntity(entityType string) string {
 	switch entityType {
 	case entityUsers:

@@ -18,8 +18,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// SCRAM credentials are computed here, so that the password never leaves the machine
-// (KIP-554).
+// scramSaltBytes is the length of a generated salt. The tool salts the password itself, so the password is never sent
+// to the cluster (KIP-554).
 const scramSaltBytes = 24
 
 var scramValue = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(?:iterations=(-?[0-9]*),)?password=(.*)$`) })
@@ -71,7 +71,7 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 		return u, java.IllegalArgument(fmt.Sprintf("Iterations %d is less than the minimum %d required for %s",
 			iterations, minScramIterations, mechanism))
 	}
-	if m[2] == "" { // everybody could log in
+	if m[2] == "" { // an empty password would let anyone authenticate
 		return u, java.ExecutionFailed(&java.Exception{
 			Class: java.ErrorsPackage + "UnacceptableCredentialException", Text: "Password must not be empty",
 		})
@@ -79,7 +79,7 @@ func scramUpsertion(user, mechanism, value string) (u kmsg.AlterUserSCRAMCredent
 	u = kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
 	u.Name, u.Mechanism, u.Iterations = user, scramNumber(mechanism), int32(iterations)
 	u.Salt = make([]byte, scramSaltBytes)
-	_, _ = rand.Read(u.Salt) // never fails: Go ends the program if there is no randomness
+	_, _ = rand.Read(u.Salt) // crypto/rand.Read never returns an error
 	if mechanism == "SCRAM-SHA-256" {
 		u.SaltedPassword, err = pbkdf2.Key(sha256.New, m[2], u.Salt, iterations, sha256.Size)
 	} else {
@@ -114,7 +114,7 @@ func (t *configsTool) describeUsersOrClients() error {
 	return nil
 }
 
-// printSCRAM skips users without credentials, like Kafka's tool.
+// printSCRAM prints a user's SCRAM credentials. Like Kafka's tool, it skips users that have none.
 func (t *configsTool) printSCRAM(r kmsg.DescribeUserSCRAMCredentialsResponseResult) {
 	const resourceNotFound = 91
 	if r.ErrorCode == resourceNotFound {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// A user without a password would be everybody.
+// TestScramNeedsPassword verifies that an empty password is rejected, because anyone could authenticate with it.
 func TestScramNeedsPassword(t *testing.T) {
 	for value, want := range map[string]string{
 		"password=": "Password must not be empty", "iterations=4096,password=": "Password must not be empty", "password=a": "",

@@ -12,7 +12,7 @@ var legalTopicName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCo
 
 const maxTopicNameLength = 249
 
-// validateTopicName does the same check as Java's clients before they send a request.
+// validateTopicName performs the same check as Java's clients do before sending a request.
 func validateTopicName(name string) error {
 	reason := ""
 	switch {

@@ -17,7 +17,7 @@ type configChanges struct {
 	remove []string
 }
 
-// keys returns the keys to set, in the order given.
+// keys returns the keys to set, in sorted order.
 func (c *configChanges) keys() []string { return slices.Sorted(maps.Keys(c.set)) }
 
 var configKey = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[$a-zA-Z0-9._-]*$`) })
@@ -69,8 +69,8 @@ func parseAddConfig(text string) (map[string]string, error) {
 	return set, nil
 }
 
-// splitOutsideBrackets splits at separators outside brackets. A separator is inside if the
-// next bracket is a closing one. When splitting a list, it drops empty items at the end.
+// splitOutsideBrackets splits text at the separators that are not inside brackets. A separator is inside brackets if
+// the next bracket is a closing one. When splitting a list, trailing empty items are dropped.
 func splitOutsideBrackets(text string, separator byte) []string {
 	var pieces []string
 	start := 0

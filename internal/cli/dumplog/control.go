@@ -15,7 +15,7 @@ type jsonMessage interface {
 	AppendJSON(dst []byte, version int16) []byte
 }
 
-// controlText returns the description of a control record that follows its metadata.
+// controlText returns the description of a control record, which is printed after its metadata.
 func controlText(r *batch.Record) (string, error) {
 	kind, err := batch.ParseControlKey(r.Key)
 	if err != nil {
@@ -44,7 +44,7 @@ func controlText(r *batch.Record) (string, error) {
 	return fmt.Sprintf(" controlType: UNKNOWN(%d)", id), nil
 }
 
-// controlJSON prints a control record. Its value begins with a version number of its own.
+// controlJSON formats a control record as JSON. The record's value starts with its own version number.
 func controlJSON(title string, r *batch.Record, m jsonMessage, highest int16) string {
 	version := int16(0)
 	if len(r.Value) >= 2 {

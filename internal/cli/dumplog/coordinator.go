@@ -13,7 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// The logs of the three coordinators differ only in their records.
+// groupLog decodes a record of the group coordinator's log. The logs of the three coordinators differ only in their
+// record types.
 func groupLog(r *batch.Record) (recordText, error) {
 	return coordinatorRecord(r, wire.DecodeGroupRecordKey, wire.DecodeGroupRecordValue)
 }
@@ -54,8 +55,8 @@ func coordinatorRecord(r *batch.Record, decodeKey func([]byte) (wire.Record, err
 
 func keyText(s string) recordText { return recordText{key: &s} }
 
-// valueJSON prints a record's value as JSON. In a group of consumers, it also decodes the
-// subscriptions and assignments, which are just bytes to the coordinator.
+// valueJSON formats a record's value as JSON. For a consumer group, it also decodes the subscriptions and assignments,
+// which are opaque bytes to the coordinator.
 func valueJSON(value wire.Record, version int16) string {
 	text := string(value.AppendJSON(nil, version))
 	if txn, ok := value.(*wire.TransactionLogValue); ok {
@@ -76,9 +77,9 @@ func valueJSON(value wire.Record, version int16) string {
 	return b.String()
 }
 
-// replaceBytes replaces the bytes of the next field with this name by the decoded message. It
-// writes everything up to there to b and returns the rest of text. Searching for the field as
-// text is safe, because inside a JSON string the quotes would be escaped.
+// replaceBytes replaces the bytes of the next field with the given name by the decoded message. It writes everything up
+// to that point to b and returns the rest of text. A textual search for the field is safe, because quotes inside a JSON
+// string are escaped.
 func replaceBytes(b *strings.Builder, text, field string, content []byte, m jsonMessage) string {
 	marker := `,"` + field + `":"`
 	at := strings.Index(text, marker)

@@ -13,8 +13,8 @@ import (
 // textDecoder converts a key or a value to text.
 type textDecoder func([]byte) (string, error)
 
-// decoderOf returns one of Kafka's own decoders by its class name, including the names of
-// older versions.
+// decoderOf returns one of Kafka's built-in decoders by class name. The class names of older versions are also
+// accepted.
 func decoderOf(class string) (textDecoder, error) {
 	name := class[strings.LastIndexByte(class, '.')+1:]
 	switch strings.TrimSuffix(class, name) {
@@ -30,7 +30,7 @@ func decoderOf(class string) (textDecoder, error) {
 	case "LongDecoder":
 		return numberDecoder(8, func(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)) }), nil
 	case "DefaultDecoder":
-		// Java prints the array's address here, which is of no use.
+		// Java prints the array's identity hash here, which is not useful.
 		return func(b []byte) (string, error) { return java.EscapedBytes(b), nil }, nil
 	}
 	return nil, &java.Exception{Class: "java.lang.RuntimeException", Text: "Failed to load decoder class"}
@@ -39,7 +39,8 @@ func decoderOf(class string) (textDecoder, error) {
 func numberDecoder(size int, number func([]byte) int64) textDecoder {
 	return func(b []byte) (string, error) {
 		if len(b) < size {
-			return "", java.BareException("java.nio.BufferUnderflowException", fmt.Sprintf("A value of %d bytes is no number of %d", len(b), size))
+			return "", java.BareException("java.nio.BufferUnderflowException", fmt.Sprintf("Cannot decode a value of %d bytes as a %d-byte "+
+				"number", len(b), size))
 		}
 		return strconv.FormatInt(number(b), 10), nil
 	}

@@ -46,7 +46,7 @@ func TestFixLZ4Header(t *testing.T) {
 	}
 }
 
-// FuzzLogFiles: the files of a log may contain any bytes.
+// FuzzLogFiles verifies that the decoders handle log files with arbitrary contents.
 func FuzzLogFiles(f *testing.F) {
 	f.Add(make([]byte, 24))
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -55,7 +55,7 @@ func (x *offsetIndex) lookup(target int64) int64 {
 	return position
 }
 
-// sanityCheck does the same check as a broker at startup.
+// sanityCheck performs the same check as a broker does at startup.
 func (x *offsetIndex) sanityCheck() error {
 	if n := x.entries(); n > 0 {
 		if last, _ := x.entry(n - 1); last < x.base {
@@ -136,7 +136,7 @@ func firstLastOffset(segment *segmentFile, position, length int64) (int64, error
 	b, err := segment.scan(position, length).next()
 	if errors.Is(err, io.EOF) {
 		return 0, java.BareException("java.util.NoSuchElementException",
-			fmt.Sprintf("There is no batch at position %d of %s", position, segment.file.Name()))
+			fmt.Sprintf("No batch found at position %d of %s", position, segment.file.Name()))
 	}
 	if err != nil {
 		return 0, err

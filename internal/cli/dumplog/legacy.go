@@ -8,9 +8,8 @@ import (
 	"github.com/brolga-io/brolga/internal/batch"
 )
 
-// Message formats 0 and 1 were written until Kafka 0.11, and old segments may still contain
-// them. A "batch" is then a single message, whose value contains further messages if it is
-// compressed.
+// Message formats 0 and 1 were used before Kafka 0.11, and old segments may still contain them. In these formats, a
+// "batch" is a single message whose value, if compressed, contains further messages.
 
 // legacyMessage is a message of format 0 or 1.
 type legacyMessage struct {
@@ -23,7 +22,7 @@ type legacyMessage struct {
 	valid      bool
 }
 
-// legacyHeaderSize is the number of bytes before the key, including offset and size.
+// legacyHeaderSize returns the number of bytes before the key, including the offset and size fields.
 func legacyHeaderSize(magic int8) int {
 	if magic == 0 {
 		return 18
@@ -46,7 +45,7 @@ func parseLegacy(raw []byte) (*legacyMessage, error) {
 		m.value, _, ok = cutLegacyBytes(rest)
 	}
 	if !ok {
-		return nil, fmt.Errorf("a message of format %d is cut short", m.magic)
+		return nil, fmt.Errorf("truncated message of format %d", m.magic)
 	}
 	return m, nil
 }
@@ -58,7 +57,7 @@ func legacyTimestamp(raw []byte) int64 {
 	return int64(binary.BigEndian.Uint64(raw[18:]))
 }
 
-// cutLegacyBytes reads a length and as many bytes. A length of -1 means null.
+// cutLegacyBytes reads a length-prefixed byte field. A length of -1 means null.
 func cutLegacyBytes(b []byte) (field, rest []byte, ok bool) {
 	if len(b) < 4 {
 		return nil, nil, false
@@ -126,7 +125,7 @@ func (m *legacyMessage) messages() ([]*legacyMessage, error) {
 	for len(raw) >= batchPrefixSize {
 		size := int64(int32(binary.BigEndian.Uint32(raw[8:])))
 		if size < smallestRecordSize || size > int64(len(raw)-batchLogOverhead) {
-			return nil, fmt.Errorf("an inner message of %d bytes", size)
+			return nil, fmt.Errorf("invalid inner message size %d", size)
 		}
 		message, err := parseLegacy(raw[:batchLogOverhead+size])
 		if err != nil {

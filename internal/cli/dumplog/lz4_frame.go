@@ -2,8 +2,8 @@ package dumplog
 
 import "encoding/binary"
 
-// With message format 0, Kafka wrote a wrong checksum in the header of LZ4 frames, because it
-// included the magic number. fixLZ4Header returns the frame with the correct checksum.
+// fixLZ4Header returns an LZ4 frame with a corrected header checksum. With message format 0, Kafka computed that
+// checksum incorrectly by including the magic number.
 func fixLZ4Header(frame []byte) []byte {
 	const magicSize, hasContentSize = 4, 1 << 3
 	if len(frame) < magicSize+3 {
@@ -21,7 +21,7 @@ func fixLZ4Header(frame []byte) []byte {
 	return fixed
 }
 
-// xxh32 is the xxHash32 of less than 16 bytes, with seed 0.
+// xxh32 computes xxHash32 with seed 0, for inputs shorter than 16 bytes.
 func xxh32(b []byte) uint32 {
 	const prime1, prime2, prime3, prime4, prime5 = 2654435761, 2246822519, 3266489917, 668265263, 374761393
 	h := uint32(prime5) + uint32(len(b))

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// parseMetadataRecord prints a record of the metadata log.
+// parseMetadataRecord formats a record of the metadata log.
 func parseMetadataRecord(r *batch.Record) (recordText, error) {
 	var text string
 	if record, version, err := wire.DecodeMetadataRecord(r.Value); err != nil {

@@ -93,8 +93,8 @@ func (o *dumpOptions) parse(env *process.Env, args []string) (*dumpRequest, erro
 	return r, nil
 }
 
-// forSegments parses the options that only apply to segments. Like Kafka's tool, it does so at
-// the first segment.
+// forSegments parses the options that apply only to segments. As in Kafka's tool, they are parsed when the first
+// segment is reached.
 func (d *dump) forSegments() (err error) {
 	if d.parser, err = d.options.recordParser(); err != nil {
 		return err

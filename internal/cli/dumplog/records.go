@@ -31,7 +31,7 @@ func (p *recordPrinter) batchRecords(h *batch.Header, b *storedBatch) error {
 	return nil
 }
 
-// follow reports a gap between this offset and the one before.
+// follow records a gap if offset does not directly follow the previous offset.
 func (p *recordPrinter) follow(offset int64) {
 	if offset != p.last+1 {
 		p.gaps.add(p.file, p.last, offset)

@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// parseRemoteLogRecord prints a record of the topic with the metadata of remote segments
-// (KIP-405), in the format of the Java classes' toString.
+// parseRemoteLogRecord formats a record of the remote log metadata topic (KIP-405) as the toString methods of the Java
+// classes do.
 func parseRemoteLogRecord(r *batch.Record) (recordText, error) {
 	var text string
 	if record, _, err := wire.DecodeRemoteLogRecord(r.Value); err != nil {

@@ -35,7 +35,7 @@ type dump struct {
 	*dumpRequest
 	options  *dumpOptions
 	env      *process.Env
-	maxBytes int64 // of a segment
+	maxBytes int64 // maximum number of bytes to read from a segment
 	parser   recordParser
 
 	// Inconsistencies are collected and printed at the end, by file.
@@ -87,7 +87,7 @@ func (d *dump) printFindings() {
 		func(offset, next int64) { d.env.Errf("  %d is followed by %d\n", offset, next) })
 }
 
-// baseOffset parses the offset at the beginning of a segment's file names.
+// baseOffset parses the base offset from the name of a segment file.
 func baseOffset(file string) (int64, error) {
 	name, _, _ := strings.Cut(filepath.Base(file), ".")
 	n, err := strconv.ParseInt(name, 10, 64)

@@ -19,8 +19,8 @@ func runDump(args ...string) (stdout, stderr string, code int) {
 	return out.String(), errs.String(), code
 }
 
-// kafka-dump-log finds nothing wrong with segments, indexes and producer snapshots that our
-// log has written.
+// TestDumpOwnLog verifies that kafka-dump-log reports no problems with the segments, indexes and producer snapshots
+// that brolga writes.
 func TestDumpOwnLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "own-0")
 	conf := commitlog.DefaultConfig()
@@ -76,7 +76,7 @@ func TestDumpOwnLog(t *testing.T) {
 	}
 }
 
-// Whatever the file contains, the tool ends with an exit code.
+// FuzzDumpLog verifies that the tool exits with a status code for any file contents.
 func FuzzDumpLog(f *testing.F) {
 	seeds, err := filepath.Glob("../testdata/segments/*/0*")
 	if err != nil || len(seeds) == 0 {
@@ -87,7 +87,7 @@ func FuzzDumpLog(f *testing.F) {
 		if err != nil {
 			f.Fatal(err)
 		}
-		// Keep the input short, because the fuzzer minimises whatever it finds, which takes long.
+		// Keep the input short, because minimizing a large input takes the fuzzer a long time.
 		f.Add(raw[:min(len(raw), 300)], uint8(len(raw)))
 	}
 	decoders := []string{"--print-data-log", "--offsets-decoder", "--transaction-log-decoder", "--cluster-metadata-decoder",

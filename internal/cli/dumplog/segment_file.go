@@ -46,7 +46,7 @@ const (
 	batchPrefixSize    = 17 // up to and including the magic byte
 	batchLogOverhead   = 12 // offset and size
 	batchMagicAt       = 16
-	smallestRecordSize = 14 // a message of format 0, without offset and size
+	smallestRecordSize = 14 // size of a format 0 message, excluding the offset and size fields
 )
 
 // storedBatch holds the bytes of a batch, including offset and size.

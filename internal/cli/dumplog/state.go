@@ -40,8 +40,8 @@ func (d *dump) dumpProducerSnapshot(file string) error {
 	return nil
 }
 
-// firstSequence computes the first sequence number of a batch from the last. Sequence numbers
-// start again at zero after the largest int32.
+// firstSequence computes the first sequence number of a batch from its last. Sequence numbers wrap to zero after the
+// largest int32.
 func firstSequence(last, delta int32) int32 {
 	if last < delta {
 		return int32(int64(last) - int64(delta) + 1<<31)
@@ -49,8 +49,7 @@ func firstSequence(last, delta int32) int32 {
 	return last - delta
 }
 
-// decodeProducerSnapshot returns a description of the problem as its second result if the file
-// is invalid.
+// decodeProducerSnapshot decodes a producer snapshot. If the file is invalid, the second result describes the problem.
 func decodeProducerSnapshot(raw []byte) (*wire.ProducerSnapshot, string) {
 	r := wire.NewReader(raw)
 	version := r.Int16()

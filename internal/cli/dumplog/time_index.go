@@ -28,7 +28,7 @@ func (x *timeIndex) entry(i int) (timestamp, offset int64) {
 	return int64(binary.BigEndian.Uint64(e)), x.base + int64(int32(binary.BigEndian.Uint32(e[8:])))
 }
 
-// sanityCheck does the same check as a broker at startup.
+// sanityCheck performs the same check as a broker does at startup.
 func (x *timeIndex) sanityCheck() error {
 	path := java.AbsolutePath(x.file)
 	if n := x.entries(); n > 0 {
@@ -130,8 +130,8 @@ func (d *dump) checkTimeEntry(file string, segment *segmentFile, from, timestamp
 	}
 }
 
-// largestTimestamp reads all records instead of relying on the batch header, because the index
-// is compared with the real timestamps.
+// largestTimestamp returns the largest record timestamp in the batch. It reads every record instead of trusting the
+// batch header, because the index is checked against the actual timestamps.
 func (b *storedBatch) largestTimestamp() (int64, error) {
 	if b.magic() < batch.Magic {
 		return legacyTimestamp(b.raw), nil

@@ -103,9 +103,9 @@ func (o *groupListingOptions) check(env *process.Env, args []string) (*groupFilt
 		return nil, err
 	}
 	return f, cmp.Or(
-		joptsimple.RefuseOptions(o.set, o.consumer, o.groupType, o.protocol, o.share, o.streams),
-		joptsimple.RefuseOptions(o.set, o.share, o.consumer, o.groupType, o.protocol, o.streams),
-		joptsimple.RefuseOptions(o.set, o.streams, o.consumer, o.groupType, o.protocol, o.share))
+		joptsimple.RejectOptions(o.set, o.consumer, o.groupType, o.protocol, o.share, o.streams),
+		joptsimple.RejectOptions(o.set, o.share, o.consumer, o.groupType, o.protocol, o.streams),
+		joptsimple.RejectOptions(o.set, o.streams, o.consumer, o.groupType, o.protocol, o.share))
 }
 
 // groupFilter selects the groups to list.

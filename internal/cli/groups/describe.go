@@ -42,7 +42,7 @@ func describeGroup(a *admin.Client, group string) (*describedGroup, error) {
 	return described[0], nil
 }
 
-// descriptions are the answers for several groups.
+// descriptions collects the results of describing several groups.
 type descriptions struct {
 	found  map[string]*describedGroup
 	failed map[string]error
@@ -56,15 +56,15 @@ func (d *descriptions) add(g *describedGroup, err error) {
 	d.found[g.id] = g
 }
 
-// describeConsumerGroups describes groups in their order, with one request for each coordinator. It
-// tries ConsumerGroupDescribe first, because only that knows groups with the new protocol, and
-// DescribeGroups for the others.
+// describeConsumerGroups describes groups in the given order, with one request per coordinator. It tries
+// ConsumerGroupDescribe first, because only that API covers groups that use the new protocol, and falls back to
+// DescribeGroups for the rest.
 func describeConsumerGroups(a *admin.Client, groups []string) ([]*describedGroup, error) {
-	answers := descriptions{map[string]*describedGroup{}, map[string]error{}}
+	results := descriptions{map[string]*describedGroup{}, map[string]error{}}
 	classic := groups
-	switch err := describeNewGroups(a, groups, &answers); {
+	switch err := describeNewGroups(a, groups, &results); {
 	case err == nil:
-		classic = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !java.HasCode(answers.failed[g], wire.GroupIdNotFound) })
+		classic = slices.DeleteFunc(slices.Clone(groups), func(g string) bool { return !java.HasCode(results.failed[g], wire.GroupIdNotFound) })
 	case !admin.IsUnsupported(err):
 		return nil, err
 	}
@@ -76,30 +76,31 @@ func describeConsumerGroups(a *admin.Client, groups []string) ([]*describedGroup
 		for _, g := range classic {
 			switch err := others.failed[g]; {
 			case err == nil:
-				delete(answers.failed, g)
-				answers.found[g] = others.found[g]
-			case !java.HasCode(err, wire.GroupIdNotFound) || answers.failed[g] == nil:
-				answers.failed[g] = err
-			} // else as Kafka does: "not a consumer group", not "not a classic group"
+				delete(results.failed, g)
+				results.found[g] = others.found[g]
+			case !java.HasCode(err, wire.GroupIdNotFound) || results.failed[g] == nil:
+				results.failed[g] = err
+			} // otherwise keep the first error, as Kafka does: "not a consumer group" rather than "not a classic group"
 		}
 	}
 	described := make([]*describedGroup, len(groups))
 	for i, g := range groups {
-		if err := answers.failed[g]; err != nil {
+		if err := results.failed[g]; err != nil {
 			return nil, err
 		}
-		if described[i] = answers.found[g]; described[i] == nil {
-			return nil, notAnswered(g)
+		if described[i] = results.found[g]; described[i] == nil {
+			return nil, missingFromResponse(g)
 		}
 	}
 	return described, nil
 }
 
-func notAnswered(group string) error {
-	return &java.Exception{Class: java.ErrorsPackage + "UnknownServerException", Text: "The coordinator's answer lacks group " + group}
+func missingFromResponse(group string) error {
+	return &java.Exception{Class: java.ErrorsPackage + "UnknownServerException", Text: "The coordinator's response does not include " +
+		"group " + group}
 }
 
-func describeNewGroups(a *admin.Client, groups []string, answers *descriptions) error {
+func describeNewGroups(a *admin.Client, groups []string, results *descriptions) error {
 	req := kmsg.NewPtrConsumerGroupDescribeRequest()
 	req.Groups = groups
 	return admin.CallEach(a, a.CoordinatorCall("describeConsumerGroups"), req,
@@ -110,7 +111,7 @@ func describeNewGroups(a *admin.Client, groups []string, answers *descriptions) 
 				for _, m := range g.Members {
 					d.members = append(d.members, newMember(m))
 				}
-				answers.add(d, java.BrokerError(g.ErrorCode, g.ErrorMessage))
+				results.add(d, java.BrokerError(g.ErrorCode, g.ErrorMessage))
 			}
 		})
 }
@@ -142,7 +143,7 @@ func appendPartitions(to []admin.TopicPartition, topic string, ids []int32) []ad
 	return to
 }
 
-func describeClassicGroups(a *admin.Client, groups []string, answers *descriptions) error {
+func describeClassicGroups(a *admin.Client, groups []string, results *descriptions) error {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = groups
 	return admin.CallEach(a, a.CoordinatorCall("describeConsumerGroups"), req,
@@ -156,7 +157,7 @@ func describeClassicGroups(a *admin.Client, groups []string, answers *descriptio
 				for _, m := range g.Members {
 					d.members = append(d.members, classicMember(m))
 				}
-				answers.add(d, failed)
+				results.add(d, failed)
 			}
 		})
 }
@@ -178,7 +179,7 @@ func classicMember(m kmsg.DescribeGroupsResponseGroupMember) describedMember {
 // committed is the offset that a group has committed for a partition.
 type committed struct {
 	offset int64
-	epoch  int32 // -1: none was sent
+	epoch  int32 // -1 if the commit had no leader epoch
 }
 
 func committedOffsets(a *admin.Client, group string) (map[admin.TopicPartition]committed, error) {
@@ -186,7 +187,7 @@ func committedOffsets(a *admin.Client, group string) (map[admin.TopicPartition]c
 	return offsets[group], err
 }
 
-// committedOffsetsOf asks each coordinator once.
+// committedOffsetsOf returns the committed offsets of several groups, with one request per coordinator.
 func committedOffsetsOf(a *admin.Client, groups []string) (map[string]map[admin.TopicPartition]committed, error) {
 	var responses kadm.FetchOffsetsResponses
 	err := a.Retry(a.CoordinatorCall("listConsumerGroupOffsets"), func(ctx context.Context) error {
@@ -297,7 +298,7 @@ func offsetRows(d *describedGroup, commits map[admin.TopicPartition]committed) [
 	return rows
 }
 
-// fillEnds adds where the partitions end.
+// fillEnds adds the log end offsets to the rows.
 func (t *groupsTool) fillEnds(groups [][]offsetRow) error {
 	wanted := map[admin.TopicPartition]bool{}
 	for _, rows := range groups {

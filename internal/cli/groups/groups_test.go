@@ -84,7 +84,7 @@ func TestAssignmentText(t *testing.T) {
 	}
 }
 
-// A rebalancing group causes a warning above the table, not an error.
+// TestStateWarnings verifies that a rebalancing group produces a warning above the table rather than an error.
 func TestStateWarnings(t *testing.T) {
 	for state, want := range map[string]string{
 		"Stable":              "",
@@ -96,13 +96,13 @@ func TestStateWarnings(t *testing.T) {
 	} {
 		env, stdout, stderr := clitest.Env("")
 		tool := &groupsTool{Client: &admin.Client{Client: &client.Client{Env: env}}}
-		if !tool.warnOfState(&describedGroup{id: "g", state: state}, 1) || stderr.String() != want || stdout.Len() > 0 {
+		if !tool.warnAboutState(&describedGroup{id: "g", state: state}, 1) || stderr.String() != want || stdout.Len() > 0 {
 			t.Errorf("%s: %q, %q", state, stderr, stdout)
 		}
 	}
 	env, stdout, _ := clitest.Env("")
 	tool := &groupsTool{Client: &admin.Client{Client: &client.Client{Env: env}}}
-	if tool.warnOfState(&describedGroup{id: "g", state: "Dead"}, 1) || stdout.String() != "\nError: Consumer group 'g' does not exist.\n" {
+	if tool.warnAboutState(&describedGroup{id: "g", state: "Dead"}, 1) || stdout.String() != "\nError: Consumer group 'g' does not exist.\n" {
 		t.Errorf("dead: %q", stdout)
 	}
 }

@@ -57,8 +57,8 @@ func (t *groupsTool) groupIDs() ([]string, error) {
 	return ids, nil
 }
 
-// consumerGroups asks every broker for its classic and consumer groups and sorts them by id.
-// Without states or types, it returns groups with any.
+// consumerGroups lists the classic and consumer groups of all brokers, sorted by ID. An empty list of states or types
+// matches all groups.
 func consumerGroups(a *admin.Client, states, kinds []string) ([]groupListing, error) {
 	if len(kinds) == 0 {
 		kinds = groupTypes

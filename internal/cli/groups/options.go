@@ -87,7 +87,7 @@ func (o *groupsOptions) acceptDetail(p *joptsimple.Parser) {
 
 const groupsAbout = "This tool helps to list, describe, delete and manage the offsets of consumer groups."
 
-// parse parses a command line and finds the same errors as Kafka's tool, in the same order.
+// parse parses a command line, reporting the same errors as Kafka's tool in the same order.
 func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, groupsAbout); err != nil {
 		return err
@@ -98,9 +98,9 @@ func (o *groupsOptions) parse(env *process.Env, args []string) (err error) {
 		}
 	}
 	err = cmp.Or(o.checkDescribe(), o.checkDelete(), o.checkReset(env),
-		joptsimple.RefuseOptions(o.set, o.group, o.allGroups),
-		joptsimple.RefuseOptions(o.set, o.group, o.list),
-		joptsimple.RefuseOptions(o.set, o.topic, o.list, o.describe))
+		joptsimple.RejectOptions(o.set, o.group, o.allGroups),
+		joptsimple.RejectOptions(o.set, o.group, o.list),
+		joptsimple.RejectOptions(o.set, o.topic, o.list, o.describe))
 	if err != nil {
 		return err
 	}
@@ -166,15 +166,14 @@ func (o *groupsOptions) checkReset(env *process.Env) error {
 	for _, scenario := range []*joptsimple.Option{
 		o.toOffset, o.toDatetime, o.byDuration, o.toEarliest, o.toLatest, o.toCurrent, o.shiftBy, o.fromFile,
 	} {
-		if err := joptsimple.RefuseOptions(s, scenario, scenarios...); err != nil {
+		if err := joptsimple.RejectOptions(s, scenario, scenarios...); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// scenarios are the options that choose new offsets, in the order in which the error message
-// lists them.
+// scenarios returns the options that select new offsets, in the order in which the error message lists them.
 func (o *groupsOptions) scenarios() []*joptsimple.Option {
 	return []*joptsimple.Option{o.toLatest, o.byDuration, o.toDatetime, o.fromFile, o.shiftBy, o.toOffset, o.toEarliest, o.toCurrent}
 }

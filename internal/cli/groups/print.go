@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 )
 
-// warnOfState prints what users should know about a group's state before they read the table.
-// It returns false if there is no table to print.
-func (t *groupsTool) warnOfState(d *describedGroup, rows int) bool {
+// warnAboutState prints a warning about a group's state ahead of its table. It returns false if there is no table to
+// print.
+func (t *groupsTool) warnAboutState(d *describedGroup, rows int) bool {
 	switch d.state {
 	case "Dead":
 		printGroupsError(t.Env, "Consumer group '"+d.id+"' does not exist.")
@@ -67,7 +67,7 @@ func (t *table) header() string {
 }
 
 func (t *groupsTool) printOffsets(d *describedGroup, rows []offsetRow) {
-	if !t.warnOfState(d, len(rows)) {
+	if !t.warnAboutState(d, len(rows)) {
 		return
 	}
 	verbose := t.set.Has(t.verbose)
@@ -122,7 +122,7 @@ func epochText(epoch int32) string {
 }
 
 func (t *groupsTool) printMembers(d *describedGroup) {
-	t.warnOfState(d, len(d.members))
+	t.warnAboutState(d, len(d.members))
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"CONSUMER-ID", 15}, {"GROUP-INSTANCE-ID", 17}, {"HOST", 15}, {"CLIENT-ID", 15},
 		{"#PARTITIONS", 15}, {"CURRENT-EPOCH", 15}, {"CURRENT-ASSIGNMENT", 20}, {"TARGET-EPOCH", 15}, {"TARGET-ASSIGNMENT", 20}, {"UPGRADED", 0}}}
 	static, classic, upgraded := false, false, false
@@ -166,7 +166,7 @@ func orDash(s string) string {
 }
 
 func (t *groupsTool) printState(d *describedGroup) {
-	if !t.warnOfState(d, 1) {
+	if !t.warnAboutState(d, 1) {
 		return
 	}
 	tab := &table{columns: []tableColumn{{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"ASSIGNMENT-STRATEGY", 20}, {"STATE", 20},

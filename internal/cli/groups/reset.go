@@ -54,7 +54,8 @@ func (t *offsetResetter) report(results []resetResult) {
 	}
 }
 
-// resetGroup rejects groups with members, whose next commit would undo the reset.
+// resetGroup computes a group's new offsets. It rejects a group with active members, whose next commit would undo the
+// reset.
 func (t *groupsTool) resetGroup(group string) (map[admin.TopicPartition]int64, error) {
 	d, err := describeGroup(t.Client, group)
 	switch {

@@ -48,11 +48,11 @@ func addToPlan(plan map[string]map[admin.TopicPartition]int64, fields []string) 
 	}
 	partition, err := strconv.ParseInt(fields[2], 10, 32)
 	if err != nil {
-		return fmt.Errorf("%q is not a partition", fields[2])
+		return fmt.Errorf("invalid partition %q", fields[2])
 	}
 	offset, err := strconv.ParseInt(fields[3], 10, 64)
 	if err != nil {
-		return fmt.Errorf("%q is not an offset", fields[3])
+		return fmt.Errorf("invalid offset %q", fields[3])
 	}
 	if plan[fields[0]] == nil {
 		plan[fields[0]] = map[admin.TopicPartition]int64{}

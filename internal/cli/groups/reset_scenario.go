@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/joptsimple"
 )
 
-// resetOptions say which offsets a group gets. A tool leaves those nil that it does not have.
+// resetOptions are the options that select a group's new offsets. Options that a tool does not support are nil.
 type resetOptions struct {
 	set *joptsimple.OptionSet
 
@@ -38,7 +38,7 @@ func (o *resetOptions) acceptReset(p *joptsimple.Parser) {
 	o.toCurrent = p.Accepts("to-current", "Reset offsets to current offset.")
 }
 
-// offsetResetter finds the new offsets of a group of any kind.
+// offsetResetter computes the new offsets for a group of any type.
 type offsetResetter struct {
 	*admin.Client
 	*resetOptions
@@ -72,7 +72,7 @@ func (t *offsetResetter) newOffsets(group string, partitions []admin.TopicPartit
 	case t.set.Has(t.fromFile):
 		return t.planned(group)
 	case t.set.Has(t.toCurrent):
-		return t.toPresent(group, partitions)
+		return t.currentOffsets(group, partitions)
 	}
 	return nil, errNoScenario
 }
@@ -99,7 +99,7 @@ func runtimeFailed(err error) error {
 	return &java.Exception{Class: "java.lang.RuntimeException", Text: java.ExceptionLine(java.ExecutionFailed(err)), Cause: err}
 }
 
-// clamp limits the wanted offsets to the range that the log has.
+// clamp limits the requested offsets to the range of the log.
 func (t *offsetResetter) clamp(
 	partitions []admin.TopicPartition, want func(admin.TopicPartition,
 	) int64) (map[admin.TopicPartition]int64, error) {
@@ -191,8 +191,8 @@ func (t *offsetResetter) atTimestamp(partitions []admin.TopicPartition, at time.
 	return offsets, err
 }
 
-// current returns the committed offsets, and the end of the log for partitions without one.
-func (t *offsetResetter) toPresent(group string, partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
+// currentOffsets returns the committed offsets, using the log end offset for partitions without one.
+func (t *offsetResetter) currentOffsets(group string, partitions []admin.TopicPartition) (map[admin.TopicPartition]int64, error) {
 	commits, err := t.current(group)
 	if err != nil {
 		return nil, err

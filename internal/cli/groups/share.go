@@ -84,7 +84,7 @@ func (o *shareGroupsOptions) run(env *process.Env) error {
 	}
 }
 
-// shareGroups asks every broker for its share groups in any of the states and sorts them by id.
+// shareGroups lists the share groups of all brokers that are in one of the given states, sorted by ID.
 func shareGroups(a *admin.Client, states []string) ([]groupListing, error) {
 	req := kmsg.NewPtrListGroupsRequest()
 	req.StatesFilter, req.TypesFilter = states, []string{"share"}
@@ -156,8 +156,8 @@ func (t *shareGroupsTool) listGroups() error {
 	return nil
 }
 
-// deleteGroups deletes groups without members. It looks at the states first, so that Kafka's
-// tool and this one refuse the same groups with the same words.
+// deleteGroups deletes empty share groups. It checks their states first, so that it rejects the same groups with the
+// same messages as Kafka's tool.
 func (t *shareGroupsTool) deleteGroups() error {
 	listings, err := shareGroups(t.Client, nil)
 	if err != nil {
@@ -248,8 +248,8 @@ func (t *shareGroupsTool) deleteGroupOffsets() error {
 	return nil
 }
 
-// deleteTopics deletes a group's offsets for topics. It returns the error of each topic and the
-// error of the whole request or, if there is none, the first one of a topic.
+// deleteTopics deletes a group's offsets for the given topics. It returns the per-topic errors, and the request-level
+// error or else the first topic error.
 func (t *shareGroupsTool) deleteTopics(group string, topics []string) (map[string]error, error) {
 	req := kmsg.NewPtrDeleteShareGroupOffsetsRequest()
 	req.GroupID = group

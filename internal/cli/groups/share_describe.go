@@ -28,15 +28,15 @@ func (t *shareGroupsTool) describeGroup(group string) (*shareGroup, error) {
 	return described[0], nil
 }
 
-// describeShareGroups describes groups in their order, with one request for each coordinator.
+// describeShareGroups describes groups in the given order, with one request per coordinator.
 func (t *shareGroupsTool) describeShareGroups(groups []string) ([]*shareGroup, error) {
 	req := kmsg.NewPtrShareGroupDescribeRequest()
 	req.GroupIDs = groups
-	answers := map[string]*shareGroup{}
+	results := map[string]*shareGroup{}
 	err := admin.CallEach(t.Client, t.CoordinatorCall("describeShareGroups"), req,
 		func(meta kgo.BrokerMetadata, resp *kmsg.ShareGroupDescribeResponse) {
 			for _, g := range resp.Groups {
-				answers[g.GroupID] = &shareGroup{g, meta}
+				results[g.GroupID] = &shareGroup{g, meta}
 			}
 		})
 	if err != nil {
@@ -44,9 +44,9 @@ func (t *shareGroupsTool) describeShareGroups(groups []string) ([]*shareGroup, e
 	}
 	described := make([]*shareGroup, len(groups))
 	for i, id := range groups {
-		g := answers[id]
+		g := results[id]
 		if g == nil {
-			return nil, notAnswered(id)
+			return nil, missingFromResponse(id)
 		}
 		if err := java.BrokerError(g.ErrorCode, g.ErrorMessage); err != nil {
 			return nil, err
@@ -56,8 +56,7 @@ func (t *shareGroupsTool) describeShareGroups(groups []string) ([]*shareGroup, e
 	return described, nil
 }
 
-// sharePartition is where a share group is in a partition. The numbers are -1 if they are
-// unknown.
+// sharePartition is a share group's position in a partition. Unknown values are -1.
 type sharePartition struct {
 	start, lag int64
 	epoch      int32
@@ -68,7 +67,7 @@ func (t *shareGroupsTool) startOffsets(group string) (map[admin.TopicPartition]s
 	return offsets[group], err
 }
 
-// startOffsetsOf returns the partitions of groups. It asks each coordinator once.
+// startOffsetsOf returns the start offsets of several groups, with one request per coordinator.
 func (t *shareGroupsTool) startOffsetsOf(groups []string) (map[string]map[admin.TopicPartition]sharePartition, error) {
 	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
 	for _, group := range groups {
@@ -132,9 +131,8 @@ func (t *shareGroupsTool) describeGroups() error {
 	return nil
 }
 
-// warnOfState prints what users should know about a group's state. It returns false if there is
-// no such group.
-func (t *shareGroupsTool) warnOfState(d *shareGroup) bool {
+// warnAboutState prints a warning about a group's state. It returns false if the group does not exist.
+func (t *shareGroupsTool) warnAboutState(d *shareGroup) bool {
 	switch d.GroupState {
 	case "Dead":
 		printGroupsError(t.Env, "Share group '"+d.GroupID+"' does not exist.")
@@ -180,7 +178,7 @@ func (t *shareGroupsTool) print(tab *table) {
 }
 
 func (t *shareGroupsTool) printMembers(d *shareGroup) {
-	if !t.warnOfState(d) || len(d.Members) == 0 {
+	if !t.warnAboutState(d) || len(d.Members) == 0 {
 		return
 	}
 	tab := &table{
@@ -208,7 +206,7 @@ func (t *shareGroupsTool) printMembers(d *shareGroup) {
 }
 
 func (t *shareGroupsTool) printState(d *shareGroup) {
-	t.warnOfState(d)
+	t.warnAboutState(d)
 	tab := &table{
 		columns: []tableColumn{
 			{"GROUP", 15}, {"COORDINATOR (ID)", 25}, {"STATE", 15}, {"GROUP-EPOCH", 12}, {"ASSIGNMENT-EPOCH", 17}, {"#MEMBERS", 0},

@@ -66,15 +66,15 @@ func (o *shareGroupsOptions) acceptDetail(p *joptsimple.Parser) {
 
 const shareGroupsAbout = "This tool helps to list, describe, delete and manage the offsets of share groups."
 
-// parse parses a command line and finds the same errors as Kafka's tool, in the same order.
+// parse parses a command line, reporting the same errors as Kafka's tool in the same order.
 func (o *shareGroupsOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, shareGroupsAbout); err != nil {
 		return err
 	}
 	err = cmp.Or(joptsimple.RequireOptions(o.set, o.bootstrap), o.checkDescribe(), o.checkDelete(), o.checkReset(),
-		joptsimple.RefuseOptions(o.set, o.group, o.allGroups),
-		joptsimple.RefuseOptions(o.set, o.group, o.list),
-		joptsimple.RefuseOptions(o.set, o.topic, o.list, o.describe, o.delete))
+		joptsimple.RejectOptions(o.set, o.group, o.allGroups),
+		joptsimple.RejectOptions(o.set, o.group, o.list),
+		joptsimple.RejectOptions(o.set, o.topic, o.list, o.describe, o.delete))
 	if err != nil {
 		return err
 	}
@@ -132,15 +132,15 @@ func (o *shareGroupsOptions) checkReset() error {
 	case joptsimple.CountGiven(s, o.topic, o.allTopics, o.fromFile) == 0:
 		return joptsimple.Usage("Option %s takes one of these options: %s, %s, %s", o.reset, o.allTopics, o.fromFile, o.topic)
 	}
-	if err := cmp.Or(joptsimple.RefuseOptions(s, o.topic, o.allTopics, o.fromFile),
-		joptsimple.RefuseOptions(s, o.allTopics, o.fromFile)); err != nil {
+	if err := cmp.Or(joptsimple.RejectOptions(s, o.topic, o.allTopics, o.fromFile),
+		joptsimple.RejectOptions(s, o.allTopics, o.fromFile)); err != nil {
 		return err
 	}
 	if !s.HasAny(scenarios) {
 		return joptsimple.Usage("Option %s takes one of these options: %s", o.reset, joptsimple.JoinOptions(scenarios))
 	}
 	for _, scenario := range []*joptsimple.Option{o.toOffset, o.toDatetime, o.toEarliest, o.toLatest, o.toCurrent} {
-		if err := joptsimple.RefuseOptions(s, scenario, scenarios...); err != nil {
+		if err := joptsimple.RejectOptions(s, scenario, scenarios...); err != nil {
 			return err
 		}
 	}

@@ -27,7 +27,7 @@ func (t *shareGroupsTool) resetter() *offsetResetter {
 	}}
 }
 
-// resetOffsets refuses groups with members, as the broker would.
+// resetOffsets runs --reset-offsets. It rejects a group with active members, as the broker would.
 func (t *shareGroupsTool) resetOffsets() error {
 	group, err := t.set.Value(t.group)
 	if err != nil {

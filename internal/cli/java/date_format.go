@@ -10,9 +10,9 @@ import (
 // DateFormat formats times like java.text.SimpleDateFormat with Locale.US.
 type DateFormat []datePart
 
-// datePart is a sequence of one pattern letter, or literal text.
+// datePart is either a run of one pattern letter or literal text.
 type datePart struct {
-	letter byte // 0 for text
+	letter byte // 0 for literal text
 	count  int
 	text   string
 }
@@ -93,7 +93,7 @@ func (p datePart) format(t time.Time) string {
 	return fmt.Sprintf("%0*d", p.count, p.number(t))
 }
 
-// year returns the week's year for Y. Only the pattern with two letters yields two digits.
+// year formats the year, or the week-based year for the letter Y. Only a two-letter pattern yields two digits.
 func (p datePart) year(t time.Time) string {
 	year := t.Year()
 	if p.letter == 'Y' {

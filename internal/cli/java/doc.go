@@ -1,4 +1,3 @@
-// Package java provides those parts of Java that users of Kafka's tools can see: exceptions
-// with their class names, the formats of dates and numbers, random numbers, and the order of a
-// HashMap.
+// Package java reproduces the Java behavior that is visible to users of Kafka's tools: exception class names, date and
+// number formats, random number sequences, and HashMap iteration order.
 package java

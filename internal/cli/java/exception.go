@@ -67,7 +67,7 @@ func BrokerError(code int16, message *string) error {
 	}
 	c := wire.ErrorCode(code)
 	e := &Exception{Class: ErrorsPackage + ExceptionOfCode(c), Text: c.Error(), Code: c}
-	if c == wire.InvalidRecord { // the only one in another package
+	if c == wire.InvalidRecord { // the only exception class in a different package
 		e.Class = "org.apache.kafka.common.InvalidRecordException"
 	}
 	if message != nil && *message != "" {
@@ -126,8 +126,8 @@ var oddExceptions = map[wire.ErrorCode]string{
 	128: "InvalidRegularExpression",
 }
 
-// AsBrokerError converts an error code that the client library returns as its own error, for
-// example after looking for a coordinator.
+// AsBrokerError converts a Kafka error that the client library returns as a Go error, for example from a coordinator
+// lookup.
 func AsBrokerError(err error) (error, bool) {
 	var k *kerr.Error
 	if !errors.As(err, &k) {
@@ -160,8 +160,7 @@ func UnsupportedVersion(text string) error {
 	return &Exception{Class: ErrorsPackage + "UnsupportedVersionException", Text: text, Code: wire.UnsupportedVersion}
 }
 
-// BareException is an error for which Kafka's tools only print the class. why is printed on a
-// line of its own.
+// BareException returns an error for which Kafka's tools print only the class name. why is printed on a separate line.
 func BareException(class, why string) error {
 	return &Exception{Class: class, Text: class + "\n" + why}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// testdata/exceptions.txt lists Kafka's error codes and their exceptions.
+// TestExceptionOfCode compares with testdata/exceptions.txt, which lists Kafka's error codes and their exceptions.
 func TestExceptionOfCode(t *testing.T) {
 	raw, err := os.ReadFile("testdata/exceptions.txt")
 	if err != nil {

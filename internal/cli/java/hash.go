@@ -20,7 +20,7 @@ func InHashOrder(names []string) {
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(bucket(a), bucket(b)) })
 }
 
-// javaHash is String.hashCode.
+// javaHash implements String.hashCode.
 func javaHash(s string) uint32 {
 	var h uint32
 	for _, unit := range utf16.Encode([]rune(s)) {

@@ -1,7 +1,7 @@
 package java
 
-// Random is java.util.Random, a linear congruential generator. Its documentation specifies the
-// numbers that follow from a seed.
+// Random implements java.util.Random, a linear congruential generator whose output for a given seed is specified by its
+// documentation.
 type Random struct{ state int64 }
 
 const (
@@ -27,8 +27,8 @@ func (r *Random) Intn(n int32) int32 {
 	}
 	for {
 		rest := v % n
-		// Reject numbers from the last, incomplete range of n, which would make small results more
-		// likely. They are recognised by an overflow.
+		// Reject values in the last, incomplete multiple of n, which would bias the result toward small numbers. They
+		// are detected by overflow.
 		if v-rest+(n-1) >= 0 {
 			return rest
 		}

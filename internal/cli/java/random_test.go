@@ -2,7 +2,7 @@ package java
 
 import "testing"
 
-// The expected numbers come from new java.util.Random(0).
+// TestJavaRandom compares with the output of new java.util.Random(0).
 func TestJavaRandom(t *testing.T) {
 	r := NewRandom(0)
 	got := ""

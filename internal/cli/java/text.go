@@ -19,7 +19,7 @@ func ParseInt32(text string) (int32, error) {
 	return int32(n), nil
 }
 
-// EscapedBytes prints all bytes except printable ASCII as \xNN.
+// EscapedBytes formats b, escaping every byte that is not printable ASCII as \xNN.
 func EscapedBytes(b []byte) string {
 	var s strings.Builder
 	for _, c := range b {

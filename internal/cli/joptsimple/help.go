@@ -10,8 +10,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/java"
 )
 
-// The layout of jopt-simple's help: a table of 80 columns, half of them at most for the
-// options, with continuation lines indented by two.
+// The layout of jopt-simple's help: a table 80 columns wide, of which the options take at most half, with continuation
+// lines indented by two spaces.
 const (
 	helpWidth     = 80
 	helpSeparator = 2
@@ -22,7 +22,7 @@ type helpRow struct{ option, desc string }
 
 func (p *Parser) printHelp(w io.Writer) {
 	rows := []helpRow{{"Option", "Description"}, {"------", "-----------"}}
-	if slices.ContainsFunc(p.options, func(o *Option) bool { return o.must }) {
+	if slices.ContainsFunc(p.options, func(o *Option) bool { return o.mandatory }) {
 		rows = []helpRow{{"Option (* = required)", "Description"}, {"---------------------", "-----------"}}
 	}
 	shown := make([]*Option, 0, len(p.options))
@@ -40,7 +40,7 @@ func (p *Parser) printHelp(w io.Writer) {
 
 func (o *Option) synopsis() string {
 	s := "--" + o.Name
-	if o.must {
+	if o.mandatory {
 		s = "* " + s
 	}
 	arg := o.ArgType

@@ -2,15 +2,15 @@ package joptsimple
 
 // Option is an option of a tool that uses jopt-simple.
 type Option struct {
-	Name     string
-	desc     string
-	argument argumentKind
-	argName  string // name of the argument in the help, may be empty
-	ArgType  string // Java type of the argument: String, Integer, Long or Double
-	defaults string
-	hidden   bool // accepted but not shown, because it belongs to other Kafka versions
-	must     bool // the parser requires it, and the help says so
-	onlyWith []*Option
+	Name      string
+	desc      string
+	argument  argumentKind
+	argName   string // name of the argument in the help, may be empty
+	ArgType   string // Java type of the argument: String, Integer, Long or Double
+	defaults  string
+	hidden    bool // accepted but not shown, because it belongs to other Kafka versions
+	mandatory bool // the option is mandatory and is marked as such in the help
+	onlyWith  []*Option
 }
 
 type argumentKind int
@@ -43,7 +43,7 @@ func (o *Option) OfType(javaType string) *Option { o.ArgType = javaType; return 
 func (o *Option) DefaultsTo(value string) *Option { o.defaults = value; return o }
 
 // Mandatory makes the parser return an error if the option is missing.
-func (o *Option) Mandatory() *Option { o.must = true; return o }
+func (o *Option) Mandatory() *Option { o.mandatory = true; return o }
 
 // AvailableIf makes the option an error unless one of the others is given too.
 func (o *Option) AvailableIf(others ...*Option) *Option { o.onlyWith = others; return o }

@@ -98,8 +98,8 @@ func (p *Parser) addOption(set *OptionSet, o *Option, value string, hasValue boo
 		return 0, nil
 	}
 	if o.argument == optionalArgument {
-		// A numeric value may start with a dash. If the option needs a number and the word is
-		// none, it is not the option's value.
+		// A numeric value may start with a dash. If the option takes a number and the next word is not one, that word
+		// is not the option's value.
 		if len(rest) == 0 || !o.fits(rest[0]) || !o.isNumber() && looksLikeOption(rest[0]) {
 			return 0, nil
 		}
@@ -118,7 +118,7 @@ func (p *Parser) checkAvailable(set *OptionSet) error {
 	}
 	var absent, missing []string
 	for _, o := range p.options {
-		if o.must && !set.Has(o) {
+		if o.mandatory && !set.Has(o) {
 			absent = append(absent, o.Name)
 		}
 		if set.Has(o) && len(o.onlyWith) > 0 && !set.HasAny(o.onlyWith) {

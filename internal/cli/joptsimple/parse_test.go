@@ -107,7 +107,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// An optional number may be negative. Other words are not its value.
+// TestOptionalNumber verifies that an optional numeric argument may be negative and that other words are not taken as
+// its value.
 func TestOptionalNumber(t *testing.T) {
 	p := NewParser()
 	n := p.Accepts("n", "").WithOptional("count").OfType("Long").DefaultsTo("5")

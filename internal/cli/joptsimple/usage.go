@@ -37,7 +37,7 @@ func (p *Parser) Stop(env *process.Env, err error) int {
 	return 1
 }
 
-// Read parses a command line. What HelpOrVersion handles ends the tool here too.
+// Read parses a command line and handles --help and --version as HelpOrVersion does.
 func (p *Parser) Read(env *process.Env, args []string, about string) (*OptionSet, error) {
 	set, err := p.Parse(args)
 	if err != nil {
@@ -46,8 +46,8 @@ func (p *Parser) Read(env *process.Env, args []string, about string) (*OptionSet
 	return set, p.HelpOrVersion(env, args, set, about)
 }
 
-// HelpOrVersion handles --help and --version. Calling a tool without options prints the help
-// too. Like in Kafka up to 4.4, the exit code of --help is 1.
+// HelpOrVersion handles --help and --version. It also prints the help if there are no options. As in Kafka up to 4.4,
+// --help exits with 1.
 func (p *Parser) HelpOrVersion(env *process.Env, args []string, set *OptionSet, about string) error {
 	if len(args) == 0 || set.Has(p.help) {
 		return Usage("%s", about)
@@ -69,8 +69,8 @@ func RequireOptions(set *OptionSet, required ...*Option) error {
 	return nil
 }
 
-// RefuseOptions returns an error if the option was given together with one of the others.
-func RefuseOptions(set *OptionSet, used *Option, others ...*Option) error {
+// RejectOptions returns an error if the option was given together with one of the others.
+func RejectOptions(set *OptionSet, used *Option, others ...*Option) error {
 	if !set.Has(used) {
 		return nil
 	}

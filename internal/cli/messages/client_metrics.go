@@ -12,8 +12,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// clientMetrics counts what a client does and names the metrics like Java's clients. The
-// client library calls it from several goroutines.
+// clientMetrics collects client statistics under the metric names of Java's clients. The client library calls it from
+// several goroutines.
 type clientMetrics struct {
 	kind, clientID string // "producer" or "consumer"
 	start          time.Time

@@ -40,11 +40,11 @@ func RunConsoleConsumer(env *process.Env, args []string) int {
 type consumerPlan struct {
 	props       client.Props
 	formatter   recordFormatter
-	topic       string // or
+	topic       string // either topic or include is set
 	include     string
 	partition   *int32
 	startOffset int64
-	timeout     time.Duration // 0: wait for ever
+	timeout     time.Duration // 0 means no timeout
 	skipOnError bool
 	systest     bool
 }
@@ -87,7 +87,7 @@ func newConsumerPlan(env *process.Env, o *consumerOptions) (*consumerPlan, error
 	return p, nil
 }
 
-// run prints records until it has to stop, then prints their number.
+// run prints records until a stop condition is reached, then prints the record count.
 func (c *consoleConsumer) run(o *consumerOptions) int {
 	count, err := c.consume(o)
 	_ = c.env.Flush()
@@ -108,8 +108,8 @@ func (c *consoleConsumer) run(o *consumerOptions) int {
 	return code
 }
 
-// outputGone flushes the output and reports whether its reader has closed it.
-func (c *consoleConsumer) outputGone() bool {
+// outputClosed flushes the output and reports whether the reader has closed it.
+func (c *consoleConsumer) outputClosed() bool {
 	if err := c.env.Flush(); err != nil {
 		c.env.Errln("Unable to write to standard out, closing consumer.")
 		return true

@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// coordinatorFormatter prints records of the internal topics as JSON. Like Kafka's formatters
-// it writes no line ends and skips records without a key and those of other or unknown types.
+// coordinatorFormatter prints records of the internal topics as JSON. Like Kafka's formatters, it writes no newlines
+// and skips records that have no key or an unrelated or unknown type.
 type coordinatorFormatter struct {
 	toJSON func(key, value []byte) (jsonObject, error)
 }
@@ -64,7 +64,7 @@ func writeJSON(b *bytes.Buffer, v any) {
 	enc := json.NewEncoder(b)
 	enc.SetEscapeHTML(false)
 	_ = enc.Encode(v)
-	b.Truncate(b.Len() - 1) // the line end
+	b.Truncate(b.Len() - 1) // drop the trailing newline
 }
 
 // recordJSON puts key and value into a JSON object. A nil value is a tombstone.

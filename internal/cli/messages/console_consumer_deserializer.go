@@ -13,12 +13,11 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// deserializer converts bytes to the text that the Java object of a built-in deserializer
-// prints.
+// deserializer converts bytes to the text that Java prints for the result of a built-in deserializer.
 type deserializer func([]byte) (string, error)
 
-// findDeserializer returns the deserializer of a class name. It returns nil, which prints the
-// bytes as they are, without a class name or, with a warning, if the class is not built in.
+// findDeserializer returns the deserializer for a class name. It returns nil, which means that bytes are printed
+// unchanged, if class is empty or is not built in. The latter case also logs an error.
 func findDeserializer(env *process.Env, class string) deserializer {
 	if class == "" {
 		return nil

@@ -17,8 +17,8 @@ type recordFormatter interface {
 	write(w io.Writer, r *kgo.Record) error
 }
 
-// newFormatter returns the formatter for a class name, which may have no package or that of
-// any Kafka version.
+// newFormatter returns the formatter for a class name, which may be unqualified or have the package name of any Kafka
+// version.
 func newFormatter(env *process.Env, class string, props client.Props) (recordFormatter, error) {
 	name := class[strings.LastIndexAny(class, ".$")+1:]
 	switch name {
@@ -71,8 +71,8 @@ func newDefaultFormatter(env *process.Env, props client.Props) *defaultFormatter
 	}
 }
 
-// write stops at the first part that cannot be deserialized. Like Kafka's formatter, it has
-// printed the earlier parts by then.
+// write prints a record, stopping at the first part that cannot be deserialized. As with Kafka's formatter, the earlier
+// parts have already been printed.
 func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 	parts := []struct {
 		wanted bool
@@ -107,13 +107,13 @@ func (f *defaultFormatter) write(w io.Writer, r *kgo.Record) error {
 			end = f.lineSeparator
 		}
 		if _, err := io.WriteString(w, text+end); err != nil {
-			return nil // the error shows up when the output is flushed
+			return nil // a write error surfaces when the output is flushed
 		}
 	}
 	return nil
 }
 
-// deliveryText is how often a share group has delivered a record.
+// deliveryText returns the delivery count of a share group record.
 func deliveryText(r *kgo.Record) string {
 	if n := r.DeliveryCount(); n > 0 {
 		return "Delivery:" + strconv.Itoa(int(n))
@@ -147,7 +147,7 @@ func (f *defaultFormatter) headersText(r *kgo.Record) (string, error) {
 	return strings.Join(texts, f.headersSeparator), nil
 }
 
-// deserialize prints the null literal for a missing value.
+// deserialize converts b to text, using the null literal if b is nil.
 func (f *defaultFormatter) deserialize(d deserializer, b []byte) (string, error) {
 	if b == nil {
 		b = []byte(f.nullLiteral)

@@ -40,7 +40,7 @@ func TestDefaultFormatter(t *testing.T) {
 	}
 }
 
-// As in Kafka, the parts before the invalid one are printed.
+// TestDefaultFormatterStopsAtError verifies that the parts before an invalid one are printed, as in Kafka.
 func TestDefaultFormatterStopsAtError(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	f := newDefaultFormatter(env, client.Props{
@@ -67,7 +67,7 @@ func TestFormatterNames(t *testing.T) {
 	}
 }
 
-// The expected JSON comes from Kafka's formatters.
+// TestCoordinatorFormatters compares with the JSON that Kafka's formatters print.
 func TestCoordinatorFormatters(t *testing.T) {
 	text := func(s string) *string { return &s }
 	id, _ := wire.ParseUUID("0AWb2nc8THagq9vCgu2CcQ")

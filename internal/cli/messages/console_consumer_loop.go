@@ -24,7 +24,7 @@ type consoleConsumer struct {
 	plan      *consumerPlan
 	conf      *consumerConfig
 	client    *client.Client
-	opened    chan struct{} // closed once client is set, because callbacks may run before
+	opened    chan struct{} // closed once client is set, because callbacks may run earlier
 	positions *positions
 
 	stop   context.CancelFunc // stops the background goroutines
@@ -39,7 +39,7 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 		return nil, err
 	}
 	if n := len(plan.topic); n > math.MaxInt16 {
-		return nil, client.FieldTooLong("The name of the topic", n)
+		return nil, client.FieldTooLong("The topic name", n)
 	}
 	opts, err := c.subscription()
 	if err != nil {
@@ -61,15 +61,15 @@ func openConsoleConsumer(env *process.Env, plan *consumerPlan) (*consoleConsumer
 	return c, nil
 }
 
-// runTopicWatch warns as long as the topic does not exist. Asking for the topic creates it if
-// the cluster allows that.
+// runTopicWatch logs warnings while the topic does not exist. Its Metadata requests create the topic if the cluster
+// allows auto-creation.
 func (c *consoleConsumer) runTopicWatch(ctx context.Context) {
 	defer c.beside.Done()
 	w := &topicWaiter{Client: c.client, create: c.conf.autoCreate}
 	_ = w.wait(ctx, c.plan.topic)
 }
 
-// subscription consumes one partition without a group, or topics.
+// subscription returns the options for consuming either a single partition without a group, or topics in a group.
 func (c *consoleConsumer) subscription() ([]kgo.Opt, error) {
 	if c.plan.partition != nil {
 		at := kgo.NewOffset().At(c.plan.startOffset)
@@ -122,7 +122,7 @@ func (c *consoleConsumer) startPositions(
 	a := &admin.Client{Client: c.client, Timeout: admin.DefaultAPITimeout}
 	listed, err := a.ListOffsetsAt(unknown, timestamp, c.conf.isolation)
 	if err != nil {
-		// The library looks them up itself, but only later.
+		// Leave the lookup to the library, which does it later.
 		return offsets, nil
 	}
 	for _, tp := range unknown {
@@ -178,7 +178,7 @@ func (c *consoleConsumer) consume(o *consumerOptions) (int, error) {
 				break
 			}
 		}
-		if c.outputGone() {
+		if c.outputClosed() {
 			return count, nil
 		}
 		if now := c.env.Now(); c.commits() && now.Sub(committed) >= c.conf.interval {
@@ -206,14 +206,14 @@ func (c *consoleConsumer) loopError(err error) error {
 // errPollPause means that poll returned because it is time to commit.
 var errPollPause = errors.New("time to commit")
 
-// poll returns when there are records, a signal, a timeout, or when the next commit is due.
-func (c *consoleConsumer) poll(nextCommit, giveUp time.Time) ([]*kgo.Record, error) {
+// poll returns when records arrive, a signal is received, the timeout expires or the next commit is due.
+func (c *consoleConsumer) poll(nextCommit, deadline time.Time) ([]*kgo.Record, error) {
 	ctx, cancel := context.WithCancelCause(c.env.UntilStopped())
 	defer cancel(nil)
 	watched := make(chan struct{})
 	go func() {
 		defer close(watched)
-		c.runPollWatch(ctx, cancel, nextCommit, giveUp)
+		c.runPollWatch(ctx, cancel, nextCommit, deadline)
 	}()
 	fetches := c.client.PollRecords(ctx, c.conf.pollRecords)
 	cause := context.Cause(ctx)
@@ -228,16 +228,16 @@ func (c *consoleConsumer) poll(nextCommit, giveUp time.Time) ([]*kgo.Record, err
 	return nil, cause
 }
 
-// pollError returns the first error that is not worth a retry.
+// pollError returns the first non-retriable error.
 func pollError(fetches kgo.Fetches) error {
 	for _, e := range fetches.Errors() {
 		var k *kerr.Error
 		var session *kgo.ErrGroupSession
 		var lost *kgo.ErrDataLoss
-		var refused *java.Exception
+		var rejected *java.Exception
 		switch {
-		case errors.As(e.Err, &refused):
-			return refused
+		case errors.As(e.Err, &rejected):
+			return rejected
 		case errors.Is(e.Err, context.Canceled), errors.Is(e.Err, context.DeadlineExceeded), errors.As(e.Err, &lost):
 		case errors.As(e.Err, &k):
 			if !k.Retriable && (!errors.As(e.Err, &session) || endsMembership(k)) {
@@ -253,8 +253,8 @@ func pollError(fetches kgo.Fetches) error {
 	return nil
 }
 
-// endsMembership reports whether rejoining the group after this error is pointless. After any
-// other error the library rejoins by itself.
+// endsMembership reports whether an error is fatal to group membership. After any other error, the library rejoins
+// automatically.
 func endsMembership(k *kerr.Error) bool {
 	for _, end := range []*kerr.Error{kerr.GroupAuthorizationFailed, kerr.TopicAuthorizationFailed, kerr.InvalidGroupID,
 		kerr.FencedInstanceID, kerr.GroupMaxSizeReached, kerr.InconsistentGroupProtocol, kerr.UnsupportedVersion,
@@ -266,10 +266,10 @@ func endsMembership(k *kerr.Error) bool {
 	return false
 }
 
-func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.CancelCauseFunc, nextCommit, giveUp time.Time) {
+func (c *consoleConsumer) runPollWatch(ctx context.Context, cancel context.CancelCauseFunc, nextCommit, deadline time.Time) {
 	var idle, commit <-chan time.Time
 	if c.plan.timeout > 0 {
-		timer := time.NewTimer(max(giveUp.Sub(c.env.Now()), 0))
+		timer := time.NewTimer(max(deadline.Sub(c.env.Now()), 0))
 		defer timer.Stop()
 		idle = timer.C
 	}

@@ -68,7 +68,7 @@ func (o *consumerOptions) acceptReading(p *joptsimple.Parser) {
 	o.groupOpt = p.Accepts("group", "The consumer group id of the consumer.").WithRequired("consumer group id")
 }
 
-// parse parses a command line and finds the errors that Kafka's tool finds before it reads any file.
+// parse parses a command line and reports the errors that Kafka's tool detects before reading any file.
 func (o *consumerOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, consumerAbout); err != nil {
 		return err
@@ -143,7 +143,7 @@ func (o *consumerOptions) props(env *process.Env) (client.Props, error) {
 	return props, nil
 }
 
-// group returns the group id. If it is given more than once, all values must be the same.
+// group returns the group ID. If it is given more than once, all values must be the same.
 func (o *consumerOptions) group(file, extra client.Props) (string, error) {
 	var ids []string
 	if o.set.Has(o.groupOpt) {

@@ -6,7 +6,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// formatterOptions say how the console consumers print records.
+// formatterOptions control how the console consumers print records.
 type formatterOptions struct {
 	set *joptsimple.OptionSet
 
@@ -60,8 +60,8 @@ func (o *formatterOptions) read(env *process.Env) (recordFormatter, error) {
 	return newFormatter(env, class, props)
 }
 
-// formatterProps returns the formatter's properties. A property wins over the deserializer
-// option of the same name.
+// formatterProps returns the formatter's properties. A property takes precedence over the deserializer option of the
+// same name.
 func (o *formatterOptions) formatterProps(env *process.Env) (client.Props, error) {
 	if o.set.Has(o.formatterProperty) && o.set.Has(o.property) {
 		return nil, joptsimple.Usage("Options --property and --formatter-property cannot be specified together.")

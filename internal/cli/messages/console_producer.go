@@ -91,8 +91,7 @@ func openLineReader(o *producerOptions, topic string) (*lineReader, error) {
 	return newLineReader(topic, props)
 }
 
-// run reads until the input ends, an error occurs or a signal arrives. In each case it sends
-// what has been read.
+// run reads input until EOF, an error or a signal. In each case, it flushes the records read so far.
 func (p *consoleProducer) run() int {
 	stopped := p.env.UntilStopped()
 	defer p.client.Close()
@@ -150,7 +149,7 @@ func (p *consoleProducer) runInput(lines chan<- inputLine, quit <-chan struct{})
 	}
 }
 
-// send returns an error only if the tool must end.
+// send produces one line. It returns an error only if the tool must exit.
 func (p *consoleProducer) send(line string) error {
 	record, err := p.reader.record(line)
 	if err != nil {
@@ -191,8 +190,8 @@ func (p *consoleProducer) awaitTopic() error {
 	return err
 }
 
-// failed handles a record that was not written. With --sync the tool ends, otherwise it logs
-// the error and continues.
+// failed handles a record that could not be produced. With --sync the tool exits; otherwise it logs the error and
+// continues.
 func (p *consoleProducer) failed(r *kgo.Record, err error) error {
 	if stopped := p.env.Stopped(); stopped != nil {
 		return stopped

@@ -6,21 +6,20 @@ import (
 	"io"
 )
 
-// maxLineBytes limits the length of a line. No broker accepts a record of nearly that size.
+// maxLineBytes is the maximum length of a line. It is far above any broker's record size limit.
 const maxLineBytes = 1 << 30
 
 // lineInput reads lines that end with \n, \r or \r\n, like Java's BufferedReader.
 type lineInput struct {
 	in *bufio.Reader
-	// afterCR is set after a line that ended with \r. A \n that follows belongs to the same line
-	// end, but waiting for it would block on a terminal.
+	// afterCR is set after a line that ended with \r. A following \n belongs to the same line ending, but waiting for
+	// it would block on a terminal.
 	afterCR bool
 }
 
 func newLineInput(in io.Reader) *lineInput { return &lineInput{in: bufio.NewReaderSize(in, 64<<10)} }
 
-// next returns the next line without its line end. It never returns io.EOF together with a
-// line.
+// next returns the next line without its line ending. It never returns io.EOF together with a line.
 func (l *lineInput) next() (string, error) {
 	var line []byte
 	for {
@@ -37,7 +36,7 @@ func (l *lineInput) next() (string, error) {
 		case c == '\n' || c == '\r':
 			return string(line), nil
 		case len(line) == maxLineBytes:
-			return "", fmt.Errorf("a line is longer than %d bytes", maxLineBytes)
+			return "", fmt.Errorf("line exceeds %d bytes", maxLineBytes)
 		}
 		line = append(line, c)
 	}

@@ -126,8 +126,8 @@ func (o *producerOptions) acceptConfig(p *joptsimple.Parser) {
 		"Producer config properties file. Note that [command-property] takes precedence over this config.").WithRequired("config file")
 }
 
-// parse parses a command line and finds the same errors as Kafka's tool. Where the new name of an option was used, it
-// stores the value under the old one.
+// parse parses a command line, reporting the same errors as Kafka's tool. Values given under an option's new name are
+// stored under its old name.
 func (o *producerOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, producerAbout); err != nil {
 		return err
@@ -174,8 +174,8 @@ func (o *producerOptions) replaceOld(env *process.Env) {
 	}
 }
 
-// props returns the producer's properties. A given option wins over the properties file, which
-// wins over the option's default.
+// props returns the producer's properties. An explicit option takes precedence over the properties file, which takes
+// precedence over the option's default.
 func (o *producerOptions) props() (client.Props, error) {
 	props, err := client.LoadPropsOption(o.set, o.conf)
 	if err != nil {

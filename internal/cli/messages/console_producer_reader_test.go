@@ -42,7 +42,7 @@ func TestLineInput(t *testing.T) {
 	}
 }
 
-// oneByte returns one byte per read, like a terminal, and counts them.
+// oneByte returns one byte per read, like a terminal, and counts the reads.
 type oneByte struct {
 	text string
 	read int
@@ -57,7 +57,7 @@ func (o *oneByte) Read(p []byte) (int, error) {
 	return 1, nil
 }
 
-// After a \r the line must be returned without waiting for another byte.
+// TestLineInputDoesNotReadAhead verifies that a line ending in \r is returned without waiting for another byte.
 func TestLineInputDoesNotReadAhead(t *testing.T) {
 	src := &oneByte{text: "a\r\nb"}
 	in := newLineInput(src)
@@ -153,7 +153,7 @@ func TestLineReaderSeparators(t *testing.T) {
 	}
 }
 
-// Without headers, keys and null marker every line is the value, unchanged.
+// FuzzLineReader verifies that without headers, keys or a null marker, every line becomes the value unchanged.
 func FuzzLineReader(f *testing.F) {
 	f.Add("a:1,b\tk\tv", true)
 	f.Fuzz(func(t *testing.T, line string, parse bool) {

@@ -40,8 +40,8 @@ type consoleShareConsumer struct {
 	props         client.Props
 	formatter     recordFormatter
 	topic         string
-	timeout       time.Duration // 0: wait for ever
-	outcome       kgo.AckStatus // of each record
+	timeout       time.Duration // 0 means no timeout
+	outcome       kgo.AckStatus // acknowledgement type for each record
 	rejectOnError bool
 	systest       bool
 	client        *client.Client
@@ -77,7 +77,7 @@ func newConsoleShareConsumer(env *process.Env, o *shareConsumerOptions) (*consol
 	return c, err
 }
 
-// run prints records until it has to stop, then prints their number.
+// run prints records until a stop condition is reached, then prints the record count.
 func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
 	c.env.UntilStopped()
 	opts, err := shareOptions(c.props)
@@ -90,7 +90,7 @@ func (c *consoleShareConsumer) run(o *shareConsumerOptions) int {
 	}
 	count, err := c.consume(o)
 	_ = c.env.Flush()
-	c.client.Close() // sends the outcomes and gives back what was not printed
+	c.client.Close() // sends the acknowledgements and releases the records that were not printed
 	c.env.Errln(fmt.Sprintf("Processed a total of %d messages", count))
 	code := 0
 	var stopped *process.SignalError
@@ -111,7 +111,7 @@ func shareNotConstructed(cause error) error {
 	return &java.Exception{Class: "org.apache.kafka.common.KafkaException", Text: "Failed to construct Kafka share consumer", Cause: cause}
 }
 
-// shareOptions converts Java's properties of a share consumer.
+// shareOptions converts Java share consumer properties to client options.
 func shareOptions(props client.Props) ([]kgo.Opt, error) {
 	mode, err := props.OneOf("share.acquire.mode", "batch_optimized", "batch_optimized", "record_limit")
 	if err != nil {
@@ -162,7 +162,7 @@ func (c *consoleShareConsumer) consume(o *shareConsumerOptions) (int64, error) {
 			return count, nil
 		}
 		if limit != -1 && count+int64(len(records)) >= limit {
-			c.client.PauseFetchTopics(c.topic) // or what is released now could come back here at once
+			c.client.PauseFetchTopics(c.topic) // otherwise released records could be redelivered to this consumer immediately
 		}
 		for _, r := range records {
 			count++
@@ -204,8 +204,8 @@ func (c *consoleShareConsumer) poll() ([]*kgo.Record, error) {
 	}
 }
 
-// print writes a record and tells the group what became of it. An error ends the tool and
-// gives the record back, unless --reject-message-on-error is set.
+// print prints a record and acknowledges it. On an error, the record is released and the tool exits, unless
+// --reject-message-on-error is set.
 func (c *consoleShareConsumer) print(r *kgo.Record) error {
 	err := c.formatter.write(c.env.Stdout, r)
 	if err == nil {

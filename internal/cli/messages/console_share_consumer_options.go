@@ -51,7 +51,7 @@ func newShareConsumerOptions() *shareConsumerOptions {
 	return o
 }
 
-// parse parses a command line and finds the errors that Kafka's tool finds before it reads any file.
+// parse parses a command line and reports the errors that Kafka's tool detects before reading any file.
 func (o *shareConsumerOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, shareConsumerAbout); err != nil {
 		return err
@@ -100,7 +100,7 @@ func (o *shareConsumerOptions) props() (client.Props, error) {
 	return props, err
 }
 
-// groupID returns the group id. If it is given more than once, all values must be the same.
+// groupID returns the group ID. If it is given more than once, all values must be the same.
 func (o *shareConsumerOptions) groupID(file, extra client.Props) (string, error) {
 	var ids []string
 	if o.set.Has(o.group) {

@@ -72,7 +72,7 @@ func newConsumerConfig(env *process.Env, props client.Props) (*consumerConfig, e
 	return c, nil
 }
 
-// resetOffset is where consumers start if a partition has no valid committed offset.
+// resetOffset returns the start position for partitions that have no valid committed offset.
 func resetOffset(env *process.Env, policy string) (kgo.Offset, error) {
 	switch policy {
 	case "earliest":

@@ -58,8 +58,8 @@ type consumerPerf struct {
 	joining      *joinClock
 }
 
-// openConsumerPerf creates the client before it validates the rest of the command line, as
-// Kafka's tool does. So the same error is reported if there are several.
+// openConsumerPerf creates the client before validating the rest of the command line. Kafka's tool does the same, so
+// both report the same error when there are several.
 func openConsumerPerf(env *process.Env, o *consumerPerfOptions) (*consumerPerf, error) {
 	env.UntilStopped()
 	props, err := o.props()
@@ -142,7 +142,7 @@ func (c *consumerPerf) run() error {
 	err := c.consume(report)
 	end := c.env.Now()
 	if err == nil && report.records < c.numRecords {
-		report.warnOfTimeout()
+		report.warnAboutTimeout()
 	}
 	c.close()
 	if err != nil {
@@ -159,7 +159,7 @@ func (c *consumerPerf) run() error {
 
 const perfPoll = 100 * time.Millisecond
 
-// consume polls until it has enough records or none arrive for too long.
+// consume polls until it has enough records or times out waiting for more.
 func (c *consumerPerf) consume(report *consumerPerfReport) error {
 	now := c.env.Now()
 	idleSince, committed := now, now

@@ -45,7 +45,7 @@ func newConsumerPerfOptions(env *process.Env) *consumerPerfOptions {
 		"This option will be removed in a future version. Use --command-config instead.").WithRequired("config file")
 	o.commandConfig = p.Accepts("command-config", "Config properties file.").WithRequired("config file")
 	o.addReports(p)
-	// Options of other Kafka versions: one for the address, and two that never had an effect.
+	// Options from other Kafka versions: an alias for the address, and two that never had any effect.
 	o.oldBrokerList = p.AcceptsOld("broker-list").WithRequired("")
 	p.AcceptsOld("threads").WithRequired("")
 	p.AcceptsOld("num-fetch-threads").WithRequired("")
@@ -68,7 +68,7 @@ func (o *consumerPerfOptions) addReports(p *joptsimple.Parser) {
 	o.hideHeader = p.Accepts("hide-header", "If set, skips printing the header for the stats.")
 }
 
-// parse parses a command line and finds invalid combinations of options. Their values are parsed after the header is
+// parse parses a command line and rejects invalid option combinations. Option values are parsed after the header is
 // printed.
 func (o *consumerPerfOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, consumerPerfAbout); err != nil {
@@ -81,7 +81,7 @@ func (o *consumerPerfOptions) parse(env *process.Env, args []string) (err error)
 		joptsimple.RequireOptions(o.set, o.bootstrap),
 		joptsimple.RequireOneOf(o.set, o.topic, o.include),
 		joptsimple.RequireOneOf(o.set, o.messages, o.records),
-		joptsimple.RefuseOptions(o.set, o.consumerConfig, o.commandConfig),
+		joptsimple.RejectOptions(o.set, o.consumerConfig, o.commandConfig),
 	); err != nil {
 		return err
 	}
@@ -100,8 +100,8 @@ func (o *consumerPerfOptions) replaceOld(env *process.Env) {
 	}
 }
 
-// props returns the consumer's properties. As in Kafka's tool, the defaults of options win
-// over the properties file.
+// props returns the consumer's properties. As in Kafka's tool, option defaults take precedence over the properties
+// file.
 func (o *consumerPerfOptions) props() (client.Props, error) {
 	props, err := client.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {

@@ -70,7 +70,7 @@ func (r *consumerPerfReport) printTotal(end time.Time) {
 		joinMs, fetchMs, java.Fixed(mb/fetchSeconds, 4), java.Fixed(records/fetchSeconds, 4))
 }
 
-func (r *consumerPerfReport) warnOfTimeout() {
+func (r *consumerPerfReport) warnAboutTimeout() {
 	r.env.Outf("WARNING: Exiting before consuming the expected number of records: timeout (%d ms) exceeded. "+
 		"You can use the --timeout option to increase the timeout.\n", r.timeoutMs)
 }

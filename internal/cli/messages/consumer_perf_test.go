@@ -30,7 +30,7 @@ func TestConsumerPerfReport(t *testing.T) {
 		report.record(1<<20, now)
 	}
 	report.printTotal(now)
-	report.warnOfTimeout()
+	report.warnAboutTimeout()
 	want := `01:00:02, 0, 1.0000, 0.5000, 1, 0.5000, 1000, 1000, 1.0000, 1.0000
 01:00:03, 0, 2.0000, 1.0000, 2, 1.0000, 0, 1000, 1.0000, 1.0000
 01:00:04, 0, 3.0000, 1.0000, 3, 1.0000, 0, 1000, 1.0000, 1.0000
@@ -44,7 +44,7 @@ WARNING: Exiting before consuming the expected number of records: timeout (10 ms
 	}
 }
 
-// Only the time without any partitions counts as rebalancing.
+// TestJoinClock verifies that only the time without any assigned partitions counts as rebalance time.
 func TestJoinClock(t *testing.T) {
 	now := time.UnixMilli(0)
 	j := newJoinClock(&process.Env{Now: func() time.Time { return now }})
@@ -94,7 +94,7 @@ func TestConsumerPerfProps(t *testing.T) {
 	}
 }
 
-// --print-metrics prints the client's metrics under Java's names.
+// TestConsumerPerfMetrics verifies that --print-metrics prints the client's metrics under their Java names.
 func TestConsumerPerfMetrics(t *testing.T) {
 	addr := clitest.StartFake(t)
 	env, stdout, stderr := clitest.Env("")

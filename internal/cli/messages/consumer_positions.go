@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// positions are the offsets that a group member commits. As in Java, they start at the first
-// offset to be consumed, so that a group without any records also has a committed position.
+// positions holds the offsets that a group member commits. As in Java, each starts at the first offset to be consumed,
+// so a group has committed offsets even before it receives a record.
 type positions struct {
 	mu      sync.Mutex
 	next    map[string]map[int32]kgo.EpochOffset
@@ -89,7 +89,7 @@ func (p *positions) commit(ctx context.Context, cl *kgo.Client, env *process.Env
 		})
 }
 
-// withoutMetadata clears the metadata of commits. The library would set it to the member id,
+// withoutMetadata clears the metadata of commits. The library would set it to the member ID,
 // but Java's consumer leaves it empty.
 func withoutMetadata(req *kmsg.OffsetCommitRequest) error {
 	for i := range req.Topics {

@@ -32,7 +32,7 @@ func TestPositions(t *testing.T) {
 	}
 }
 
-// These are the exit codes of a JVM that a signal ends; scripts rely on them.
+// TestSignalExit verifies that signals produce the same exit codes as in the JVM, because scripts rely on them.
 func TestSignalExit(t *testing.T) {
 	for s, want := range map[syscall.Signal]int{syscall.SIGINT: 130, syscall.SIGTERM: 143} {
 		if got := process.SignalExit(s); got != want {
@@ -41,7 +41,7 @@ func TestSignalExit(t *testing.T) {
 	}
 }
 
-func TestConsumerConfigMistakes(t *testing.T) {
+func TestConsumerConfigErrors(t *testing.T) {
 	env, _, _ := clitest.Env("")
 	for key, c := range map[string]struct{ value, want string }{
 		"isolation.level": {"foo",

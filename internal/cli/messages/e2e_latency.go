@@ -62,9 +62,8 @@ type e2eTool struct {
 	random   *java.Random
 }
 
-// openE2E creates the clients. Unlike Kafka's tool, it does not set the consumer's
-// fetch.max.wait.ms to 0. A waiting fetch is answered as soon as there is a record, so it is
-// as fast and does not keep the processor busy.
+// openE2E creates the clients. Unlike Kafka's tool, it does not set the consumer's fetch.max.wait.ms to 0. A waiting
+// fetch completes as soon as a record arrives, so the latency is the same without busy polling.
 func openE2E(env *process.Env, plan *e2ePlan) (*e2eTool, error) {
 	t := &e2eTool{e2ePlan: plan, env: env, random: java.NewRandom(0)}
 	plan.props["bootstrap.servers"] = plan.bootstrap
@@ -116,7 +115,7 @@ func (t *e2eTool) run() error {
 		fetches, err := t.poll()
 		elapsed := t.env.Now().Sub(begin)
 		if err == nil {
-			err = checkArrived(record, fetches.Records())
+			err = checkReceived(record, fetches.Records())
 		}
 		if err != nil {
 			return err
@@ -169,7 +168,7 @@ func (t *e2eTool) start() error {
 	return nil
 }
 
-// partitionsOf returns no partitions if the topic does not exist.
+// partitionsOf returns the partitions of a topic, or none if the topic does not exist.
 func partitionsOf(a *admin.Client, topic string) ([]admin.TopicPartition, error) {
 	resp, err := a.Metadata("listTopics", nil)
 	if err != nil {
@@ -234,7 +233,7 @@ func (t *e2eTool) poll() (kgo.Fetches, error) {
 	}
 }
 
-func checkArrived(sent *kgo.Record, read []*kgo.Record) error {
+func checkReceived(sent *kgo.Record, read []*kgo.Record) error {
 	r := read[0]
 	switch {
 	case !bytes.Equal(sent.Value, r.Value):

@@ -10,7 +10,7 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
-func TestCheckArrived(t *testing.T) {
+func TestCheckReceived(t *testing.T) {
 	sent := &kgo.Record{Key: []byte("k"), Value: []byte("v"), Headers: []kgo.RecordHeader{{Key: "h", Value: []byte("x")}}}
 	same := func(change func(*kgo.Record)) *kgo.Record {
 		r := *sent
@@ -40,7 +40,7 @@ func TestCheckArrived(t *testing.T) {
 		"Only one result was expected during this test. We found [2]": {sent, sent},
 	} {
 		got := ""
-		if err := checkArrived(sent, read); err != nil {
+		if err := checkReceived(sent, read); err != nil {
 			got = err.Error()
 		}
 		if got != want {

@@ -51,8 +51,8 @@ func newProducerConfig(props client.Props) (*producerConfig, error) {
 		kgo.RecordDeliveryTimeout(max(deliveryTimeout, time.Second)),
 		// The library requires at least 100 ms.
 		kgo.ProduceRequestTimeout(max(requestTimeout, 100*time.Millisecond)),
-		// Like Java's producer, give up a connection after request.timeout.ms without a response.
-		// Otherwise a broker that hangs would delay a record by more than ten seconds.
+		// Like Java's producer, close a connection after request.timeout.ms without a response. Otherwise a hung broker
+		// would delay a record by more than ten seconds.
 		kgo.RequestTimeoutOverhead(max(requestTimeout, 100*time.Millisecond)),
 		kgo.MetadataMaxAge(max(metadataAge, time.Second)),
 		kgo.TransactionTimeout(transactionTimeout),

@@ -32,7 +32,7 @@ func (p *producerPerfArgs) payload(env *process.Env, given *argparse.Result, ran
 	return randomLetters(int(given.Number(p.recordSize)), random), nil
 }
 
-// keys returns keys below a limit, in turn or random, or none.
+// keys returns a source of integer keys below limit, in round-robin or random order, or of null keys.
 func keys(distribution string, limit int64, random *rand.Rand) payloadSource {
 	switch distribution {
 	case "range":
@@ -43,8 +43,8 @@ func keys(distribution string, limit int64, random *rand.Rand) payloadSource {
 	return func(int64) []byte { return nil }
 }
 
-// randomLetters returns values of capital letters. Each is a new slice, because the client
-// keeps it until it has been sent.
+// randomLetters returns a source of values made of random capital letters. Each value is a new slice, because the
+// client retains it until it is sent.
 func randomLetters(size int, random *rand.Rand) payloadSource {
 	const letters = 26
 	return func(int64) []byte {
@@ -61,8 +61,8 @@ func randomLetters(size int, random *rand.Rand) payloadSource {
 	}
 }
 
-// readPayloads splits a file like Java's Scanner: it skips one delimiter before each value, so
-// that a value is only empty between two further delimiters.
+// readPayloads splits a file as Java's Scanner does. One delimiter is skipped before each value, so an empty value
+// requires consecutive delimiters.
 func readPayloads(env *process.Env, path, delimiter string) ([][]byte, error) {
 	env.Outln("Reading payloads from: " + java.AbsolutePath(path))
 	raw, err := os.ReadFile(path)

@@ -19,7 +19,7 @@ type producerPerfPlan struct {
 	topic           string
 	numRecords      int64
 	warmupRecords   int64
-	perSecond       float64 // number of records; negative means no limit
+	perSecond       float64 // records per second; negative means no limit
 	payload         payloadSource
 	key             payloadSource
 	props           client.Props
@@ -52,7 +52,7 @@ func (p *producerPerfArgs) plan(env *process.Env, given *argparse.Result) (*prod
 	return plan, nil
 }
 
-// check finds the same errors as Kafka's tool, in the same order.
+// check validates the options, reporting the same errors as Kafka's tool in the same order.
 func (p *producerPerfArgs) check(given *argparse.Result, plan *producerPerfPlan, number func(*argparse.Argument) int64) error {
 	switch {
 	case plan.numRecords <= 0:
@@ -135,7 +135,7 @@ func (p *producerPerfArgs) planTransactions(given *argparse.Result, plan *produc
 		plan.transactionalID = inProps
 	default:
 		var id wire.UUID
-		_, _ = cryptorand.Read(id[:]) // never fails: Go ends the program if there is no randomness
+		_, _ = cryptorand.Read(id[:]) // crypto/rand.Read never returns an error
 		plan.transactionalID = "performance-producer-" + id.String()
 	}
 	if durationMs == 0 {

@@ -69,8 +69,7 @@ func (s *perfStats) record(latencyMs int64, bytes int, now time.Time) {
 	s.window, s.windowStart = perfWindow{}, now
 }
 
-// stopReports ends the periodic reports, because the perfStats for the time after the warmup
-// takes over.
+// stopReports ends the periodic reports once the steady-state perfStats takes over.
 func (s *perfStats) stopReports() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -103,8 +103,7 @@ In steady state.
 	}
 }
 
-// Only a sample of the latencies is kept, so that memory does not grow with the number of
-// records.
+// TestPerfStatsSample verifies that latencies are sampled, so that memory does not grow with the number of records.
 func TestPerfStatsSample(t *testing.T) {
 	env := &process.Env{Now: func() time.Time { return time.UnixMilli(0) }, Stdout: &strings.Builder{}}
 	s := newPerfStats(env, 100_000_000, time.Hour, false)
@@ -152,7 +151,7 @@ func TestThrottle(t *testing.T) {
 	})
 }
 
-// FuzzCutPayloads checks that the payloads of any file are together no larger than the file.
+// FuzzCutPayloads verifies that the total size of the payloads never exceeds the size of the file.
 func FuzzCutPayloads(f *testing.F) {
 	f.Add([]byte("a\nb\n"), "\\n")
 	f.Add(make([]byte, 24), "")

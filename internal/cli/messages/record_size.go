@@ -13,8 +13,7 @@ import (
 // maxRecordOverhead is the space that Java's producer assumes for the varints of a record.
 const maxRecordOverhead = 21
 
-// checkRecordSize does the same check as Java's producer before it sends: the record must fit
-// in a request (max.request.size).
+// checkRecordSize verifies that a record fits in a request (max.request.size), as Java's producer does before sending.
 func checkRecordSize(r *kgo.Record, maxRequestBytes int64) error {
 	size := int64(batch.HeaderSize + maxRecordOverhead + sizeWithLength(r.Key) + sizeWithLength(r.Value) + varintSize(len(r.Headers)))
 	for _, h := range r.Headers {

@@ -47,7 +47,7 @@ type sharePerf struct {
 	consumers    []*sharePerfConsumer
 	eachStats    bool
 	printMetrics bool
-	records      atomic.Int64 // of all consumers
+	records      atomic.Int64 // total of all consumers
 }
 
 // sharePerfConsumer is one of the consumers that share the load.
@@ -159,7 +159,7 @@ func (s *sharePerf) totals(start, end time.Time, bytes, records int64) string {
 		java.Fixed(float64(records)/seconds, 4) + ", " + strconv.FormatInt(records, 10) + ", " + strconv.FormatInt(ms, 10)
 }
 
-// consume polls until all consumers together have enough records or none arrive for too long.
+// consume polls until the consumers together have enough records, or it times out waiting for more.
 func (c *sharePerfConsumer) consume() error {
 	now := c.env.Now()
 	idleSince, reported := now, now
@@ -197,7 +197,7 @@ func (c *sharePerfConsumer) consume() error {
 	return nil
 }
 
-// window is a line of --show-detailed-stats: totals, and rates since the last line.
+// window returns a line for --show-detailed-stats, with the totals and the rates since the previous line.
 func (c *sharePerfConsumer) window(since, now time.Time, lastBytes, lastRecords int64) string {
 	ms := now.UnixMilli() - since.UnixMilli()
 	perSecond := func(n float64) string { return java.Fixed(1000*n/float64(ms), 4) }

@@ -11,8 +11,7 @@ import (
 
 const sharePerfAbout = "This tool is used to verify the share consumer performance."
 
-// sharePerfOptions are the options of kafka-share-consumer-perf-test: most of those of
-// kafka-consumer-perf-test, and some of its own.
+// sharePerfOptions are the options of kafka-share-consumer-perf-test. Most are shared with kafka-consumer-perf-test.
 type sharePerfOptions struct {
 	consumerPerfOptions
 	threads, consumerStats *joptsimple.Option
@@ -40,7 +39,7 @@ func newSharePerfOptions() *sharePerfOptions {
 	return o
 }
 
-// parse parses a command line and finds invalid combinations of options. Their values are parsed after the header is
+// parse parses a command line and rejects invalid option combinations. Option values are parsed after the header is
 // printed.
 func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 	if o.set, err = o.parser.Read(env, args, sharePerfAbout); err != nil {
@@ -49,7 +48,7 @@ func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 	if err := cmp.Or(
 		joptsimple.RequireOptions(o.set, o.topic, o.bootstrap),
 		joptsimple.RequireOneOf(o.set, o.messages, o.records),
-		joptsimple.RefuseOptions(o.set, o.consumerConfig, o.commandConfig),
+		joptsimple.RejectOptions(o.set, o.consumerConfig, o.commandConfig),
 	); err != nil {
 		return err
 	}
@@ -57,7 +56,7 @@ func (o *sharePerfOptions) parse(env *process.Env, args []string) (err error) {
 	return nil
 }
 
-// props returns the properties that all consumers have.
+// props returns the properties common to all consumers.
 func (o *sharePerfOptions) props() (client.Props, error) {
 	props, err := client.LoadPropsOption(o.set, o.commandConfig)
 	if err != nil {

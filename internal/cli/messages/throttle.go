@@ -14,10 +14,10 @@ type throttle struct {
 }
 
 const (
-	// shortestPause combines shorter pauses into one, because timers are not precise.
+	// shortestPause is the minimum sleep time. Shorter pauses are accumulated, because timers are imprecise.
 	shortestPause = 2 * time.Millisecond
-	// catchUpWindow is long because Kafka's tools limit the average since their start: after a
-	// stall they send at full speed.
+	// catchUpWindow is long because Kafka's tools limit the average rate since startup, so they send at full speed
+	// after a stall.
 	catchUpWindow = 24 * time.Hour
 )
 
@@ -31,8 +31,8 @@ func newThrottle(env *process.Env, perSecond float64) *throttle {
 	return &throttle{env: env, limiter: limiter}
 }
 
-// wait counts an iteration and pauses if the loop is ahead of the rate, forever if the rate is
-// zero. A signal ends the wait and the tool.
+// wait counts an iteration and sleeps if the loop is ahead of the rate, indefinitely if the rate is zero. A signal
+// interrupts the wait and stops the tool.
 func (t *throttle) wait() error {
 	delay := t.limiter.Take(1)
 	if delay < shortestPause {

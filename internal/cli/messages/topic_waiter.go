@@ -26,7 +26,7 @@ type topicWaiter struct {
 // cannot be used or the context ends.
 func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 	for backoff := 100 * time.Millisecond; ; backoff = min(2*backoff, time.Second) {
-		err := w.ask(ctx, topic)
+		err := w.fetchMetadata(ctx, topic)
 		if err == nil || java.HasCode(err, wire.InvalidTopicException) || java.HasCode(err, wire.TopicAuthorizationFailed) ||
 			java.HasCode(err, wire.None) {
 			return err
@@ -37,7 +37,7 @@ func (w *topicWaiter) wait(ctx context.Context, topic string) error {
 	}
 }
 
-func (w *topicWaiter) ask(ctx context.Context, topic string) error {
+func (w *topicWaiter) fetchMetadata(ctx context.Context, topic string) error {
 	w.correlation++
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = w.create

@@ -18,7 +18,7 @@ import (
 // RunVerifiableConsumer runs kafka-verifiable-consumer.
 func RunVerifiableConsumer(env *process.Env, args []string) int {
 	p := newVerifiableConsumerArgs()
-	return argparse.Run(p.Parser, env, args, p.plan, consumeVerifiably)
+	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableConsumer)
 }
 
 // verifiableConsumer is one run of kafka-verifiable-consumer.
@@ -32,7 +32,7 @@ type verifiableConsumer struct {
 	consumed  int64
 }
 
-func consumeVerifiably(env *process.Env, plan *verifiableConsumerPlan) error {
+func runVerifiableConsumer(env *process.Env, plan *verifiableConsumerPlan) error {
 	env.UntilStopped()
 	c := &verifiableConsumer{verifiableConsumerPlan: plan, env: env, events: &eventWriter{env: env}, positions: newPositions()}
 	var err error
@@ -81,7 +81,7 @@ func (c *verifiableConsumer) close() {
 		c.positions.commit(ctx, c.client.Client, c.env, c.client.Name)
 	}
 	c.client.AllowRebalance()
-	_ = c.client.LeaveGroupContext(ctx) // the group finds out by itself if this fails
+	_ = c.client.LeaveGroupContext(ctx) // if this fails, the session timeout removes the member
 	c.client.Close()
 }
 
@@ -123,8 +123,8 @@ type recordsEvent struct {
 	MaxOffset int64 `json:"maxOffset"`
 }
 
-// received prints an event for the records of a poll, without those beyond the maximum, and
-// commits them unless auto-commit is on.
+// received prints an event for the polled records, up to the maximum count, and commits them unless auto-commit is
+// enabled.
 func (c *verifiableConsumer) received(fetches kgo.Fetches) error {
 	summaries := []recordsEvent{}
 	offsets := map[string]map[int32]kgo.EpochOffset{}
@@ -178,7 +178,7 @@ type commitEvent struct {
 	Offset int64 `json:"offset"`
 }
 
-// commit prints the result of a commit. Only if the member is fenced does it return an error.
+// commit commits offsets and prints the result. It returns an error only if the member has been fenced.
 func (c *verifiableConsumer) commit(offsets map[string]map[int32]kgo.EpochOffset) error {
 	var failed error
 	ctx := kgo.PreCommitFnContext(c.env.UntilCut(), withoutMetadata)
@@ -236,8 +236,7 @@ func (c *verifiableConsumer) revoked(ctx context.Context, cl *kgo.Client, partit
 	c.lost(ctx, cl, partitions)
 }
 
-// lost prints the same event as revoked, because a Java listener that does not implement
-// onPartitionsLost does so too.
+// lost prints the same event as revoked, matching the default onPartitionsLost of a Java listener.
 func (c *verifiableConsumer) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
 	c.positions.forget(partitions)
 	c.partitionsEvent("partitions_revoked", partitions)

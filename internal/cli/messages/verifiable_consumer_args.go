@@ -68,10 +68,10 @@ func newVerifiableConsumerArgs() *verifiableConsumerArgs {
 // verifiableConsumerPlan is a parsed command line of kafka-verifiable-consumer.
 type verifiableConsumerPlan struct {
 	topic       string
-	maxMessages int64 // negative is no end
+	maxMessages int64 // negative means no limit
 	verbose     bool
 	autocommit  bool
-	closing     time.Duration // the longest time for the last commit and for leaving the group
+	closing     time.Duration // timeout for the final commit and for leaving the group
 	props       client.Props
 }
 

@@ -16,8 +16,7 @@ type eventWriter struct {
 	mu  sync.Mutex
 }
 
-// write prints an event. It starts with the time and the name, followed by the fields of a
-// struct, if there is one.
+// write prints an event: the timestamp and name, followed by the fields of a struct if fields is not nil.
 func (w *eventWriter) write(name string, fields any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // RunVerifiableProducer runs kafka-verifiable-producer.
 func RunVerifiableProducer(env *process.Env, args []string) int {
 	p := newVerifiableProducerArgs()
-	return argparse.Run(p.Parser, env, args, p.plan, produceVerifiably)
+	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableProducer)
 }
 
 // verifiableProducer is one run of kafka-verifiable-producer.
@@ -34,7 +34,7 @@ type verifiableProducer struct {
 	acked      atomic.Int64
 }
 
-func produceVerifiably(env *process.Env, plan *verifiableProducerPlan) error {
+func runVerifiableProducer(env *process.Env, plan *verifiableProducerPlan) error {
 	conf, err := newProducerConfig(plan.props)
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (p *verifiableProducer) send(i int64, now time.Time) {
 		p.acked.Add(1)
 		offset := r.Offset
 		if p.props["acks"] == "0" {
-			offset = -1 // nobody told
+			offset = -1 // the offset is unknown with acks=0
 		}
 		p.events.write("producer_send_success", sentEvent{jsonText{r.Key}, jsonText{r.Value}, offset, r.Topic, r.Partition})
 	})

@@ -62,11 +62,11 @@ func newVerifiableProducerArgs() *verifiableProducerArgs {
 // verifiableProducerPlan is a parsed command line of kafka-verifiable-producer.
 type verifiableProducerPlan struct {
 	topic         string
-	maxMessages   int64 // negative is no end
+	maxMessages   int64 // negative means no limit
 	perSecond     int64 // negative means no limit
 	createTime    time.Time
 	prefix        string
-	repeatingKeys int64 // 0 is no keys
+	repeatingKeys int64 // 0 means no keys
 	props         client.Props
 }
 
@@ -85,14 +85,14 @@ func (p *verifiableProducerArgs) plan(env *process.Env, given *argparse.Result) 
 	if err != nil {
 		return nil, err
 	}
-	// The file wins, even for the address.
+	// The properties file takes precedence, even for the bootstrap address.
 	plan.props = client.Props{"bootstrap.servers": given.Value(p.bootstrap), "acks": given.Value(p.acks), "retries": "0"}.Merge(file)
 	plan.props.OrDefault("client.id", "producer-1")
 	return plan, nil
 }
 
-// configFile reads the file given with either name of the option. If it cannot be read, the
-// command line is invalid.
+// configFile reads the file given with the old or the new option name. An unreadable file is reported as a command-line
+// error.
 func configFile(p *argparse.Parser, env *process.Env, given *argparse.Result, old, now *argparse.Argument) (client.Props, error) {
 	path := given.Value(now)
 	if old == nil {

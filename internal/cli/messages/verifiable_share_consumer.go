@@ -21,7 +21,7 @@ import (
 // RunVerifiableShareConsumer runs kafka-verifiable-share-consumer (KIP-932).
 func RunVerifiableShareConsumer(env *process.Env, args []string) int {
 	p := newVerifiableShareConsumerArgs()
-	return argparse.Run(p.Parser, env, args, p.plan, shareVerifiably)
+	return argparse.Run(p.Parser, env, args, p.plan, runVerifiableShareConsumer)
 }
 
 // verifiableShareConsumer is one run of kafka-verifiable-share-consumer.
@@ -32,12 +32,13 @@ type verifiableShareConsumer struct {
 	client *client.Client
 
 	acknowledged int64
-	// renewed records come again without a fetch; next is the place in the pattern of their next outcome.
+	// renewed holds the records that are redelivered without a fetch. next is the index in the pattern of each one's
+	// next acknowledgement.
 	renewed []*kgo.Record
 	next    map[recordPlace]int
 
-	mu      sync.Mutex
-	refused map[partitionEvent]error // by the broker, since the last results were sent
+	mu       sync.Mutex
+	rejected map[partitionEvent]error // acknowledgements rejected by the broker since the last flush
 }
 
 type recordPlace struct {
@@ -45,11 +46,11 @@ type recordPlace struct {
 	offset int64
 }
 
-func shareVerifiably(env *process.Env, plan *verifiableShareConsumerPlan) error {
+func runVerifiableShareConsumer(env *process.Env, plan *verifiableShareConsumerPlan) error {
 	env.UntilStopped()
 	c := &verifiableShareConsumer{
 		verifiableShareConsumerPlan: plan, env: env, events: &eventWriter{env: env}, next: map[recordPlace]int{},
-		refused: map[partitionEvent]error{},
+		rejected: map[partitionEvent]error{},
 	}
 	opts, err := shareOptions(plan.props)
 	if err != nil {
@@ -62,8 +63,8 @@ func shareVerifiably(env *process.Env, plan *verifiableShareConsumerPlan) error 
 	defer a.Close()
 	c.events.write("startup_complete", nil)
 	if err = c.setReset(a); err == nil {
-		// Creating the client joins the group, which must know by then where to begin.
-		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(c.answered))
+		// Creating the client joins the group, so its offset reset strategy must already be set.
+		opts = append(opts, kgo.ConsumeTopics(plan.topic), kgo.ShareAckCallback(c.onAcknowledged))
 		if c.client, err = client.New(env, "ShareConsumer", plan.props, opts...); err != nil {
 			return shareNotConstructed(err)
 		}
@@ -94,7 +95,7 @@ func (c *verifiableShareConsumer) end(err error) error {
 	return nil
 }
 
-// setReset tells the group where to begin.
+// setReset configures the group's offset reset strategy.
 func (c *verifiableShareConsumer) setReset(a *admin.Client) error {
 	if c.reset == "" {
 		return nil
@@ -142,14 +143,14 @@ func (c *verifiableShareConsumer) consume() error {
 	return nil
 }
 
-// sharedEvent has offsets of a partition, in records_consumed and offsets_acknowledged.
+// sharedEvent holds the offsets of a partition in the records_consumed and offsets_acknowledged events.
 type sharedEvent struct {
 	partitionEvent
 	Count   int     `json:"count"`
 	Offsets []int64 `json:"offsets"`
 }
 
-// ackCounts are in the order of Java's hash map.
+// ackCounts counts acknowledgements by type. The fields are in the iteration order of Java's HashMap.
 type ackCounts struct {
 	Accept  int `json:"ACCEPT,omitempty"`
 	Reject  int `json:"REJECT,omitempty"`
@@ -170,8 +171,8 @@ func (n *ackCounts) add(status kgo.AckStatus) {
 	}
 }
 
-// received prints what came and says what becomes of it. Results are sent at once in every mode: the
-// modes of Kafka's tool differ in which call of the Java client sends them.
+// received prints the polled records and acknowledges them. Acknowledgements are sent immediately in every mode; the
+// modes of Kafka's tool differ only in which Java client call sends them.
 func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	offsets, counts := map[partitionEvent][]int64{}, map[partitionEvent]*ackCounts{}
 	for _, r := range records {
@@ -200,7 +201,8 @@ func (c *verifiableShareConsumer) received(records []*kgo.Record) error {
 	return nil
 }
 
-// outcome returns what the pattern says about a record: by its offset, or after a renewal the next one.
+// outcome returns the acknowledgement type for a record: the pattern entry selected by its offset or, after a renewal,
+// the next entry.
 func (c *verifiableShareConsumer) outcome(at recordPlace) kgo.AckStatus {
 	if len(c.pattern) == 0 {
 		return kgo.AckAccept
@@ -216,23 +218,23 @@ func (c *verifiableShareConsumer) outcome(at recordPlace) kgo.AckStatus {
 	return c.pattern[i]
 }
 
-// answered notes which results the broker has refused.
-func (c *verifiableShareConsumer) answered(_ *kgo.Client, results kgo.ShareAckResults) {
+// onAcknowledged records the acknowledgements that the broker rejected.
+func (c *verifiableShareConsumer) onAcknowledged(_ *kgo.Client, results kgo.ShareAckResults) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, r := range results {
 		if r.Err != nil {
-			c.refused[partitionEvent{r.Topic, r.Partition}] = r.Err
+			c.rejected[partitionEvent{r.Topic, r.Partition}] = r.Err
 		}
 	}
 }
 
-// results prints what became of the results: an event for all that were taken, and one for each
-// partition whose results were refused.
+// results prints one event for all accepted acknowledgements, and one for each partition whose acknowledgements were
+// rejected.
 func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, counts map[partitionEvent]*ackCounts) {
 	c.mu.Lock()
-	refused := c.refused
-	c.refused = map[partitionEvent]error{}
+	rejected := c.rejected
+	c.rejected = map[partitionEvent]error{}
 	c.mu.Unlock()
 	type event struct {
 		Count      int           `json:"count"`
@@ -241,7 +243,7 @@ func (c *verifiableShareConsumer) results(offsets map[partitionEvent][]int64, co
 		Success    bool          `json:"success"`
 		Types      *ackCounts    `json:"ackTypeCounts,omitempty"`
 	}
-	for p, err := range refused {
+	for p, err := range rejected {
 		if known, ok := java.AsBrokerError(err); ok {
 			err = known
 		}

@@ -53,10 +53,10 @@ func newVerifiableShareConsumerArgs() *verifiableShareConsumerArgs {
 // verifiableShareConsumerPlan is a parsed command line of kafka-verifiable-share-consumer.
 type verifiableShareConsumerPlan struct {
 	topic       string
-	maxMessages int64 // negative is no end
+	maxMessages int64 // negative means no limit
 	verbose     bool
-	pattern     []kgo.AckStatus // empty: everything is accepted
-	reset       string          // "" leaves the group's
+	pattern     []kgo.AckStatus // if empty, every record is accepted
+	reset       string          // if empty, the group's setting is unchanged
 	props       client.Props
 }
 

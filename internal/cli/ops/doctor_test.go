@@ -123,9 +123,9 @@ func TestDoctorFindsForeignData(t *testing.T) {
 func TestDoctorOfAConsole(t *testing.T) {
 	const node = "process.roles=broker,controller\nnode.id=1\nlisteners=PLAINTEXT://localhost:0\nconsole.listener="
 	_, r := examine(t, writeFile(t, node+"http://0.0.0.0:8080\n"))
-	r.finding(t, warning, "The console at http://0.0.0.0:8080: whoever reaches it sees and changes the cluster")
+	r.finding(t, warning, "The console at http://0.0.0.0:8080: anyone who can connect can view and change the cluster")
 	_, r = examine(t, writeFile(t, node+"https://localhost:8080\nlistener.name.console.ssl.keystore.location=/none\n"))
-	r.finding(t, warning, "Listener console: its certificate cannot be used")
+	r.finding(t, warning, "Listener console: the certificate is unusable")
 	r.not(t, "The console at")
 }
 

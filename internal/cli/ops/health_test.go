@@ -51,22 +51,22 @@ func TestHealth(t *testing.T) {
 // becomes unready or the duration elapses.
 func TestHealthWatches(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
-	asked := 0
+	requests := 0
 	readyUntil := 1 << 20
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if asked++; asked > readyUntil {
+		if requests++; requests > readyUntil {
 			http.Error(w, "the broker is fenced", http.StatusServiceUnavailable)
 		}
 	}))
 	defer srv.Close()
 	health := func() (code, questions int, stayed bool) {
-		asked = 0
+		requests = 0
 		var stderr bytes.Buffer
 		begin := time.Now()
 		const watch = 200 * time.Millisecond
 		code = RunHealth(&process.Env{Stdout: &stderr, Stderr: &stderr, Getenv: func(string) string { return "" }},
 			[]string{"--watch", watch.String(), srv.URL})
-		return code, asked, time.Since(begin) >= watch
+		return code, requests, time.Since(begin) >= watch
 	}
 	if code, questions, _ := health(); code != 0 || questions != 1 {
 		t.Errorf("the first good check: %d after %d questions", code, questions)

@@ -119,8 +119,7 @@ func (t *reassignTool) printCurrent(format string, replicas map[admin.TopicParti
 
 const retryDirMove = 100 * time.Millisecond
 
-// startDirMoves starts the moves between log directories. A broker that does not have the
-// replica yet is asked again.
+// startDirMoves starts the moves between log directories. It retries on brokers that do not host the replica yet.
 func (t *reassignTool) startDirMoves(dirs map[partitionReplica]string) error {
 	timeoutMs, err := t.set.Number(t.timeout)
 	if err != nil {
@@ -203,8 +202,7 @@ func (t *reassignTool) runCancel() error {
 	return t.clearThrottles(m)
 }
 
-// cancelDirMoves cancels moves between log directories by moving each replica to its current
-// directory.
+// cancelDirMoves cancels moves between log directories by moving each replica to its current directory.
 func (t *reassignTool) cancelDirMoves(m *moves) error {
 	dirs, err := replicaDirs(t.admin, m.dirReplicas())
 	if err != nil {
@@ -217,7 +215,7 @@ func (t *reassignTool) cancelDirMoves(m *moves) error {
 		}
 	}
 	if len(back) == 0 {
-		// Kafka's tool does not print a line end here.
+		// Kafka's tool does not print a newline here.
 		t.env.Outf("None of the specified partition moves are active.")
 		return nil
 	}

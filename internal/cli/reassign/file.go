@@ -122,7 +122,7 @@ func (m *moves) add(item java.JSONValue) error {
 	return nil
 }
 
-// checkExecutable does the additional checks of --execute.
+// checkExecutable performs the additional validation for --execute.
 func (m *moves) checkExecutable() error {
 	if len(m.partitions) == 0 {
 		return adminCommandFailed("Partition reassignment list cannot be empty")

@@ -106,7 +106,7 @@ func (t *reassignTool) topicsToMove() ([]string, error) {
 	return topics, nil
 }
 
-// brokerRacks returns the racks of those brokers that exist.
+// brokerRacks returns the given brokers with their racks, omitting brokers that do not exist.
 func (t *reassignTool) brokerRacks(brokers []int32) ([]placement.Broker, error) {
 	cluster, err := t.admin.DescribeCluster(admin.ClusterQuery{})
 	if err != nil {

@@ -75,7 +75,7 @@ func (o *leaderElectionOptions) check() error {
 	case !o.set.Has(o.topic) && o.set.Has(o.partition):
 		return adminCommandFailed("Option partition is only allowed if topic is used")
 	}
-	return joptsimple.RefuseOptions(o.set, o.adminConfig, o.commandConfig)
+	return joptsimple.RejectOptions(o.set, o.adminConfig, o.commandConfig)
 }
 
 // The election types in an ElectLeaders request.

@@ -15,11 +15,11 @@ import (
 
 func TestPrintElection(t *testing.T) {
 	env, stdout, _ := clitest.Env("")
-	refused := java.BrokerError(int16(wire.PreferredLeaderNotAvailable), nil)
+	unavailable := java.BrokerError(int16(wire.PreferredLeaderNotAvailable), nil)
 	err := printElection(env, electPreferred, map[admin.TopicPartition]error{
 		{Topic: "t", Partition: 10}: nil, {Topic: "t", Partition: 9}: nil, {Topic: "a", Partition: 0}: nil,
 		{Topic: "b", Partition: 0}: java.BrokerError(int16(wire.ElectionNotNeeded), nil),
-		{Topic: "z", Partition: 1}: refused, {Topic: "c", Partition: 1}: refused,
+		{Topic: "z", Partition: 1}: unavailable, {Topic: "c", Partition: 1}: unavailable,
 	})
 	want := `Successfully completed leader election (PREFERRED) for partitions a-0, t-9, t-10
 Valid replica already elected for partitions b-0

@@ -154,7 +154,7 @@ type replicaVerifier struct {
 	fetchBytes, maxWaitMs, intervalMs int64
 	ids                               map[string][16]byte
 	replicas                          map[int32][]admin.TopicPartition // by broker
-	offsets                           map[admin.TopicPartition]int64   // the replicas are equal up to here
+	offsets                           map[admin.TopicPartition]int64   // offset up to which the replicas are identical
 	lastReport                        time.Time
 }
 
@@ -244,7 +244,7 @@ func (v *replicaVerifier) collectNone(
 	}
 }
 
-// compare advances each partition as far as its replicas are equal.
+// compare advances each partition's offset as far as its replicas are identical.
 func (v *replicaVerifier) compare(fetched map[admin.TopicPartition][]fetchedReplica) error {
 	worst, worstLag := admin.TopicPartition{}, int64(-1)
 	for _, tp := range admin.SortedPartitions(fetched) {

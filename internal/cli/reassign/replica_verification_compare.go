@@ -28,9 +28,8 @@ func (r *fetchedReplica) next() (batch.Header, bool) {
 	return h, true
 }
 
-// agree compares the batches of all replicas and returns the offset after the last batch that
-// all of them have. If the offsets of batches differ, it ends the tool; if checksums differ,
-// it prints a message.
+// agree compares the batches of all replicas and returns the offset after the last batch that they all have. Differing
+// batch offsets stop the tool; differing checksums are only reported.
 func (v *replicaVerifier) agree(tp admin.TopicPartition, replicas []fetchedReplica, from int64) (int64, error) {
 	for _, r := range replicas {
 		if r.err != nil {

@@ -85,7 +85,7 @@ func alterReassignments(
 	return errs, nil
 }
 
-// replicasOf returns the replicas of all partitions of those topics that exist.
+// replicasOf returns the replicas of every partition of the given topics, ignoring topics that do not exist.
 func replicasOf(a *admin.Client, topics []string) (map[admin.TopicPartition][]int32, error) {
 	resp, err := a.Metadata("describeTopics", sortedCompact(topics))
 	if err != nil {
@@ -129,7 +129,7 @@ func mustHaveTopics(topics []string, replicas map[admin.TopicPartition][]int32) 
 // replicaDir is the log directory of a replica, and the one it is being moved to.
 type replicaDir struct{ current, future string }
 
-// replicaDirs asks the brokers in which log directories the replicas are.
+// replicaDirs returns the log directory of each replica.
 func replicaDirs(a *admin.Client, replicas []partitionReplica) (map[partitionReplica]replicaDir, error) {
 	var brokers []int32
 	for _, r := range replicas {
@@ -162,8 +162,8 @@ func replicaDirs(a *admin.Client, replicas []partitionReplica) (map[partitionRep
 	return found, nil
 }
 
-// alterReplicaDirs returns the replicas whose move has started. Those that their broker does
-// not have yet are missing.
+// alterReplicaDirs starts log directory moves and returns the replicas whose move has started. Replicas that their
+// broker does not host yet are omitted.
 func alterReplicaDirs(a *admin.Client, dirs map[partitionReplica]string) ([]partitionReplica, error) {
 	var begun []partitionReplica
 	for r, dir := range dirs {

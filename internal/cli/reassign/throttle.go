@@ -63,8 +63,8 @@ func idNames(ids []int32) []string {
 	return names
 }
 
-// clearThrottles removes all replication throttles from the cluster's brokers and the topics
-// in a file, since nobody knows which of them the reassignment has set.
+// clearThrottles removes all replication throttles from the cluster's brokers and from the topics in a file, because
+// there is no record of which ones the reassignment set.
 func (t *reassignTool) clearThrottles(m *moves) error {
 	cluster, err := t.admin.DescribeCluster(admin.ClusterQuery{})
 	if err != nil {

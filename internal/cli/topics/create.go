@@ -102,8 +102,8 @@ func (t *topicsTool) replicaAssignment() ([][]int32, error) {
 	return parseAssignment(text)
 }
 
-// configs parses the --config options. The values of known configs are validated here; unknown
-// ones are left to the broker.
+// configs parses the --config options. Values of known configs are validated here; unknown configs are left to the
+// broker.
 func (t *topicsTool) configs() ([]kmsg.CreateTopicsRequestTopicConfig, error) {
 	var configs []kmsg.CreateTopicsRequestTopicConfig
 	for _, pair := range t.set.All(t.config) {

@@ -68,13 +68,13 @@ func (o *deleteRecordsOptions) run(env *process.Env) error {
 		return err
 	}
 	env.Outln("Executing records delete operation")
-	answers := deleteRecords(a, file)
+	results := deleteRecords(a, file)
 	env.Outln("Records delete operation completed:")
 	for _, tp := range file.partitions {
-		if answer := answers[tp]; answer.err != nil {
-			env.Outf("partition: %s\terror: %s\n", tp, java.ExceptionLine(answer.err))
+		if result := results[tp]; result.err != nil {
+			env.Outf("partition: %s\terror: %s\n", tp, java.ExceptionLine(result.err))
 		} else {
-			env.Outf("partition: %s\tlow_watermark: %d\n", tp, answer.lowWatermark)
+			env.Outf("partition: %s\tlow_watermark: %d\n", tp, result.lowWatermark)
 		}
 	}
 	return nil
@@ -98,12 +98,12 @@ func deleteRecords(a *admin.Client, file *recordsFile) map[admin.TopicPartition]
 		}
 		return nil
 	})
-	answers := map[admin.TopicPartition]deletedRecords{}
+	results := map[admin.TopicPartition]deletedRecords{}
 	for _, shard := range shards {
 		if shard.Err != nil {
 			for _, rt := range shard.Req.(*kmsg.DeleteRecordsRequest).Topics {
 				for _, rp := range rt.Partitions {
-					answers[admin.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = deletedRecords{err: err}
+					results[admin.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}] = deletedRecords{err: err}
 				}
 			}
 			continue
@@ -111,12 +111,12 @@ func deleteRecords(a *admin.Client, file *recordsFile) map[admin.TopicPartition]
 		for _, rt := range shard.Resp.(*kmsg.DeleteRecordsResponse).Topics {
 			for _, rp := range rt.Partitions {
 				tp := admin.TopicPartition{Topic: rt.Topic, Partition: rp.Partition}
-				answers[tp] = deletedRecords{rp.LowWatermark, java.BrokerError(rp.ErrorCode, nil)}
+				results[tp] = deletedRecords{rp.LowWatermark, java.BrokerError(rp.ErrorCode, nil)}
 				logDeleteError(a, tp, wire.ErrorCode(rp.ErrorCode))
 			}
 		}
 	}
-	return answers
+	return results
 }
 
 func logDeleteError(a *admin.Client, tp admin.TopicPartition, code wire.ErrorCode) {

@@ -13,7 +13,7 @@ import (
 	"github.com/brolga-io/brolga/internal/wire"
 )
 
-// describedTopic is what kafka-topics --describe knows about a topic.
+// describedTopic holds the details that kafka-topics --describe prints for a topic.
 type describedTopic struct {
 	name       string
 	id         wire.UUID
@@ -22,7 +22,7 @@ type describedTopic struct {
 }
 
 type describedPartition struct {
-	partition, leader     int32 // leader -1: none
+	partition, leader     int32 // leader is -1 if there is none
 	replicas, isr         []int32
 	elr, lastKnownELR     []int32
 	adding, removing, all []int32 // set while the partition is being reassigned
@@ -55,7 +55,7 @@ func (t *topicsTool) describeTopics() error {
 	return nil
 }
 
-// describedTopics looks up the topics by id if there is one, otherwise by name.
+// describedTopics looks up the topics by ID if there is one, otherwise by name.
 func (t *topicsTool) describedTopics() ([]*describedTopic, error) {
 	id, err := t.wantedID()
 	if err != nil {

@@ -24,7 +24,7 @@ func FuzzOptionValues(f *testing.F) {
 	})
 }
 
-// FuzzRecordsFile checks that no content of the file of kafka-delete-records makes its parser panic.
+// FuzzRecordsFile verifies that the parser for the kafka-delete-records input file never panics.
 func FuzzRecordsFile(f *testing.F) {
 	for _, s := range []string{`{"version":1,"partitions":[{"topic":"t","partition":0,"offset":5}]}`, `{"partitions":[]}`,
 		`[]`, `{"a":{}}`, "a\nb\n", "\x00", ""} {

@@ -87,7 +87,7 @@ func (o *topicsOptions) acceptReports(p *joptsimple.Parser) {
 		"Exclude internal topics when listing or describing topics. By default, the internal topics are included.")
 }
 
-// parse parses a command line and finds the same errors as Kafka's tool, in the same order.
+// parse parses a command line, reporting the same errors as Kafka's tool in the same order.
 func (o *topicsOptions) parse(env *process.Env, args []string) (err error) {
 	if len(args) == 0 {
 		return joptsimple.Usage("Create, delete, describe, or change a topic.")
@@ -140,7 +140,7 @@ func (o *topicsOptions) checkCombinations() error {
 	actions := []*joptsimple.Option{o.alter, o.create, o.describe, o.list, o.delete}
 	only := func(used *joptsimple.Option, allowed ...*joptsimple.Option) error {
 		others := slices.DeleteFunc(slices.Clone(actions), func(a *joptsimple.Option) bool { return slices.Contains(allowed, a) })
-		return joptsimple.RefuseOptions(o.set, used, others...)
+		return joptsimple.RejectOptions(o.set, used, others...)
 	}
 	err := cmp.Or(
 		only(o.config, o.alter, o.create),
@@ -148,19 +148,19 @@ func (o *topicsOptions) checkCombinations() error {
 		only(o.replicationFactor, o.create),
 		only(o.assignment, o.alter, o.create))
 	if err == nil && o.set.Has(o.create) {
-		err = joptsimple.RefuseOptions(o.set, o.assignment, o.partitions, o.replicationFactor)
+		err = joptsimple.RejectOptions(o.set, o.assignment, o.partitions, o.replicationFactor)
 	}
 	if err != nil {
 		return err
 	}
 	for _, report := range o.reports() {
-		if err := cmp.Or(only(report, o.describe), joptsimple.RefuseOptions(o.set, report, o.overrides)); err != nil {
+		if err := cmp.Or(only(report, o.describe), joptsimple.RejectOptions(o.set, report, o.overrides)); err != nil {
 			return err
 		}
 	}
 	return cmp.Or(
 		only(o.overrides, o.describe),
-		joptsimple.RefuseOptions(o.set, o.overrides, o.reports()...),
+		joptsimple.RejectOptions(o.set, o.overrides, o.reports()...),
 		only(o.ifExists, o.alter, o.delete, o.describe),
 		only(o.ifNotExists, o.create),
 		only(o.excludeInternal, o.list, o.describe))

@@ -23,7 +23,7 @@ const partitionRule = `([^:,]*)(?::(?:([0-9]*)|(?:([0-9]*)-([0-9]*))))?`
 
 var partitionRulePattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile("^" + partitionRule + "$") })
 
-// newPartitionFilter returns a filter for a topic pattern and a list of partition ids. If
+// newPartitionFilter returns a filter for a topic pattern and a list of partition IDs. If
 // either is empty, it matches everything.
 func newPartitionFilter(topic, ids string) (partitionFilter, error) {
 	if topic == "" {
@@ -66,7 +66,7 @@ func parsePartitionRules(text string) (partitionFilter, error) {
 func parsePartitionRule(rule string) (partitionFilter, error) {
 	m := partitionRulePattern().FindStringSubmatch(rule)
 	if m == nil {
-		// In Java this exception is the cause of another one.
+		// Java wraps this exception in another one, so its class name is part of the message.
 		return nil, fmt.Errorf("org.apache.kafka.tools.TerseException: Invalid rule specification: %s", rule)
 	}
 	topic := m[1]

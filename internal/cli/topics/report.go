@@ -93,8 +93,8 @@ func (p describedPartition) replicationFactor() int {
 	return len(p.replicas)
 }
 
-// line only includes eligible leader replicas if there are any, so that scripts usually see
-// the format they know.
+// line formats a partition. It includes the eligible leader replicas only if there are any, so that scripts usually see
+// the familiar format.
 func (p describedPartition) line(topic string) string {
 	leader := "none"
 	if p.leader >= 0 {

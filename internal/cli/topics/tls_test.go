@@ -20,7 +20,8 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/clitest"
 )
 
-// With a properties file, a tool connects to a broker that requires TLS and SCRAM.
+// TestToolOverTLSWithScram verifies that a tool can use a properties file to connect to a broker that requires TLS and
+// SCRAM.
 func TestToolOverTLSWithScram(t *testing.T) {
 	cert, certPEM := selfSigned(t)
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "mailbox"), kfake.EnableSASL(),

@@ -42,7 +42,8 @@ func TestPartitionLine(t *testing.T) {
 	}
 }
 
-// While a reassignment adds replicas, the replication factor does not change.
+// TestReplicationFactor verifies that the reported replication factor does not change while a reassignment adds
+// replicas.
 func TestReplicationFactor(t *testing.T) {
 	for _, c := range []struct {
 		p    describedPartition

@@ -2,7 +2,7 @@ package transactions
 
 import "github.com/brolga-io/brolga/internal/cli/argparse"
 
-// transactionArgs are the sub-commands and options of kafka-transactions.
+// transactionArgs are the subcommands and options of kafka-transactions.
 type transactionArgs struct {
 	*argparse.Parser
 	list, describe, producers, abort, hanging, terminate *argparse.Parser

@@ -17,22 +17,22 @@ import (
 
 type activeProducer = kmsg.DescribeProducersResponseTopicPartitionActiveProducer
 
-// producersAtOnce limits the number of partitions per request.
-const producersAtOnce = 500
+// maxPartitionsPerRequest is the maximum number of partitions per DescribeProducers request.
+const maxPartitionsPerRequest = 500
 
-// describeProducers returns the active producers of partitions, as known to their leaders or,
-// if given, to one broker.
+// describeProducers returns the active producers of partitions, as reported by their leaders or by the specified
+// broker.
 func describeProducers(
 	a *admin.Client, partitions []admin.TopicPartition, broker *int32,
 ) (map[admin.TopicPartition][]activeProducer, error) {
 	found := map[admin.TopicPartition][]activeProducer{}
-	for some := range slices.Chunk(partitions, producersAtOnce) {
+	for some := range slices.Chunk(partitions, maxPartitionsPerRequest) {
 		err := a.Retry("describeProducers", func(ctx context.Context) error {
 			leaders, err := a.Leaders(some)
 			if err != nil {
 				return err
 			}
-			asked := map[int32][]admin.TopicPartition{}
+			byLeader := map[int32][]admin.TopicPartition{}
 			for _, tp := range some {
 				leader, exists := leaders[tp]
 				switch {
@@ -41,11 +41,11 @@ func describeProducers(
 				case broker != nil:
 					leader = *broker
 				case leader < 0:
-					return kerr.LeaderNotAvailable // until there is one
+					return kerr.LeaderNotAvailable // retry until a leader is elected
 				}
-				asked[leader] = append(asked[leader], tp)
+				byLeader[leader] = append(byLeader[leader], tp)
 			}
-			for node, of := range asked {
+			for node, of := range byLeader {
 				if err := producersOn(ctx, a, node, of, found, broker != nil); err != nil {
 					return err
 				}
@@ -59,9 +59,8 @@ func describeProducers(
 	return found, nil
 }
 
-// producersOn asks one broker. If it is not the leader any more, the caller can retry. If the
-// user chose the broker, NOT_LEADER_OR_FOLLOWER means that it has no replica, which is an
-// error.
+// producersOn sends DescribeProducers to one broker. If the broker is no longer the leader, the caller can retry. If
+// the user chose the broker, NOT_LEADER_OR_FOLLOWER means that it hosts no replica, which is an error.
 func producersOn(
 	ctx context.Context, a *admin.Client, node int32, partitions []admin.TopicPartition,
 	found map[admin.TopicPartition][]activeProducer, named bool,
@@ -147,8 +146,8 @@ type openTransaction struct {
 	activeProducer
 }
 
-// findHanging prints transactions that no coordinator will ever end: either no transactional
-// id has this producer id, or its transaction does not include the partition.
+// findHanging prints the transactions that no coordinator will ever complete: either no transactional ID has the
+// producer ID, or its transaction does not include the partition.
 func (t *transactionTool) findHanging() error {
 	partitions, err := t.searched()
 	if err != nil {
@@ -189,7 +188,7 @@ func (t *transactionTool) searched() ([]admin.TopicPartition, error) {
 	if t.given.Has(t.args.searchedPartition) {
 		return []admin.TopicPartition{{Topic: topic, Partition: int32(t.given.Number(t.args.searchedPartition))}}, nil
 	}
-	var topics []string // nil: all
+	var topics []string // nil means all topics
 	if topic != "" {
 		topics = []string{topic}
 	}
@@ -213,7 +212,7 @@ func (t *transactionTool) searched() ([]admin.TopicPartition, error) {
 	return all, nil
 }
 
-// unknownToCoordinators removes the transactions that a coordinator will end.
+// unknownToCoordinators filters out the transactions that a coordinator will complete.
 func (t *transactionTool) unknownToCoordinators(open []openTransaction) ([]openTransaction, error) {
 	if len(open) == 0 {
 		return nil, nil

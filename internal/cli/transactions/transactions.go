@@ -109,13 +109,13 @@ func (t *transactionTool) check() error {
 	return nil
 }
 
-// transactionListing is a transactional id and its coordinator.
+// transactionListing is a transactional ID and its coordinator.
 type transactionListing struct {
 	kmsg.ListTransactionsResponseTransactionState
 	coordinator int32
 }
 
-// listTransactions asks every broker for the transactional ids that it coordinates.
+// listTransactions lists the transactional IDs of all coordinators.
 func listTransactions(a *admin.Client, req *kmsg.ListTransactionsRequest) ([]transactionListing, error) {
 	cluster, err := a.DescribeCluster(admin.ClusterQuery{})
 	if err != nil {
@@ -123,8 +123,8 @@ func listTransactions(a *admin.Client, req *kmsg.ListTransactionsRequest) ([]tra
 	}
 	var all []transactionListing
 	for _, node := range cluster.Nodes {
-		ask := *req
-		resp, err := admin.Call[*kmsg.ListTransactionsResponse](a.ForNode(a.Broker(int(node.ID))), "listTransactions", &ask)
+		nodeReq := *req
+		resp, err := admin.Call[*kmsg.ListTransactionsResponse](a.ForNode(a.Broker(int(node.ID))), "listTransactions", &nodeReq)
 		if err != nil {
 			return nil, err
 		}
@@ -163,14 +163,14 @@ func (t *transactionTool) list() error {
 	return nil
 }
 
-// transactionDescription describes a transactional id, as reported by its coordinator.
+// transactionDescription describes a transactional ID, as reported by its coordinator.
 type transactionDescription struct {
 	kmsg.DescribeTransactionsResponseTransactionState
 	coordinator int32
 }
 
-// partitions returns the partitions of the open transaction, including those whose marker is
-// not written yet, sorted.
+// partitions returns the sorted partitions of the open transaction, including those whose marker has not been written
+// yet.
 func (d *transactionDescription) partitions() []admin.TopicPartition {
 	var all []admin.TopicPartition
 	for _, topic := range d.Topics {
@@ -182,8 +182,7 @@ func (d *transactionDescription) partitions() []admin.TopicPartition {
 	return all
 }
 
-// describeTransactions returns the descriptions by transactional id. Each has an error code of
-// its own.
+// describeTransactions returns the descriptions by transactional ID. Each has its own error code.
 func describeTransactions(a *admin.Client, ids []string) (map[string]transactionDescription, error) {
 	req := kmsg.NewPtrDescribeTransactionsRequest()
 	req.TransactionalIDs = ids
@@ -226,7 +225,7 @@ func (t *transactionTool) describe() error {
 	return nil
 }
 
-// forceTerminate aborts the open transaction of a transactional id by fencing its producer, as
+// forceTerminate aborts the open transaction of a transactional ID by fencing its producer, as
 // a new producer with this id would.
 func (t *transactionTool) forceTerminate() error {
 	id := t.given.Value(t.args.terminatedID)
@@ -245,8 +244,7 @@ func (t *transactionTool) forceTerminate() error {
 	return nil
 }
 
-// abort writes an abort marker directly to a partition, for a transaction that the coordinator
-// does not know.
+// abort writes an abort marker directly to a partition, for a transaction that the coordinator does not track.
 func (t *transactionTool) abort() error {
 	tp := admin.TopicPartition{Topic: t.given.Value(t.args.topic), Partition: int32(t.given.Number(t.args.partition))}
 	marker := kmsg.NewWriteTxnMarkersRequestMarker()

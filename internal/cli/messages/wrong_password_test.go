@@ -14,9 +14,9 @@ import (
 	"github.com/brolga-io/brolga/internal/cli/process"
 )
 
-// A consumer with a wrong password says so and ends. It does not try for ever to reach a broker that
-// is there.
-func TestConsumersEndAfterWrongPassword(t *testing.T) {
+// TestConsumersExitOnWrongPassword verifies that a consumer with a wrong password reports the error and exits instead
+// of retrying indefinitely.
+func TestConsumersExitOnWrongPassword(t *testing.T) {
 	t.Parallel()
 	c, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "t"), kfake.EnableSASL(), kfake.Superuser("PLAIN", "alice", "right"))
 	if err != nil {
