@@ -8,9 +8,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestClients: librdkafka, franz-go and sarama each copy a topic in transactions that include
-// the consumer's offsets. Every other transaction is aborted. franz-go uses the protocol of
-// KIP-890, the others the one before.
+// TestClients verifies that librdkafka, franz-go and sarama each copy a topic exactly once, in transactions that
+// include the consumer's offsets. Every other transaction is aborted. franz-go uses the protocol of KIP-890; the others
+// use the previous one.
 func TestClients(t *testing.T) {
 	f := startThree(t)
 	clients := []harness.Client{harness.Librdkafka(), harness.Franz{}, harness.Sarama()}
@@ -34,7 +34,7 @@ func TestClients(t *testing.T) {
 	})
 	n := halt()
 	for _, topic := range copies {
-		harness.Eventually(t, growthLimit, func() error { return checkOnceEach(t, f, topic, n) })
+		harness.Eventually(t, growthTimeout, func() error { return checkOnceEach(t, f, topic, n) })
 	}
 	for _, stop := range stops {
 		stop()

@@ -67,9 +67,9 @@ func configure(t *testing.T, rest, name, config string) {
 	})
 }
 
-// TestConnect: a distributed worker with exactly.once.source.support copies the lines of a
-// file into a topic. Each line arrives once, with its offset in the same transaction. When the
-// worker is killed, its successor continues after the last committed transaction.
+// TestConnect verifies that a distributed worker with exactly.once.source.support copies each line of a file to a topic
+// once, with its offset in the same transaction. When the worker is killed, its successor resumes after the last
+// committed transaction.
 func TestConnect(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "lines")
@@ -93,12 +93,12 @@ func TestConnect(t *testing.T) {
 	awaitGrowth(t, f, "lines", "after the worker was killed")
 	n := stop()
 	harness.Eventually(t, 60*time.Second, func() error {
-		if _, err := fmt.Fprintln(lines, end); err != nil { // a transaction that is due only ends with the next batch
+		if _, err := fmt.Fprintln(lines, end); err != nil { // a transaction that is due is committed only with the next batch
 			t.Fatal(err)
 		}
 		return checkOnceEach(t, f, "lines", n)
 	})
-	p.Kill() // nothing follows the last record
+	p.Kill() // no more records are expected
 	if err := checkOnceEach(t, f, "lines", n); err != nil {
 		t.Error(err)
 	}

@@ -1,13 +1,10 @@
-// Package apps runs popular programs that use transactions against a cluster of three brokers,
-// kills each broker in turn, and checks that no record is lost, duplicated or only partly
-// written.
+// Package apps runs popular transactional applications against a three-broker cluster, kills each broker in turn, and
+// checks that no record is lost or duplicated and no transaction is partially applied.
 //
-// Invariants: a program continues while one broker is down, since two of three are enough. The
-// check reads everything that read_committed consumers see.
+// An application must keep making progress while one broker is down, since two of three suffice. The checks read
+// everything that is visible to read_committed consumers. Only one application runs at a time, because a small machine
+// cannot run more than one JVM.
 //
-// Concurrency: only one program runs at a time, because a small machine cannot cope with more
-// than one JVM.
-//
-// The tests run in make test-apps, which is part of make nightly.
-// With COMPAT_TARGET=kafka the same tests run against Apache Kafka, which validates the tests.
+// The tests run in make test-apps, which is part of make nightly. With COMPAT_TARGET=kafka, the same tests run against
+// Apache Kafka, which validates the tests themselves.
 package apps

@@ -10,9 +10,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestFlink: a KafkaSink with DeliveryGuarantee.EXACTLY_ONCE writes each number once. When the
-// program is killed, its successor commits what a checkpoint has prepared and aborts
-// everything after the checkpoint.
+// TestFlink verifies that a KafkaSink with DeliveryGuarantee.EXACTLY_ONCE writes each number once. When the job is
+// killed, its successor commits the transactions prepared by the last checkpoint and aborts the later ones.
 func TestFlink(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "measured", "copied")
@@ -31,7 +30,7 @@ func TestFlink(t *testing.T) {
 	awaitGrowth(t, f, "copied", "after the program was killed")
 	n := stop()
 	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "copied", n) })
-	p.Kill() // nothing follows the last record
+	p.Kill() // no more records are expected
 	if err := checkOnceEach(t, f, "copied", n); err != nil {
 		t.Error(err)
 	}

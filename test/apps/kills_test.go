@@ -18,7 +18,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// startThree starts three brokers whose topics have three replicas and need two for writing.
+// startThree starts three brokers whose topics have three replicas and min.insync.replicas=2.
 func startThree(t *testing.T) *fleet.Fleet {
 	t.Helper()
 	return fleet.Start(t, 3, "default.replication.factor=3", "min.insync.replicas=2", "transaction.state.log.num.partitions=5")
@@ -68,13 +68,13 @@ func repeatCalls(do func(i int)) (stop func() int) {
 	}
 }
 
-// numbers returns records with numbers, for feed.
+// numbers returns a generator of numbered records for feed.
 func numbers(topic string) func(i int) *kgo.Record {
 	return func(i int) *kgo.Record { return &kgo.Record{Topic: topic, Value: strconv.AppendInt(nil, int64(i), 10)} }
 }
 
-// feed sends the records that next returns for 0, 1, 2… until stop is called, which returns
-// their number. Each is stored exactly once.
+// feed produces the records that next returns for 0, 1, 2… until stop is called, which returns their count. Each is
+// stored exactly once.
 func feed(t *testing.T, f *fleet.Fleet, next func(i int) *kgo.Record) (stop func() int) {
 	t.Helper()
 	client := f.Client(t, kgo.ProducerLinger(0), kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
@@ -98,8 +98,8 @@ func feed(t *testing.T, f *fleet.Fleet, next func(i int) *kgo.Record) (stop func
 	}
 }
 
-// killEach kills and restarts each broker in turn. Committed records must keep arriving in the
-// topic before that and while the broker is down.
+// killEach kills and restarts each broker in turn. Committed records must keep arriving in the topic, both before each
+// kill and while the broker is down.
 func killEach(t *testing.T, f *fleet.Fleet, topic string) {
 	t.Helper()
 	killEachWhile(t, f, func(when string) {
@@ -108,24 +108,24 @@ func killEach(t *testing.T, f *fleet.Fleet, topic string) {
 	})
 }
 
-// killEachWhile is like killEach, with another check of the program's progress.
-func killEachWhile(t *testing.T, f *fleet.Fleet, goesOn func(when string)) {
+// killEachWhile is like killEach, but with a custom check of the application's progress.
+func killEachWhile(t *testing.T, f *fleet.Fleet, checkProgress func(when string)) {
 	t.Helper()
 	for _, n := range f.Nodes {
-		goesOn("before the kill")
+		checkProgress("before the kill")
 		n.Kill()
 		begin := time.Now()
-		goesOn(fmt.Sprintf("while broker %d is down", n.ID))
+		checkProgress(fmt.Sprintf("while broker %d is down", n.ID))
 		t.Logf("broker %d killed: more was committed after %s", n.ID, time.Since(begin).Round(time.Millisecond))
 		n.Start(t)
 		f.AwaitBrokers(t, len(f.Nodes))
 		awaitInSync(t, f)
 	}
-	goesOn("at the end")
+	checkProgress("at the end")
 }
 
-// growthLimit is long, because a JVM may need minutes to start on a busy machine.
-const growthLimit = 4 * time.Minute
+// growthTimeout is long, because a JVM may need minutes to start on a busy machine.
+const growthTimeout = 4 * time.Minute
 
 // awaitGrowth waits until each non-empty partition of a topic has more committed records.
 func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
@@ -133,7 +133,7 @@ func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
 	admin := f.Admin(t)
 	defer admin.Close()
 	var first map[int32]int64
-	harness.Eventually(t, growthLimit, func() error {
+	harness.Eventually(t, growthTimeout, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		offsets, err := admin.ListCommittedOffsets(ctx, topic)
@@ -161,8 +161,7 @@ func awaitGrowth(t *testing.T, f *fleet.Fleet, topic, when string) {
 	})
 }
 
-// awaitInSync waits until all replicas are in sync, so that the next kill does not take the
-// second one.
+// awaitInSync waits until all replicas are in sync, so that the next kill leaves two replicas in the ISR.
 func awaitInSync(t *testing.T, f *fleet.Fleet) {
 	t.Helper()
 	admin := f.Admin(t)
@@ -223,11 +222,11 @@ func committed(t *testing.T, f *fleet.Fleet, topic string) []*kgo.Record {
 	return records
 }
 
-// end returns a record whose only purpose is to make a program end its current transaction.
+// end is the value of a record whose only purpose is to make an application commit its current transaction.
 const end = "end"
 
-// checkOnceEach reports whether a topic contains each number below n exactly once. If that has
-// become impossible, the test fails.
+// checkOnceEach returns nil if a topic contains each number below n exactly once. It fails the test if that can no
+// longer become true.
 func checkOnceEach(t *testing.T, f *fleet.Fleet, topic string, n int) error {
 	t.Helper()
 	seen := map[int]*kgo.Record{}

@@ -23,7 +23,7 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 		"here->there.enabled=true", "here->there.topics=orders",
 		"there->here.enabled=true", "there->here.topics=payments",
 		"emit.heartbeats.enabled=false",
-		// The same number of replicas as each cluster uses itself.
+		// Use each cluster's default replication factor.
 		"replication.factor=-1", "offset-syncs.topic.replication.factor=-1",
 		"offset.storage.replication.factor=-1", "config.storage.replication.factor=-1", "status.storage.replication.factor=-1",
 		"offset.storage.partitions=5", "plugin.discovery=service_load",
@@ -45,8 +45,8 @@ func mirror(t *testing.T, here, there *fleet.Fleet) (run func() *harness.Process
 	return func() *harness.Process { return logOnFailure(t, harness.MirrorMaker(t, properties)) }
 }
 
-// TestMirrorMaker: three brokers of brolga and an Apache Kafka exchange records in both
-// directions, each exactly once, even if MirrorMaker is killed.
+// TestMirrorMaker verifies that a three-broker brolga cluster and an Apache Kafka cluster mirror records in both
+// directions exactly once, even if MirrorMaker is killed.
 func TestMirrorMaker(t *testing.T) {
 	there := fleet.Seen(harness.StartKafka(t).Address)
 	here := startThree(t)
@@ -55,19 +55,19 @@ func TestMirrorMaker(t *testing.T) {
 	run := mirror(t, here, there)
 	p := run()
 	stopOrders, stopPayments := feed(t, here, numbers("orders")), feed(t, there, numbers("payments"))
-	goesOn := func(when string) {
+	checkProgress := func(when string) {
 		t.Helper()
 		awaitGrowth(t, there, "here.orders", when)
 		awaitGrowth(t, here, "there.payments", when)
 	}
-	killEachWhile(t, here, goesOn)
+	killEachWhile(t, here, checkProgress)
 	p.Kill()
 	p = run()
-	goesOn("after the program was killed")
+	checkProgress("after the program was killed")
 	orders, payments := stopOrders(), stopPayments()
 	harness.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, there, "here.orders", orders) })
 	harness.Eventually(t, 60*time.Second, func() error { return checkOnceEach(t, here, "there.payments", payments) })
-	p.Kill() // nothing follows the last record
+	p.Kill() // no more records are expected
 	for _, err := range []error{checkOnceEach(t, there, "here.orders", orders), checkOnceEach(t, here, "there.payments", payments)} {
 		if err != nil {
 			t.Error(err)

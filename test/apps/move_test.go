@@ -17,8 +17,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestMoveFromKafka: with the properties in docs/use/moving-from-kafka.md, MirrorMaker copies
-// topics and the committed offsets of their groups from an Apache Kafka.
+// TestMoveFromKafka verifies that with the properties in docs/use/moving-from-kafka.md, MirrorMaker copies topics and
+// committed group offsets from an Apache Kafka cluster.
 func TestMoveFromKafka(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "use", "moving-from-kafka.md"))
 	if err != nil {
@@ -27,7 +27,7 @@ func TestMoveFromKafka(t *testing.T) {
 	from, to := harness.StartKafka(t), harness.Start(t)
 	properties := strings.ReplaceAll(regexp.MustCompile(`(?m)^    clusters=(?:.*\n    )+.*`).FindString(string(text)), "\n    ", "\n")
 	properties = strings.NewReplacer("old:9092", from.Address, "new:9092", to.Address).Replace(strings.TrimSpace(properties))
-	// The document asks people to wait a minute for this.
+	// Shorten the intervals, for which the document has readers wait a minute.
 	for _, key := range []string{"sync.group.offsets", "emit.checkpoints", "refresh.topics", "refresh.groups"} {
 		properties += fmt.Sprintf("\nkafka->brolga.%s.interval.seconds=1", key)
 	}

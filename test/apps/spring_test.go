@@ -9,9 +9,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestSpring: a listener processes orders in transactions that contain the offset, an invoice
-// and a parcel. All of them exist exactly once, although some transactions are rolled back
-// first and the program is killed.
+// TestSpring runs a listener that processes orders in transactions containing the offset, an invoice and a parcel. It
+// verifies that each exists exactly once, although some transactions are rolled back first and the application is
+// killed.
 func TestSpring(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "orders", "invoices", "parcels")

@@ -14,16 +14,15 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestStreams: with exactly_once_v2 each posting is counted exactly once, and the changelog of
-// the counts matches the output. When the program is killed, its successor restores its store
-// from the changelog.
+// TestStreams verifies that with exactly_once_v2, each posting is counted exactly once and the changelog matches the
+// output. When the application is killed, its successor restores the store from the changelog.
 func TestStreams(t *testing.T) {
 	f := startThree(t)
 	createTopics(t, f, 3, "postings", "balances")
 	state := t.TempDir()
 	run := func() *harness.Process {
 		p := logOnFailure(t, harness.JavaProgram(t, "streams", "Ledger", f.Bootstrap(), "bank", state, "postings", "balances"))
-		p.Stdout.Until(t, growthLimit, "running Streams", func(text string) bool { return strings.Contains(text, "state RUNNING") })
+		p.Stdout.Until(t, growthTimeout, "running Streams", func(text string) bool { return strings.Contains(text, "state RUNNING") })
 		return p
 	}
 	p := run()
@@ -57,8 +56,8 @@ func TestStreams(t *testing.T) {
 	}
 }
 
-// checkBalances reports whether the accounts have counted n postings, each once and without
-// gaps in the numbers of an account. If that has become impossible, the test fails.
+// checkBalances returns nil if the accounts have counted n postings, each once and without gaps in an account's
+// sequence. It fails the test if that can no longer become true.
 func checkBalances(t *testing.T, f *fleet.Fleet, n int) error {
 	t.Helper()
 	numbers, seen := map[string]int{}, map[int]bool{}

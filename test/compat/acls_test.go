@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestClientsNeedRights: clients of two libraries log in and may do what kafka-acls has given their
-// user, and before that nothing.
-func TestClientsNeedRights(t *testing.T) {
+// TestClientsNeedACLs verifies that authenticated clients of two libraries are denied until kafka-acls grants their
+// user access, and allowed afterward.
+func TestClientsNeedACLs(t *testing.T) {
 	t.Parallel()
 	b, at := secured(t, []string{"SASL_PLAINTEXT"}, "sasl.enabled.mechanisms=SCRAM-SHA-256,PLAIN",
 		`listener.name.sasl_plaintext.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="a";`,
@@ -32,7 +32,7 @@ func TestClientsNeedRights(t *testing.T) {
 				"--command-config", config, "--topic", topic)
 		},
 		"librdkafka": func(topic string) harness.Result {
-			// PLAIN, for the librdkafka of most distributions has a fault in SCRAM that Kafka refuses too.
+			// Use PLAIN, because the librdkafka in most distributions has a SCRAM bug that Kafka also rejects.
 			args := []string{"-P", "-b", at["SASL_PLAINTEXT"], "-t", topic}
 			for _, setting := range loginOf("librdkafka", "SASL_PLAINTEXT", "PLAIN", "alice", "a") {
 				args = append(args, "-X", setting)
@@ -49,7 +49,7 @@ func TestClientsNeedRights(t *testing.T) {
 		}
 		must("kafka-acls", "--add", "--producer", "--consumer", "--topic", topic, "--group", "readers-",
 			"--resource-pattern-type", "prefixed", "--allow-principal", "User:alice")
-		mustTalk(t, c, at["SASL_PLAINTEXT"], topic, loginOf(c.Name(), "SASL_PLAINTEXT", mechanism, "alice", "a"))
+		mustRoundTrip(t, c, at["SASL_PLAINTEXT"], topic, loginOf(c.Name(), "SASL_PLAINTEXT", mechanism, "alice", "a"))
 	}
 	r := harness.BrolgaTools().Run(t, "", "kafka-topics", "--bootstrap-server", at["SASL_PLAINTEXT"], "--list",
 		"--command-config", commandConfig(t, loginOf("java", "SASL_PLAINTEXT", mechanism, "alice", "a")...))

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// The admin clients of all languages do the same and get the same results.
+// TestAdminClients verifies that the admin clients of all languages get the same results for the same operations.
 func TestAdminClients(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -30,9 +30,9 @@ func TestAdminClients(t *testing.T) {
 			metadata, unknown := "", "UNKNOWN_TOPIC_OR_PARTITION"
 			switch c.Name() {
 			case "java", "java-3.1":
-				metadata = "moved" // kafkajs sends none, and librdkafka's binding reads beyond the end of it
+				metadata = "moved" // kafkajs sends no metadata, and librdkafka's binding reads past its end
 			case "librdkafka":
-				unknown = "UNKNOWN_TOPIC_OR_PART" // its own name of it
+				unknown = "UNKNOWN_TOPIC_OR_PART" // librdkafka's name for the error
 			}
 			want := []string{
 				"cluster\t1\t1",

@@ -206,7 +206,7 @@ func (n *attackedNode) attackAPIs(t *testing.T) {
 			version := api.MaxVersion
 			switch api.ApiKey {
 			case wire.APIKeyFetch, wire.APIKeyProduce:
-				version = 12 // the last with topic names
+				version = 12 // the last version with topic names
 			case wire.APIKeyOffsetCommit, wire.APIKeyOffsetFetch:
 				version = 9
 			case wire.APIKeyJoinGroup:

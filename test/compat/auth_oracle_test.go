@@ -22,17 +22,17 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// comparison is an input line for AuthOracle.java and our own answer to it.
+// comparison is an input line for AuthOracle.java together with brolga's result for it.
 type comparison struct{ line, ours string }
 
-// mustAgree sends all questions to Kafka's own classes and compares the answers, whose number it
-// returns.
-func mustAgree(t *testing.T, questions []comparison) int {
+// mustAgree evaluates all comparisons with Kafka's own classes, checks that the results match, and returns their
+// number.
+func mustAgree(t *testing.T, checks []comparison) int {
 	t.Helper()
 	oracle := harness.JavaProgram(t, "broker", "AuthOracle")
 	var in bytes.Buffer
 	var asked []comparison
-	for _, q := range questions {
+	for _, q := range checks {
 		in.WriteString(q.line + "\n")
 		if !strings.HasPrefix(q.line, "new\t") && !strings.HasPrefix(q.line, "acl\t") {
 			asked = append(asked, q)
@@ -52,7 +52,7 @@ func mustAgree(t *testing.T, questions []comparison) int {
 	different := 0
 	for i, a := range answers {
 		if a == "" {
-			a = "-" // we reject a user whose name a rule has made empty
+			a = "-" // brolga rejects a principal whose mapped name is empty
 		}
 		if a != asked[i].ours && different < 5 {
 			different++
@@ -64,9 +64,9 @@ func mustAgree(t *testing.T, questions []comparison) int {
 
 func anyOf[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
-// TestACLOracle compares random decisions with those of StandardAuthorizer. Two intended
-// differences are left out: Kafka compares single addresses as text, and a name that starts
-// with * escapes a DENY on everything. With BROLGA_ACL_ROUNDS=10 it is a million decisions.
+// TestACLOracle compares random authorization decisions with those of StandardAuthorizer. Two intended differences are
+// excluded: Kafka compares single addresses as text, and in Kafka a name that starts with * escapes a wildcard DENY.
+// BROLGA_ACL_ROUNDS=10 checks a million decisions.
 func TestACLOracle(t *testing.T) {
 	t.Parallel()
 	rounds := 1
@@ -87,7 +87,7 @@ func TestACLOracle(t *testing.T) {
 	t.Logf("%d decisions", asked)
 }
 
-// randomDecisions returns 100,000 questions about 2,500 sets of ACLs.
+// randomDecisions returns 100,000 authorization checks against 2,500 sets of ACLs.
 func randomDecisions(r *rand.Rand) []comparison {
 	const sets, perSet = 2500, 40
 	operations := []auth.Operation{
@@ -97,7 +97,7 @@ func randomDecisions(r *rand.Rand) []comparison {
 		if r.IntN(12) == 0 {
 			return "*"
 		}
-		b := []byte(anyOf(r, "a", "b")) // few names, so that many ACLs are about the same one
+		b := []byte(anyOf(r, "a", "b")) // use few names, so that many ACLs match the same resource
 		for range r.IntN(3) {
 			b = append(b, "aabb*"[r.IntN(5)])
 		}
@@ -109,10 +109,10 @@ func randomDecisions(r *rand.Rand) []comparison {
 		}
 		return "DENIED"
 	}
-	var questions []comparison
+	var checks []comparison
 	for range sets {
 		authorizer := auth.Authorizer{Super: []auth.Principal{auth.User("root")}, Everyone: r.IntN(3) == 0}
-		questions = append(questions, comparison{line: fmt.Sprintf("new\t%v", authorizer.Everyone)})
+		checks = append(checks, comparison{line: fmt.Sprintf("new\t%v", authorizer.Everyone)})
 		acls := map[auth.ACL]bool{}
 		for range r.IntN(12) {
 			acls[auth.ACL{
@@ -126,7 +126,7 @@ func randomDecisions(r *rand.Rand) []comparison {
 		}
 		index := new(auth.Index).Change(nil, slices.Collect(maps.Keys(acls)))
 		for a := range acls {
-			questions = append(questions, comparison{line: fmt.Sprintf("acl\t%d\t%s\t%d\t%s\t%s\t%d\t%d",
+			checks = append(checks, comparison{line: fmt.Sprintf("acl\t%d\t%s\t%d\t%s\t%s\t%d\t%d",
 				a.ResourceType, a.ResourceName, a.PatternType, a.Principal, a.Host, a.Operation, a.Permission)})
 		}
 		for i := range perSet {
@@ -136,20 +136,19 @@ func randomDecisions(r *rand.Rand) []comparison {
 				Host:      netip.MustParseAddr(host), Operation: anyOf(r, operations...), Resource: auth.Topic, Name: name(),
 			}
 			if i%10 == 0 && !strings.Contains(fmt.Sprint(acls), "/") { // Kafka does not support ranges here
-				questions = append(questions, comparison{fmt.Sprintf("any\t%s\t%s\t%d\t%d", q.Principal, host, auth.Write, q.Resource), ""})
+				checks = append(checks, comparison{fmt.Sprintf("any\t%s\t%s\t%d\t%d", q.Principal, host, auth.Write, q.Resource), ""})
 				q.Operation = auth.Write
-				questions[len(questions)-1].ours = verdict(authorizer.DecideAny(index, q))
+				checks[len(checks)-1].ours = verdict(authorizer.DecideAny(index, q))
 				continue
 			}
-			questions = append(questions, comparison{fmt.Sprintf("ask\t%s\t%s\t%d\t%d\t%s", q.Principal, host, q.Operation, q.Resource, q.Name),
+			checks = append(checks, comparison{fmt.Sprintf("ask\t%s\t%s\t%d\t%d\t%s", q.Principal, host, q.Operation, q.Resource, q.Name),
 				verdict(authorizer.Decide(index, &q).Allowed)})
 		}
 	}
-	return questions
+	return checks
 }
 
-// TestNameOracle compares how Java formats the names in certificates, and the results of
-// mapping rules.
+// TestNameOracle compares the formatting of certificate names and the results of principal mapping rules with Java's.
 func TestNameOracle(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 1))
@@ -163,7 +162,7 @@ func TestNameOracle(t *testing.T) {
 		"RULE:CN=(.*?)(,.*)?/$1/", "RULE:.*/x/", "RULE:(.*)/$1@/", `RULE:(\w*=[^,]*),?.*/<$1>/`, "RULE:.*/$1/",
 		"RULE:.*/a$/", "RULE:.*?(?<n>[a-z]+).*/${n}/", "RULE:(.*)/${n}/", `RULE:(.*)/x\$$1/L`,
 	}
-	var questions []comparison
+	var checks []comparison
 	for range 4000 {
 		var name pkix.RDNSequence
 		for range 1 + r.IntN(4) {
@@ -185,7 +184,7 @@ func TestNameOracle(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		questions = append(questions, comparison{"name\t" + base64.StdEncoding.EncodeToString(der), text})
+		checks = append(checks, comparison{"name\t" + base64.StdEncoding.EncodeToString(der), text})
 		rule := anyOf(r, rules...)
 		parsed, err := auth.ParseNameRules(rule)
 		if err != nil {
@@ -195,16 +194,16 @@ func TestNameOracle(t *testing.T) {
 		if err != nil {
 			who = "-"
 		}
-		questions = append(questions, comparison{"rule\t" + rule + "\t" + text, who})
+		checks = append(checks, comparison{"rule\t" + rule + "\t" + text, who})
 	}
-	mustAgree(t, questions)
+	mustAgree(t, checks)
 }
 
-// TestJAASOracle compares how entries of sasl.jaas.config are parsed.
+// TestJAASOracle compares the parsing of sasl.jaas.config entries with Kafka's.
 func TestJAASOracle(t *testing.T) {
 	t.Parallel()
 	const plain, scram = auth.PlainModule, auth.ScramModule
-	var questions []comparison
+	var checks []comparison
 	for _, text := range []string{
 		plain + ` required username="a" password="b";`, scram + " REQUIRED username='a b' password=\"c\\\"d\\\\e\\tf\\101\\0601\" ;",
 		plain + ` required;`,
@@ -223,7 +222,7 @@ func TestJAASOracle(t *testing.T) {
 			}
 			ours = e.Module + " {" + strings.Join(options, ", ") + "}"
 		}
-		questions = append(questions, comparison{"jaas\t" + text, ours})
+		checks = append(checks, comparison{"jaas\t" + text, ours})
 	}
-	mustAgree(t, questions)
+	mustAgree(t, checks)
 }

@@ -21,8 +21,8 @@ type sequence struct {
 	first int32
 }
 
-// batch builds an uncompressed record batch. It has the current time, because a broker that
-// loads a log forgets producers whose last record is more than a day old.
+// batch builds an uncompressed record batch. It uses the current time, because a broker that loads a log expires
+// producers whose last record is more than a day old.
 func batch(s sequence, values ...string) []byte {
 	now := time.Now().UnixMilli()
 	b := kmsg.RecordBatch{

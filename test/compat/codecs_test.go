@@ -12,7 +12,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// Every client writes with every codec and reads the records of all others.
+// TestCodecsBetweenClients verifies that every client can produce with every codec and consume the records of all other
+// clients.
 func TestCodecsBetweenClients(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -64,8 +65,8 @@ func TestCodecsBetweenClients(t *testing.T) {
 	})
 }
 
-// kcat writes with every codec, and franz-go reads the records.
-func TestCodecsOfKcat(t *testing.T) {
+// TestKcatCodecs verifies that franz-go can consume what kcat produces with every codec.
+func TestKcatCodecs(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	for _, codec := range harness.Codecs() {

@@ -85,8 +85,8 @@ func (p *pipe) awaitLines(t *testing.T) {
 	})
 }
 
-// Connect's standalone worker creates the topic and copies lines from file to file. After a
-// restart of the worker or the broker it continues where it stopped.
+// TestConnectStandalone verifies that a standalone Connect worker creates the topic, copies lines from file to file,
+// and resumes after a restart of the worker or the broker.
 func TestConnectStandalone(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()

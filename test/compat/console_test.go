@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// api is a running `brolga console`, used through the same API as its pages.
+// api is a client for the HTTP API of a running `brolga console`.
 type api struct {
 	t   *testing.T
 	url string
@@ -36,10 +36,10 @@ func openConsole(t *testing.T, b *harness.Broker) *api {
 	return &api{t, "http://" + address + "/api/v1/clusters/it/"}
 }
 
-// ask sends a request and decodes the response.
-func ask[A any](a *api, method, path string, body any) A {
+// request sends a request and decodes the response.
+func request[A any](a *api, method, path string, body any) A {
 	a.t.Helper()
-	var answer A
+	var response A
 	b, err := json.Marshal(body)
 	if err != nil {
 		a.t.Fatal(err)
@@ -58,44 +58,45 @@ func ask[A any](a *api, method, path string, body any) A {
 	if err != nil || resp.StatusCode != http.StatusOK {
 		a.t.Fatalf("%s %s: %d %s (%v)", method, path, resp.StatusCode, text, err)
 	}
-	if err := json.Unmarshal(text, &answer); err != nil {
+	if err := json.Unmarshal(text, &response); err != nil {
 		a.t.Fatalf("%s %s: %v in %s", method, path, err, text)
 	}
-	return answer
+	return response
 }
 
-// Part B of the lab through the console's API, and the other requests of its pages, with
-// brolga and with Apache Kafka.
+// TestConsole runs part B of the lab and the other UI requests through the console's API, against either brolga or
+// Apache Kafka.
 func TestConsole(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	a := openConsole(t, b)
-	ask[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
+	request[view.Done](a, "POST", "topics", view.NewTopic{Name: "mytopic", Partitions: 5, ReplicationFactor: 1})
 	text, key := "hello", "my key"
-	keyless := ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
-	keyed := ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
+	keyless := request[view.Produced](a, "POST", "topics/mytopic/messages",
+		view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 10})
+	keyed := request[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{
 		Messages: []view.NewMessage{{Key: &key, Value: &text}}, Copies: 10, Compression: "zstd",
 	})
 	if len(keyless.Partitions) != 5 || len(keyed.Partitions) != 1 || keyed.Partitions[0].Partition != 3 {
 		t.Errorf("written %+v and %+v", keyless.Partitions, keyed.Partitions)
 	}
-	page := ask[view.MessagePage](a, "GET", "topics/mytopic/messages?limit=100", nil)
+	page := request[view.MessagePage](a, "GET", "topics/mytopic/messages?limit=100", nil)
 	if len(page.Messages) != 20 || page.Messages[0].Compression != "zstd" {
 		t.Errorf("%d messages", len(page.Messages))
 	}
-	topic := ask[view.Topic](a, "GET", "topics/mytopic", nil)
+	topic := request[view.Topic](a, "GET", "topics/mytopic", nil)
 	if topic.Records != 20 || topic.ReplicationFactor != 1 || topic.ID == "" || !topic.PartitionList[0].Replicas[0].InSync {
 		t.Errorf("topic %+v", topic)
 	}
 	t.Run("group", func(t *testing.T) { consoleGroup(t, a, b) })
 	t.Run("configs", func(t *testing.T) { consoleConfigs(t, a) })
 	t.Run("cluster", func(t *testing.T) { consoleCluster(t, a) })
-	ask[view.DeletedRecords](a, "POST", "topics/mytopic/purge", nil)
-	if topic := ask[view.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
+	request[view.DeletedRecords](a, "POST", "topics/mytopic/purge", nil)
+	if topic := request[view.Topic](a, "GET", "topics/mytopic", nil); topic.Records != 0 {
 		t.Errorf("after purging there are %d records", topic.Records)
 	}
-	ask[view.Done](a, "DELETE", "topics/mytopic", nil)
-	if page := ask[view.TopicPage](a, "GET", "topics", nil); page.Total != 0 {
+	request[view.Done](a, "DELETE", "topics/mytopic", nil)
+	if page := request[view.TopicPage](a, "GET", "topics", nil); page.Total != 0 {
 		t.Errorf("after deleting there are %+v", page.Topics)
 	}
 }
@@ -113,9 +114,9 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 		t.Fatal(err)
 	}
 	text := "later"
-	ask[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
+	request[view.Produced](a, "POST", "topics/mytopic/messages", view.Produce{Messages: []view.NewMessage{{Value: &text}}, Copies: 5})
 	harness.Eventually(t, 20*time.Second, func() error {
-		page := ask[view.GroupPage](a, "GET", "groups", nil)
+		page := request[view.GroupPage](a, "GET", "groups", nil)
 		if len(page.Groups) != 1 || page.Groups[0].Lag != 5 || page.Groups[0].Members != 1 {
 			return fmt.Errorf("groups %+v", page.Groups)
 		}
@@ -123,56 +124,56 @@ func consoleGroup(t *testing.T, a *api, b *harness.Broker) {
 	})
 	c.CloseAllowingRebalance()
 	harness.Eventually(t, 20*time.Second, func() error {
-		if g := ask[view.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
+		if g := request[view.Group](a, "GET", "groups/Pizza", nil); g.State != "Empty" || g.Why[0].Code != "no_members" {
 			return fmt.Errorf("group %+v", g)
 		}
 		return nil
 	})
-	r := ask[view.ResetResult](a, "POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest})
+	r := request[view.ResetResult](a, "POST", "groups/Pizza/reset", view.Reset{To: view.ResetEarliest})
 	if r.Reread != 20 {
 		t.Errorf("reset %+v", r)
 	}
-	ask[view.Done](a, "DELETE", "groups/Pizza", nil)
+	request[view.Done](a, "DELETE", "groups/Pizza", nil)
 }
 
 func consoleConfigs(t *testing.T, a *api) {
-	ask[view.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
+	request[view.Done](a, "PATCH", "topics/mytopic/configs", view.ConfigChange{Set: map[string]string{"retention.ms": "123456"}})
 	harness.Eventually(t, 10*time.Second, func() error {
-		for _, c := range ask[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
+		for _, c := range request[view.ConfigList](a, "GET", "topics/mytopic/configs", nil).Configs {
 			if c.Name == "retention.ms" && *c.Value == "123456" && c.Source == "topic" {
 				return nil
 			}
 		}
 		return fmt.Errorf("retention.ms was not changed")
 	})
-	d := ask[view.TopicDefaults](a, "GET", "topic-defaults", nil)
+	d := request[view.TopicDefaults](a, "GET", "topic-defaults", nil)
 	if len(d.Configs) < 20 || d.Partitions < 1 || d.Brokers != 1 {
 		t.Errorf("defaults: %d configs, %d partitions", len(d.Configs), d.Partitions)
 	}
-	ask[view.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
-	if configs := ask[view.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
+	request[view.Done](a, "PATCH", "brokers/default/configs", view.ConfigChange{Set: map[string]string{"log.cleaner.threads": "2"}})
+	if configs := request[view.ConfigList](a, "GET", "brokers/1/configs", nil).Configs; len(configs) < 100 {
 		t.Errorf("a broker has %d configs", len(configs))
 	}
 }
 
 func consoleCluster(t *testing.T, a *api) {
-	o := ask[view.Overview](a, "GET", "overview", nil)
+	o := request[view.Overview](a, "GET", "overview", nil)
 	if o.Verdict.Status != view.LevelGood || len(o.Brokers) != 1 || o.ClusterID == "" || o.FirstRun {
 		t.Errorf("overview %+v", o)
 	}
-	if q := ask[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {
+	if q := request[view.Quorum](a, "GET", "quorum", nil); len(q.Voters) != 1 || q.Leader != q.Voters[0].ID {
 		t.Errorf("quorum %+v", q)
 	}
 	harness.Eventually(t, 20*time.Second, func() error {
-		if br := ask[view.Broker](a, "GET", "brokers/1", nil); len(br.LogDirList) != 1 || br.LogDirList[0].Replicas == 0 {
+		if br := request[view.Broker](a, "GET", "brokers/1", nil); len(br.LogDirList) != 1 || br.LogDirList[0].Replicas == 0 {
 			return fmt.Errorf("broker %+v", br)
 		}
 		return nil
 	})
-	ask[view.Reassignments](a, "GET", "reassignments", nil)
-	ask[view.ProducerList](a, "GET", "topics/mytopic/producers", nil)
-	ask[view.Elected](a, "POST", "topics/mytopic/elect-leaders", view.Election{})
-	if f := ask[view.LearnFacts](a, "GET", "learn", nil); f.WithKey != 10 || f.Keyless != 15 {
+	request[view.Reassignments](a, "GET", "reassignments", nil)
+	request[view.ProducerList](a, "GET", "topics/mytopic/producers", nil)
+	request[view.Elected](a, "POST", "topics/mytopic/elect-leaders", view.Election{})
+	if f := request[view.LearnFacts](a, "GET", "learn", nil); f.WithKey != 10 || f.Keyless != 15 {
 		t.Errorf("the tour sees %+v", f)
 	}
 }

@@ -13,13 +13,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// shortest allows the short timeouts that the groups get from shortGroup.
-var shortest = []string{
+// shortTimeoutLimits holds the broker settings that permit the timeouts that shortGroup sets.
+var shortTimeoutLimits = []string{
 	"group.consumer.min.session.timeout.ms=1000", "group.consumer.min.heartbeat.interval.ms=100", "group.min.session.timeout.ms=1000",
 }
 
-// shortGroup gives the members of a group with the consumer protocol (KIP-848) short timeouts. With the
-// broker's own a test would miss every deadline.
+// shortGroup sets short timeouts for a group that uses the consumer protocol (KIP-848). With the broker defaults, the
+// tests would miss their deadlines.
 func shortGroup(t *testing.T, b *harness.Broker, group string) {
 	t.Helper()
 	mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", group,
@@ -36,14 +36,14 @@ func mustRun(t *testing.T, b *harness.Broker, tool string, args ...string) {
 
 const newProtocol = "group.protocol=consumer"
 
-// Members with the consumer protocol share a topic, whatever they are written in, read each record
-// once, and go on when one of them crashes and the broker restarts. The broker finds the topics of a
-// pattern, also later ones, but none that the member may not see.
+// TestConsumerProtocol verifies that clients of different languages share a topic under the consumer protocol, consume
+// each record once, and continue after a member crashes and the broker restarts. It also verifies that a regex
+// subscription matches topics created later, but not those that the member may not describe.
 func TestConsumerProtocol(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, append([]string{
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "allow.everyone.if.no.acl.found=true",
-	}, shortest...)...)
+	}, shortTimeoutLimits...)...)
 	shortGroup(t, b, "new")
 	harness.CreateTopic(t, b.Address, "new", 4)
 	harness.CreateTopic(t, b.Address, "nest", 4)
@@ -70,7 +70,7 @@ func TestConsumerProtocol(t *testing.T) {
 	third.Leave(t)
 }
 
-// awaitGroupType waits until the group has that type in lists.
+// awaitGroupType waits until the group is listed with the given type.
 func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 	t.Helper()
 	harness.Eventually(t, 10*time.Second, func() error {
@@ -87,10 +87,11 @@ func awaitGroupType(t *testing.T, b *harness.Broker, group, want string) {
 	})
 }
 
-// A group gets the consumer protocol and loses it again while its members work.
-func TestGroupChangesItsProtocol(t *testing.T) {
+// TestGroupProtocolMigration verifies that a group can upgrade to the consumer protocol and downgrade again while its
+// members keep consuming.
+func TestGroupProtocolMigration(t *testing.T) {
 	t.Parallel()
-	b := harness.Start(t, shortest...)
+	b := harness.Start(t, shortTimeoutLimits...)
 	for _, c := range []struct {
 		older, newer harness.Client
 		assignor     string
@@ -120,10 +121,11 @@ func TestGroupChangesItsProtocol(t *testing.T) {
 	}
 }
 
-// consumer.assignment.interval.ms is the time between two assignments, also when it is changed while a member waits.
+// TestAssignmentInterval verifies that consumer.assignment.interval.ms sets the time between assignments, even if it
+// changes while a member is waiting.
 func TestAssignmentInterval(t *testing.T) {
 	t.Parallel()
-	b := harness.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortest...)...)
+	b := harness.Start(t, append([]string{"group.consumer.max.assignment.interval.ms=3600000"}, shortTimeoutLimits...)...)
 	shortGroup(t, b, "patient")
 	interval := func(ms string) {
 		mustRun(t, b, "kafka-configs", "--alter", "--entity-type", "groups", "--entity-name", "patient",
@@ -150,8 +152,9 @@ func TestAssignmentInterval(t *testing.T) {
 	awaitShares(t, []*harness.Member{one, two}, 2, 2)
 }
 
-// A static member of the consumer protocol that leaves keeps its partitions for its successor, in
-// whatever language that is written. While it lives nobody can take its name.
+// TestStaticConsumers verifies that under the consumer protocol, the partitions of a static member that leaves are kept
+// for its successor, whichever client that uses. It also verifies that the instance ID of a live member cannot be taken
+// over.
 func TestStaticConsumers(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.consumer.min.heartbeat.interval.ms=100", "group.consumer.heartbeat.interval.ms=300")

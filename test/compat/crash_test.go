@@ -19,7 +19,7 @@ import (
 type ledger struct {
 	mu    sync.Mutex
 	acked map[string]string // value by topic-partition@offset
-	grew  chan struct{}     // closed when enough was acknowledged
+	grew  chan struct{}     // closed when enough records have been acknowledged
 	until int
 }
 
@@ -65,8 +65,8 @@ func (l *ledger) write(ctx context.Context, client *kgo.Client, topic, name stri
 	}
 }
 
-// killCount is how often the broker is killed. There are fewer for a JVM, because it takes
-// long to restart.
+// killCount returns the number of times to kill the broker. It is lower for Apache Kafka, because a JVM is slow to
+// restart.
 func killCount() int {
 	if harness.Kafka() {
 		return 3
@@ -74,9 +74,9 @@ func killCount() int {
 	return 12
 }
 
-// A broker that is killed at a random moment comes back with every acknowledged record at its
-// offset, and an idempotent producer that continues causes no duplicates.
-func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
+// TestAcknowledgedRecordsSurviveKill verifies that a broker killed at a random moment recovers every acknowledged
+// record at its offset, and that an idempotent producer's retries cause no duplicates.
+func TestAcknowledgedRecordsSurviveKill(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "acks-all", 3)
@@ -110,7 +110,7 @@ func TestKilledBrokerKeepsWhatItAcknowledged(t *testing.T) {
 	}
 	stop()
 	writers.Wait()
-	// Requests in transit may still be appended and acknowledged, so compare only afterwards.
+	// In-flight requests may still be appended and acknowledged, so wait for them before comparing.
 	for _, client := range []*kgo.Client{all, one} {
 		if err := client.Flush(t.Context()); err != nil {
 			t.Fatal(err)
@@ -165,8 +165,8 @@ func readAll(t *testing.T, address string, topics ...string) map[string]string {
 	return stored
 }
 
-// What a broker knows survives a clean stop as well as a kill.
-func TestRestartKeepsEverything(t *testing.T) {
+// TestStateSurvivesRestart verifies that a broker's state survives both a clean shutdown and a kill.
+func TestStateSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "kept", 3, "retention.ms=123456789")
@@ -185,7 +185,7 @@ func TestRestartKeepsEverything(t *testing.T) {
 	}
 }
 
-// state returns what clients can see of topic kept and group bookmark.
+// state returns the client-visible state of the topic "kept" and the group "bookmark".
 func state(t *testing.T, b *harness.Broker) string {
 	t.Helper()
 	admin := harness.Admin(t, b.Address)

@@ -23,8 +23,8 @@ import (
 
 var update = flag.Bool("update", false, "with COMPAT_TARGET=kafka: record testdata anew")
 
-// DescribeConfigs returns the same as Kafka for a broker, a topic and a group: values,
-// sources, synonyms, types, and which configs are sensitive or read-only.
+// TestDescribeConfigs verifies that DescribeConfigs matches Kafka for a broker, a topic and a group: values, sources,
+// synonyms, types, and the sensitive and read-only flags.
 func TestDescribeConfigs(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "log.retention.hours=24", "log.cleanup.policy=compact", "ssl.keystore.password=secret", "vendor.key=1",

@@ -23,13 +23,13 @@ var diskOverrides = []string{
 
 // writtenData describes what fillDisk has written.
 type writtenData struct {
-	once  sequence // the producer of topic once; first is the first sequence of its last batch
+	once  sequence // the producer of the topic "once"; first is the first sequence of its last batch
 	last  int64    // offset of that batch
-	start int64    // start offset of topic mixed after DeleteRecords
+	start int64    // start offset of the topic "mixed" after DeleteRecords
 	ids   int64    // highest producer id used
 }
 
-// diskTopics have one partition each.
+// diskTopics returns the names of the test topics, each of which has one partition.
 func diskTopics() []string { return []string{"mixed", "odd", "once", "compacted"} }
 
 // fillDisk writes data of every kind: all codecs, several segments and leader epochs, deleted
@@ -49,7 +49,7 @@ func fillDisk(t *testing.T, b *harness.Broker) writtenData {
 	d.start = 150
 	deleteRecords(t, b, "mixed", d.start)
 	for _, codec := range codecs {
-		harness.Send(t, harness.Franz{}, b.Address, []harness.Target{{Topic: "odd", Codec: codec}}, oddRecords())
+		harness.Send(t, harness.Franz{}, b.Address, []harness.Target{{Topic: "odd", Codec: codec}}, edgeCaseRecords())
 	}
 	client := harness.NewFranz(t, b.Address)
 	d.once = newProducerID(t, client)
@@ -96,9 +96,8 @@ func createDiskTopics(t *testing.T, b *harness.Broker) {
 		"min.cleanable.dirty.ratio=0.001", "delete.retention.ms=600000")
 }
 
-// fillMixed writes 120 records, half of them compressible. Timestamps are unordered within a
-// batch, but batches are in order: if only deleted records in a segment reach a timestamp,
-// Kafka does not find an offset for it.
+// fillMixed writes 120 records, half of them compressible. Timestamps are unordered within a batch but ordered across
+// batches, because Kafka finds no offset for a timestamp that only deleted records of a segment reach.
 func fillMixed(t *testing.T, b *harness.Broker, round int, codec string) {
 	t.Helper()
 	for part := range 4 {
@@ -162,7 +161,7 @@ func fillCompacted(t *testing.T, b *harness.Broker) {
 		t.Fatal(err)
 	}
 	written := ends["compacted"][0].Offset
-	// Batches with a producer id may have to be kept, so the records that set the clock have none.
+	// Batches with a producer ID may be retained, so the records that advance the clock are written without one.
 	client := harness.NewFranz(t, b.Address, kgo.DisableIdempotentWrite(), kgo.DefaultProduceTopic("compacted"))
 	harness.Eventually(t, 60*time.Second, func() error {
 		tick := &kgo.Record{Key: []byte("clock"), Value: []byte(time.Now().String())}

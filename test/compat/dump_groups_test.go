@@ -64,8 +64,8 @@ type groupValue struct {
 	} `json:"members"`
 }
 
-// Kafka's kafka-dump-log can decode the records that the group coordinator writes: offsets and
-// classic groups.
+// TestKafkaDumpsOurGroups verifies that Kafka's kafka-dump-log can decode the offset and classic group records that the
+// group coordinator writes.
 func TestKafkaDumpsOurGroups(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()

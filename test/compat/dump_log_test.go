@@ -37,8 +37,7 @@ func dumpLog(t *testing.T, files []string, args ...string) string {
 	return r.Stdout
 }
 
-// gapLines match its messages about segments that do not start with offset 0, and about gaps
-// left by compaction.
+// gapLines matches the tool's messages about segments that do not start at offset 0 and about gaps left by compaction.
 var gapLines = regexp.MustCompile(`(?m)^Non-consecutive offsets in .*\n|^  -?\d+ is followed by \d+\n`)
 
 func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) []string {
@@ -46,8 +45,8 @@ func partitionFiles(t *testing.T, b *harness.Broker, partition, suffix string) [
 	return glob(t, filepath.Join(b.Dir, "data", partition, "*"+suffix))
 }
 
-// Kafka's kafka-dump-log can read every file of a partition, and shows the same records as
-// clients get.
+// TestKafkaDumpsOurFiles verifies that Kafka's kafka-dump-log can read every file of a partition and shows the same
+// records that clients receive.
 func TestKafkaDumpsOurFiles(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()
@@ -116,7 +115,7 @@ func size(b []byte) int {
 	return len(b)
 }
 
-// dumpedIndexes lets Kafka compare each entry of the indexes with the segments.
+// dumpedIndexes has Kafka's tool verify each index entry against the segments.
 func dumpedIndexes(t *testing.T, b *harness.Broker, topic string) {
 	t.Helper()
 	files := append(partitionFiles(t, b, topic+"-0", ".index"), partitionFiles(t, b, topic+"-0", ".timeindex")...)
@@ -152,7 +151,7 @@ func producerStates(t *testing.T, b *harness.Broker, topic string) string {
 
 var producerLine = regexp.MustCompile(`(?s)producerId: (\d+) producerEpoch: (\d+) .*?lastSequence: (\d+) .*?timestamp: (\d+)`)
 
-// dumpedProducers compares it with the latest snapshot of the producers' state.
+// dumpedProducers compares want with the latest producer state snapshot.
 func dumpedProducers(t *testing.T, b *harness.Broker, topic, want string) {
 	t.Helper()
 	files := partitionFiles(t, b, topic+"-0", ".snapshot")

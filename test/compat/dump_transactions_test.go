@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// Kafka's kafka-dump-log can decode the records that the transaction coordinator writes: each
-// state of a transactional id, with the partitions of an open transaction.
+// TestKafkaDumpsOurTransactions verifies that Kafka's kafka-dump-log can decode the records that the transaction
+// coordinator writes: each state of a transactional ID, with the partitions of an open transaction.
 func TestKafkaDumpsOurTransactions(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()

@@ -31,7 +31,7 @@ const (
 	operationsEnd  = " ;; "
 )
 
-// resources are the resources for each kind. For "create" a topic is created with the configs.
+// resources maps each kind to the resource to alter. For "create", a topic is created with the configs.
 var resources = map[string]struct {
 	kind kmsg.ConfigResourceType
 	name string
@@ -47,8 +47,8 @@ var resources = map[string]struct {
 
 // dynamicDifferences lists the keys and values for which brolga intentionally responds
 // differently. An empty key or value matches any.
-var dynamicDifferences = []struct{ key, value, answer string }{
-	// Kafka accepts some text as a number and then calculates with it.
+var dynamicDifferences = []struct{ key, value, response string }{
+	// Kafka accepts NaN as a number and then computes with it.
 	{"", "NaN", "INVALID_* Invalid value NaN for configuration *: Not a number of type DOUBLE"},
 	{"", "1e400", "INVALID_* Invalid value 1e400 for configuration *: Not a number of type DOUBLE"},
 	// Kafka's messages are "/ by zero" and "begin 0, end -1, length 1", or contain class names.
@@ -56,18 +56,18 @@ var dynamicDifferences = []struct{ key, value, answer string }{
 	{"max.connections.per.ip.overrides", "",
 		"INVALID_REQUEST Error parsing configuration property 'max.connections.per.ip.overrides': * is not of the form host:limit"},
 	{"metric.reporters", "", "INVALID_REQUEST Invalid value * for configuration metric.reporters: Class * could not be found."},
-	// If there are two errors, the other one is reported.
+	// The input has two errors, and brolga reports the other one.
 	{"log.cleanup.policy", "a,a",
 		"INVALID_REQUEST Invalid value a for configuration log.cleanup.policy: String must be one of: compact, delete"},
-	// Kafka can open and close listeners at run time, and change more settings that only take
-	// effect at start in brolga.
+	// Kafka can open and close listeners at run time, and can change some other settings that brolga reads only at
+	// startup.
 	{"config.providers", "", "INVALID_REQUEST config.providers is read when the broker starts: *"},
 	{"num.recovery.threads.per.data.dir", "", "INVALID_REQUEST num.recovery.threads.per.data.dir is read when the broker starts: *"},
 	{"listeners", "", "INVALID_REQUEST listeners is read when the broker starts: *"},
 	{"listener.security.protocol.map", "", "INVALID_REQUEST listener.security.protocol.map is read when the broker starts: *"},
 }
 
-// agrees reports whether a response is the same as Kafka's, or the intended one instead.
+// agrees reports whether a response matches Kafka's or an intended difference.
 func agrees(got, want, ops string) bool {
 	if got == want {
 		return true
@@ -75,7 +75,7 @@ func agrees(got, want, ops string) bool {
 	key, value, _ := strings.Cut(ops, "=")
 	for _, d := range dynamicDifferences {
 		if (d.key == "" || d.key == key) && (d.value == "" || d.value == value) {
-			if ok, _ := path.Match(d.answer, strings.ReplaceAll(got, "/", "|")); ok {
+			if ok, _ := path.Match(d.response, strings.ReplaceAll(got, "/", "|")); ok {
 				return true
 			}
 		}
@@ -83,10 +83,10 @@ func agrees(got, want, ops string) bool {
 	return false
 }
 
-// TestDynamicConfigs repeats changes of every dynamic key of every kind of resource. The
-// values are the default, the minimum and maximum, one beyond each, zero, -1, invalid text and
-// an empty one. Rules that involve several keys are included. brolga accepts what Kafka
-// accepts and rejects everything else with the same error code and message.
+// TestDynamicConfigs replays recorded changes to every dynamic key of every resource type. The values are the default,
+// the minimum and maximum, one beyond each, zero, -1, invalid text and the empty string. Rules that involve several
+// keys are also covered. brolga must accept what Kafka accepts and reject everything else with the same error code and
+// message.
 func TestDynamicConfigs(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -137,17 +137,17 @@ func dynamicKeys() map[string][]config.Def {
 	}
 }
 
-// recordDynamicConfigs records the responses of an Apache Kafka.
+// recordDynamicConfigs records the responses of an Apache Kafka broker.
 func recordDynamicConfigs(t *testing.T, client *kgo.Client) {
 	var out strings.Builder
 	record := func(kind, ops string) {
-		answer, legacy := change(t, client, kind, ops, false), "-"
+		response, legacy := change(t, client, kind, ops, false), "-"
 		if hasLegacy(kind, ops) {
-			if l := change(t, client, kind, ops, true); l != answer {
+			if l := change(t, client, kind, ops, true); l != response {
 				legacy = l
 			}
 		}
-		fmt.Fprintf(&out, "%s\t%s\t%s\t%s\n", kind, ops, answer, legacy)
+		fmt.Fprintf(&out, "%s\t%s\t%s\t%s\n", kind, ops, response, legacy)
 	}
 	keys := dynamicKeys()
 	for _, kind := range []string{"cluster", "broker", "topic", "create", "group", "client-metrics"} {
@@ -173,8 +173,8 @@ func recordDynamicConfigs(t *testing.T, client *kgo.Client) {
 	}
 }
 
-// valuesOf returns the values to test for a key: the default, the ends of its range, one
-// beyond each, zero, -1, invalid text and an empty one. For a read-only key, one is enough.
+// valuesOf returns the values to test for a key: the default, the bounds of its range, one beyond each, zero, -1,
+// invalid text and the empty string. A read-only key needs only one value.
 func valuesOf(d config.Def, kind string) []string {
 	if (kind == "cluster" || kind == "broker") && d.Update == config.ReadOnly && !d.DynamicOnly {
 		return []string{d.Default}
@@ -206,7 +206,7 @@ func valuesOf(d config.Def, kind string) []string {
 	return slices.Compact(values)
 }
 
-// operation is a change of a key. Its type has the number used in IncrementalAlterConfigs.
+// operation is a change to one key. Its type is the IncrementalAlterConfigs operation code.
 type operation struct {
 	name, value string
 	op          kmsg.IncrementalAlterConfigOp
@@ -262,7 +262,7 @@ func change(t *testing.T, client *kgo.Client, kind, ops string, legacy bool) str
 	return kerr.TypedErrorForCode(code).Message + " " + withoutJava(deref(message))
 }
 
-// withoutJava removes what Kafka's exceptions add around the message.
+// withoutJava strips the exception text that Kafka wraps around a message.
 func withoutJava(message string) string {
 	message = strings.TrimPrefix(message, "requirement failed: ")
 	if rest, ok := strings.CutPrefix(message, "Invalid value org.apache.kafka.common.config.ConfigException: "); ok {
@@ -289,8 +289,8 @@ func alter(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResourceType
 	if err != nil {
 		return 0, nil, err
 	}
-	answer := resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
-	return answer.ErrorCode, answer.ErrorMessage, nil
+	response := resp.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]
+	return response.ErrorCode, response.ErrorMessage, nil
 }
 
 func alterLegacy(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResourceType, name, ops string) (int16, *string, error) {
@@ -299,7 +299,7 @@ func alterLegacy(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResour
 	r := kmsg.NewAlterConfigsRequestResource()
 	r.ResourceType, r.ResourceName = kind, name
 	if kind == kmsg.ConfigResourceTypeBroker && name == "" && !strings.Contains(ops, "min.insync.replicas=") {
-		ops += operationsEnd + "min.insync.replicas=1" // AlterConfigs has no deletion: it deletes all keys that are not given
+		ops += operationsEnd + "min.insync.replicas=1" // AlterConfigs has no delete operation; it removes every key that is not listed
 	}
 	for _, o := range parseOperations(ops) {
 		c := kmsg.NewAlterConfigsRequestResourceConfig()
@@ -311,8 +311,8 @@ func alterLegacy(ctx context.Context, client *kgo.Client, kind kmsg.ConfigResour
 	if err != nil {
 		return 0, nil, err
 	}
-	answer := resp.(*kmsg.AlterConfigsResponse).Resources[0]
-	return answer.ErrorCode, answer.ErrorMessage, nil
+	response := resp.(*kmsg.AlterConfigsResponse).Resources[0]
+	return response.ErrorCode, response.ErrorMessage, nil
 }
 
 func createWith(ctx context.Context, client *kgo.Client, name, ops string) (int16, *string, error) {
@@ -330,6 +330,6 @@ func createWith(ctx context.Context, client *kgo.Client, name, ops string) (int1
 	if err != nil {
 		return 0, nil, err
 	}
-	answer := resp.(*kmsg.CreateTopicsResponse).Topics[0]
-	return answer.ErrorCode, answer.ErrorMessage, nil
+	response := resp.(*kmsg.CreateTopicsResponse).Topics[0]
+	return response.ErrorCode, response.ErrorMessage, nil
 }

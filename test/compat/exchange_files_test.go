@@ -130,8 +130,8 @@ func endOfEpoch(t *testing.T, b *harness.Broker, topic string, epoch int32) (fou
 	return p.LeaderEpoch, p.EndOffset
 }
 
-// continueTopics writes to topics whose files were exchanged: the producer's state is still
-// known, records are appended, and compaction continues.
+// continueTopics writes to topics whose files were exchanged, and checks that the producer state is intact, records are
+// appended and compaction continues.
 func continueTopics(t *testing.T, b *harness.Broker, d writtenData) {
 	t.Helper()
 	client := harness.NewFranz(t, b.Address)
@@ -142,7 +142,7 @@ func continueTopics(t *testing.T, b *harness.Broker, d writtenData) {
 	if offset, err := produce(t, client, "once", batch(d.once, "next")); err != nil || offset != d.last+3 {
 		t.Errorf("the producer's next batch: offset %d, %v; want %d", offset, err, d.last+3)
 	}
-	// These logs contain producer ids of the other cluster, so do not use them for new producers.
+	// These logs contain producer IDs from the other cluster, so skip past those IDs.
 	for newProducerID(t, client).id < d.ids {
 	}
 	before := harness.AllRecords(t, b.Address, "mixed")

@@ -17,7 +17,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// brolga can use partition directories that Apache Kafka has written and closed.
+// TestOpensKafkasDirectories verifies that brolga can use partition directories that Apache Kafka has written and
+// closed.
 func TestOpensKafkasDirectories(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()
@@ -31,8 +32,8 @@ func TestOpensKafkasDirectories(t *testing.T) {
 	continueTopics(t, to, d)
 }
 
-// Apache Kafka can use partition directories that brolga has written and closed, and finds
-// nothing to repair.
+// TestKafkaOpensOurDirectories verifies that Apache Kafka can use partition directories that brolga has written and
+// closed, and finds nothing to repair.
 func TestKafkaOpensOurDirectories(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()
@@ -52,13 +53,13 @@ func TestKafkaOpensOurDirectories(t *testing.T) {
 	continueTopics(t, to, d)
 }
 
-// exchange moves partition directories from one stopped broker to another and compares what
-// clients see before and after. It returns the log of the second broker's start.
+// exchange moves partition directories from one stopped broker to another and compares the client-visible data before
+// and after. It returns the startup log of the second broker.
 func exchange(t *testing.T, from, to *harness.Broker, topics []string) string {
 	t.Helper()
 	createDiskTopics(t, to)
 	compactionLag(t, to, time.Hour)
-	for leaderEpoch(t, to, "mixed") < leaderEpoch(t, from, "mixed") { // epochs only grow
+	for leaderEpoch(t, to, "mixed") < leaderEpoch(t, from, "mixed") { // leader epochs must not decrease
 		to.Stop(t)
 		to.Restart(t)
 	}

@@ -14,8 +14,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// What admin clients are told about groups with a member, without members, and that do not
-// exist.
+// TestGroupAdmin verifies the admin API responses for an active group, an empty group and a group that does not exist.
 func TestGroupAdmin(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")

@@ -105,7 +105,7 @@ func TestGroupSplitsAndRejoins(t *testing.T) {
 	}
 }
 
-// Members written in different languages agree on an assignor that all of them support.
+// TestMixedGroup verifies that clients of different languages agree on an assignor that they all support.
 func TestMixedGroup(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
@@ -125,8 +125,8 @@ func TestMixedGroup(t *testing.T) {
 	}
 }
 
-// A static member (KIP-345) that comes back in time keeps its partitions without a rebalance.
-// A second member with the same name fences the first.
+// TestStaticMembers verifies that a static member (KIP-345) that rejoins in time keeps its partitions without a
+// rebalance, and that a second member with the same instance ID fences the first.
 func TestStaticMembers(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
@@ -165,8 +165,9 @@ func TestStaticMembers(t *testing.T) {
 	}
 }
 
-// A group continues where it stopped, regardless of which client committed the offsets.
-func TestGroupContinues(t *testing.T) {
+// TestGroupResumesFromCommittedOffsets verifies that a group resumes from its committed offsets, regardless of which client committed
+// them.
+func TestGroupResumesFromCommittedOffsets(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000")
 	for _, c := range harness.Clients() {

@@ -13,10 +13,10 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// A retried batch gets the offset of the first attempt and is not stored again, even if the
-// broker was killed or stopped in between. After a restart Kafka only remembers a producer's
-// last batch and may reject earlier ones.
-func TestDuplicatesAreRemembered(t *testing.T) {
+// TestDuplicatesAreDetectedAfterRestart verifies that a retried batch gets the offset of the first attempt and is not stored
+// again, even across a kill or a shutdown. After a restart, Kafka retains only a producer's last batch and may reject
+// earlier ones.
+func TestDuplicatesAreDetectedAfterRestart(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	harness.CreateTopic(t, b.Address, "once", 1)
@@ -43,7 +43,7 @@ func TestDuplicatesAreRemembered(t *testing.T) {
 	}
 	write(0, 0)
 	write(3, 3)
-	write(0, 0) // again
+	write(0, 0) // retry
 	write(3, 3)
 
 	b.Kill()
@@ -102,7 +102,7 @@ func TestSequencesAreChecked(t *testing.T) {
 	}
 }
 
-// The idempotent producer of every client works with its default settings.
+// TestIdempotentClients verifies that the idempotent producer of every client works with its default settings.
 func TestIdempotentClients(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)

@@ -12,9 +12,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// Clients are told the advertised address of the listener that they have connected to. The
-// lab's containers depend on this.
-func TestListenerDecidesTheAddress(t *testing.T) {
+// TestAdvertisedAddressPerListener verifies that clients receive the advertised address of the listener that they
+// connected to. The lab's containers depend on this.
+func TestAdvertisedAddressPerListener(t *testing.T) {
 	t.Parallel()
 	inside, outside := harness.FreePort(t), harness.FreePort(t)
 	listeners := fmt.Sprintf("INSIDE://127.0.0.1:%d,OUTSIDE://127.0.0.1:%d", inside, outside)

@@ -13,12 +13,12 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// earlier is a time in the past that is recent enough for retention not to matter.
+// earlier returns a past timestamp that is recent enough to be unaffected by retention.
 func earlier() int64 { return time.Now().Add(-time.Hour).UnixMilli() }
 
-// oddRecords are records that a client or a broker could handle incorrectly. All are for
-// partition 0 and have their own timestamps, so that they can be compared exactly.
-func oddRecords() []harness.Record {
+// edgeCaseRecords returns edge-case records that a client or broker might mishandle. All are for partition 0 and have
+// explicit timestamps, so that they can be compared exactly.
+func edgeCaseRecords() []harness.Record {
 	records := []harness.Record{
 		{Key: nil, Value: []byte("no key")},
 		{Key: []byte{}, Value: []byte("empty key")},
@@ -41,12 +41,12 @@ func oddRecords() []harness.Record {
 	return records
 }
 
-// Null and empty values, arbitrary bytes, headers and timestamps are returned unchanged, for
+// TestRecordsRoundTrip verifies that null and empty values, arbitrary bytes, headers and timestamps round-trip between
 // all combinations of clients.
-func TestRecordsComeBack(t *testing.T) {
+func TestRecordsRoundTrip(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
-	want := oddRecords()
+	want := edgeCaseRecords()
 	var topics []string
 	for _, writer := range harness.Clients() {
 		topic := "odd-" + writer.Name()
@@ -74,7 +74,7 @@ func TestRecordsComeBack(t *testing.T) {
 	}
 }
 
-// A header without a value is null, not empty.
+// TestNullHeader verifies that a header without a value is returned as null, not empty.
 func TestNullHeader(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -94,7 +94,7 @@ func TestNullHeader(t *testing.T) {
 	}
 }
 
-// With LogAppendTime the broker's time replaces the producer's.
+// TestLogAppendTime verifies that with LogAppendTime, the broker's timestamp replaces the producer's.
 func TestLogAppendTime(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -118,7 +118,7 @@ var bigProps = map[string][2][]string{
 	"librdkafka": {{"message.max.bytes=8388608"}, {"fetch.message.max.bytes=1048576", "receive.message.max.bytes=100000000"}},
 }
 
-// A record may be larger than a consumer's fetch size (KIP-74).
+// TestBigRecords verifies that a record may be larger than a consumer's fetch size (KIP-74).
 func TestBigRecords(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -140,8 +140,9 @@ func TestBigRecords(t *testing.T) {
 	}
 }
 
-// A batch larger than max.message.bytes is rejected, and the client reports the reason.
-func TestTooBigRecords(t *testing.T) {
+// TestOversizedRecordsAreRejected verifies that a batch larger than max.message.bytes is rejected and that the client reports the
+// reason.
+func TestOversizedRecordsAreRejected(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	names := map[string]string{

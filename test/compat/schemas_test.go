@@ -14,7 +14,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// registry is a running SchemaStore with the content it should have.
+// registry is a running SchemaStore together with its expected contents.
 type registry struct {
 	*harness.Process
 	schemas map[string]string // stored values by key
@@ -43,7 +43,7 @@ func (r *registry) delete(subject string, version int) {
 	delete(r.schemas, schemaKey(subject, version))
 }
 
-// check compares the content of the store's memory.
+// check compares the store's in-memory contents with the expected schemas.
 func (r *registry) check(t *testing.T) {
 	t.Helper()
 	r.dumps++
@@ -72,8 +72,8 @@ func (r *registry) close(t *testing.T) {
 	}
 }
 
-// The storage of a Schema Registry: one instance writes, all read, the topic is compacted to
-// the latest record of each key, and every restart reads it to the end.
+// TestSchemaStore exercises the storage layer of a Schema Registry: one instance writes, all instances read, the topic
+// is compacted to the latest record of each key, and every restart reads it to the end.
 func TestSchemaStore(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()
@@ -107,8 +107,8 @@ func TestSchemaStore(t *testing.T) {
 	}
 }
 
-// compacted waits until only the latest record of each key is left of what was written so far.
-// Later records are needed for the earlier segments to be compacted.
+// compacted waits until only the latest record of each key remains. It keeps writing records, because earlier segments
+// are compacted only after they roll.
 func compacted(t *testing.T, b *harness.Broker, r *registry) {
 	t.Helper()
 	ends, err := harness.Admin(t, b.Address).ListEndOffsets(t.Context(), "_schemas")
@@ -140,8 +140,8 @@ func compacted(t *testing.T, b *harness.Broker, r *registry) {
 	})
 }
 
-// The registry elects its leader in a group with its own protocol type. The metadata is JSON,
-// which the broker must pass on unchanged.
+// TestSchemaRegistryElection verifies the registry's leader election, which uses a group with a custom protocol type
+// and JSON metadata that the broker must pass through unchanged.
 func TestSchemaRegistryElection(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// TestSecureCommand: a newcomer runs `brolga secure`, starts the node, and every client file
-// works as it is. The certificate is renewed while the node runs.
+// TestSecureCommand verifies that after `brolga secure` and starting the node, every generated client file works
+// unmodified, and that the certificate can be renewed while the node runs.
 func TestSecureCommand(t *testing.T) {
 	t.Parallel()
 	dir, port := t.TempDir(), harness.FreePort(t)

@@ -30,7 +30,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// What happens to a client. Only User:admin and User:ANONYMOUS are super users.
+// Possible outcomes for a client. Only User:admin and User:ANONYMOUS are super users.
 const (
 	clientRejected = "rejected"
 	clientDenied   = "authenticated, not a super user"
@@ -39,7 +39,7 @@ const (
 	longSession    = ", session of 30 minutes"
 )
 
-// securityProbe is a client. tls and login are nil if the listener has no TLS or no SASL.
+// securityProbe describes a client. tls and login are nil if the listener does not use TLS or SASL.
 type securityProbe struct {
 	name  string
 	tls   *tls.Config
@@ -47,14 +47,14 @@ type securityProbe struct {
 	want  string
 }
 
-// securityCase is a listener. Its settings get the listener's prefix.
+// securityCase describes a listener. Its settings are applied with the listener's prefix.
 type securityCase struct {
 	name, protocol string
 	settings       []string
 	probes         []securityProbe
 }
 
-// outcome connects, authenticates and sends DescribeAcls, which only a super user is allowed.
+// outcome connects, authenticates and sends DescribeAcls, which only a super user may do.
 func (p securityProbe) outcome(t *testing.T, address string) string {
 	nc, err := net.Dial("tcp", address)
 	if err != nil {
@@ -288,9 +288,9 @@ func tokenCases(t *testing.T, p, other *oauthtest.Provider) (global []string, ca
 	}, cases
 }
 
-// TestSecurityKeysInEveryForm sets the keys that decide which clients are accepted globally, and overrides each on a
-// listener of its own, with the prefix of the listener and, where Kafka has one, of the mechanism. The expected
-// outcomes are Kafka's: COMPAT_TARGET=kafka checks that.
+// TestSecurityKeysInEveryForm sets each key that controls client authentication globally, then overrides it on a
+// separate listener using the listener prefix and, where Kafka supports it, the mechanism prefix. The expected outcomes
+// are Kafka's, which COMPAT_TARGET=kafka verifies.
 func TestSecurityKeysInEveryForm(t *testing.T) {
 	p, other := oauthtest.Start(t, time.Hour), oauthtest.Start(t, time.Hour)
 	if harness.Kafka() {

@@ -12,7 +12,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// stores is a directory with a key and a certificate for this machine in all formats.
+// stores returns a directory with a key and a certificate for this host, in all store formats.
 func stores(t *testing.T) string {
 	t.Helper()
 	dir, err := filepath.Abs("../../internal/auth/testdata")
@@ -52,9 +52,8 @@ func tlsOf(t *testing.T, client string) []string {
 	return []string{"ssl.ca.location=" + dir + "/trust.pem", "ssl.keystore.location=" + dir + "/node.p12", "ssl.keystore.password=secret"}
 }
 
-// mustTalk checks that a client can write and read, and that clients without access get an
-// error.
-func mustTalk(t *testing.T, c harness.Client, address, topic string, props []string) {
+// mustRoundTrip checks that a client can produce and consume, and that clients without access get an error.
+func mustRoundTrip(t *testing.T, c harness.Client, address, topic string, props []string) {
 	t.Helper()
 	records := harness.Lines("a", "b", strings.Repeat("c", 300_000))
 	harness.Send(t, c, address, harness.To(topic), records, props...)
@@ -66,7 +65,7 @@ func mustTalk(t *testing.T, c harness.Client, address, topic string, props []str
 	}
 }
 
-// TestClientsOverTLS: all clients and tools, with their own certificates.
+// TestClientsOverTLS verifies that all clients and tools work over TLS with client certificates.
 func TestClientsOverTLS(t *testing.T) {
 	t.Parallel()
 	b, at := secured(t, []string{"SSL"}, "ssl.client.auth=required", "inter.broker.listener.name=SSL")
@@ -75,7 +74,7 @@ func TestClientsOverTLS(t *testing.T) {
 			topic := "tls-" + c.Name()
 			harness.CreateTopic(t, b.Address, topic, 1)
 			protocol := "security.protocol=SSL"
-			mustTalk(t, c, at["SSL"], topic, append(tlsOf(t, c.Name()), protocol))
+			mustRoundTrip(t, c, at["SSL"], topic, append(tlsOf(t, c.Name()), protocol))
 		})
 	}
 	t.Run("kcat", func(t *testing.T) {
@@ -125,9 +124,9 @@ func loginOf(client, protocol, mechanism, user, password string) []string {
 		module, user, password))
 }
 
-// TestClientsLogIn: all mechanisms, with and without TLS. A wrong password is reported, and
-// requests without a login are not answered.
-func TestClientsLogIn(t *testing.T) {
+// TestClientsAuthenticate verifies all SASL mechanisms, with and without TLS. A wrong password is reported, and
+// unauthenticated requests get no response.
+func TestClientsAuthenticate(t *testing.T) {
 	t.Parallel()
 	const plain = `org.apache.kafka.common.security.plain.PlainLoginModule required username="node" password="n" ` +
 		`user_node="n" user_alice="pa,ss=";`
@@ -150,7 +149,7 @@ func TestClientsLogIn(t *testing.T) {
 				t.Run(protocol+" "+mechanism+" "+c.Name(), func(t *testing.T) {
 					topic := strings.ToLower(protocol + mechanism + c.Name())
 					harness.CreateTopic(t, b.Address, topic, 1)
-					mustTalk(t, c, at[protocol], topic, append(tlsOf(t, c.Name()), loginOf(c.Name(), protocol, mechanism, "alice", "pa,ss=")...))
+					mustRoundTrip(t, c, at[protocol], topic, append(tlsOf(t, c.Name()), loginOf(c.Name(), protocol, mechanism, "alice", "pa,ss=")...))
 				})
 			}
 		}

@@ -29,8 +29,8 @@ func server(t *testing.T, args ...string) *harness.Process {
 	return harness.RunServer(t, t.TempDir(), append(args, "--override", "console.listener=none", "--override", "metrics.listener=none")...)
 }
 
-// A configuration error is reported in one sentence, with exit code 1.
-func TestServerRefusesBadConfig(t *testing.T) {
+// TestServerRejectsInvalidConfig verifies that a configuration error is reported in one line, with exit code 1.
+func TestServerRejectsInvalidConfig(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
 	file := filepath.Join(t.TempDir(), "server.properties")
@@ -64,7 +64,7 @@ func TestServerRefusesBadConfig(t *testing.T) {
 	}
 }
 
-// Unknown keys are listed in one line and have no effect.
+// TestServerToleratesUnknownKeys verifies that unknown keys are logged in one line and otherwise ignored.
 func TestServerToleratesUnknownKeys(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
@@ -83,8 +83,8 @@ func TestServerToleratesUnknownKeys(t *testing.T) {
 	}
 }
 
-// Scripts and containers wait for these lines.
-func TestServerSaysThatItIsReady(t *testing.T) {
+// TestServerLogsReadiness verifies the startup log lines that scripts and containers wait for.
+func TestServerLogsReadiness(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
 	b := harness.Start(t)
@@ -111,7 +111,7 @@ func TestServerSaysThatItIsReady(t *testing.T) {
 	}
 }
 
-// Two processes never use the same data directory.
+// TestServerLocksItsData verifies that two processes cannot use the same data directory.
 func TestServerLocksItsData(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)
@@ -128,7 +128,7 @@ func TestServerLocksItsData(t *testing.T) {
 	harness.CreateTopic(t, b.Address, "undisturbed", 1)
 }
 
-// A node never uses the data directory of another node.
+// TestServerKeepsItsIdentity verifies that a node does not start with the data directory of another node.
 func TestServerKeepsItsIdentity(t *testing.T) {
 	t.Parallel()
 	onlyBrolga(t)

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// sendTexts sends one record for each text, in one batch each.
+// sendTexts produces one record per text, each in its own batch.
 func sendTexts(t *testing.T, b *harness.Broker, topic string, texts ...string) {
 	t.Helper()
 	cl := harness.NewFranz(t, b.Address)
@@ -26,8 +26,7 @@ func sendTexts(t *testing.T, b *harness.Broker, topic string, texts ...string) {
 	}
 }
 
-// awaitLines waits until the program has printed all these lines about records, in any order, and
-// nothing else.
+// awaitLines waits until the program has printed exactly the given record lines, in any order.
 func awaitLines(t *testing.T, p *harness.Process, want ...string) {
 	t.Helper()
 	slices.Sort(want)
@@ -41,8 +40,8 @@ func awaitLines(t *testing.T, p *harness.Process, want ...string) {
 	})
 }
 
-// abortText sends a record in a transaction that is aborted: two offsets that no committed reader sees.
-// Kafka writes the second one a little after its answer.
+// abortText produces a record in an aborted transaction, which takes two offsets that read_committed consumers skip.
+// Kafka writes the marker shortly after its response.
 func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 	t.Helper()
 	cl := harness.NewFranz(t, b.Address, kgo.TransactionalID("aborts"))
@@ -67,8 +66,8 @@ func abortText(t *testing.T, b *harness.Broker, topic, text string) {
 	})
 }
 
-// The settings of a group limit how many records of a partition are locked, whether locks may be renewed, and how long a
-// member that has died is one.
+// TestShareGroupLimits verifies the group configs that limit the number of acquired records per partition, lock
+// renewal, and the session timeout of a dead member.
 func TestShareGroupLimits(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.share.min.session.timeout.ms=1000", "group.share.min.heartbeat.interval.ms=100")
@@ -98,8 +97,8 @@ func TestShareGroupLimits(t *testing.T) {
 	})
 }
 
-// A Java member accepts, releases, rejects and renews, under the settings of its group. What it gives
-// up goes to the dead-letter topic.
+// TestShareConsumer verifies that a Java share consumer can accept, release, reject and renew records under its group's
+// configs, and that archived records are written to the dead letter topic.
 func TestShareConsumer(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "errors.deadletterqueue.auto.create.topics.enable=true", "errors.deadletterqueue.topic.name.prefix=dead.",
@@ -119,7 +118,7 @@ func TestShareConsumer(t *testing.T) {
 	lines := []string{
 		"record\t0\t0\t1\taccept", "record\t0\t1\t1\trelease", "record\t0\t1\t2\trelease", "record\t0\t1\t3\trelease",
 		"record\t0\t2\t1\treject", "record\t0\t3\t1\trenew", "record\t0\t3\t1\trenew", "record\t0\t4\t1\taccept",
-		"no record\t0\t6", // the end of the transaction
+		"no record\t0\t6", // the transaction marker
 		"record\t0\t7\t1\tlock", "locked for 20000 ms",
 	}
 	awaitLines(t, worker, lines...)

@@ -59,7 +59,7 @@ func totals(t *testing.T, b *harness.Broker, want map[string]int) {
 	}
 }
 
-// restored returns how many records of the changelog were read.
+// restored returns the number of changelog records that were restored.
 func restored(p *harness.Process) int {
 	n := 0
 	for _, m := range regexp.MustCompile(`restored counts (\d+)`).FindAllStringSubmatch(p.Stdout.String(), -1) {
@@ -69,15 +69,14 @@ func restored(p *harness.Process) int {
 	return n
 }
 
-// Kafka Streams counts words, using a repartition topic and a store with a changelog. It
-// continues after restarts of Streams and of the broker, even if the local store is lost and
-// only the changelog is left.
+// TestStreamsWordCount runs a Kafka Streams word count, which uses a repartition topic and a store with a changelog. It
+// verifies that counting continues after restarts of Streams and of the broker, even if the local store is lost.
 func TestStreamsWordCount(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "group.min.session.timeout.ms=1000", "log.cleaner.backoff.ms=500")
 	harness.CreateTopic(t, b.Address, "lines", 3)
 	harness.CreateTopic(t, b.Address, "totals", 2)
-	say := func(prefix string, n int) {
+	produceWords := func(prefix string, n int) {
 		var lines []harness.Record
 		for i := range n {
 			lines = append(lines, harness.Text(fmt.Sprint(i), prefix+" the heron the crane"))
@@ -87,16 +86,16 @@ func TestStreamsWordCount(t *testing.T) {
 	state := t.TempDir()
 
 	p := wordCount(t, b, state)
-	say("first", 20)
+	produceWords("first", 20)
 	totals(t, b, map[string]int{"first": 20, "the": 40, "heron": 20, "crane": 20})
 	internalTopics(t, b)
 	closeStreams(t, p)
 
-	// With its old state directory, it does not have to read anything again.
+	// With its old state directory, the application has nothing to restore.
 	b.Stop(t)
 	b.Restart(t)
 	p = wordCount(t, b, state)
-	say("second", 10)
+	produceWords("second", 10)
 	totals(t, b, map[string]int{"first": 20, "second": 10, "the": 60, "heron": 30, "crane": 30})
 	if n := restored(p); n != 0 {
 		t.Errorf("%d records restored to a store that was there", n)
@@ -110,9 +109,9 @@ func TestStreamsWordCount(t *testing.T) {
 	if n := restored(p); n < 5 {
 		t.Errorf("%d records restored to an empty store", n)
 	}
-	say("third", 5)
+	produceWords("third", 5)
 	totals(t, b, map[string]int{"first": 20, "second": 10, "third": 5, "the": 70, "heron": 35, "crane": 35})
-	secondInstance(t, b, p, say)
+	secondInstance(t, b, p, produceWords)
 }
 
 // internalTopics checks the topics that Streams has created, and waits until it has deleted
@@ -157,16 +156,16 @@ func internalTopics(t *testing.T, b *harness.Broker) {
 	})
 }
 
-// secondInstance starts another instance, which takes over half of the work, and all of it
-// when the first one ends.
-func secondInstance(t *testing.T, b *harness.Broker, first *harness.Process, say func(string, int)) {
+// secondInstance starts another instance, which takes over half of the tasks, and all of them once the first instance
+// stops.
+func secondInstance(t *testing.T, b *harness.Broker, first *harness.Process, produceWords func(string, int)) {
 	t.Helper()
 	second := wordCount(t, b, t.TempDir())
-	say("fourth", 5)
+	produceWords("fourth", 5)
 	want := map[string]int{"first": 20, "second": 10, "third": 5, "fourth": 5, "the": 80, "heron": 40, "crane": 40}
 	totals(t, b, want)
 	closeStreams(t, first)
-	say("fifth", 5)
+	produceWords("fifth", 5)
 	want["fifth"], want["the"], want["heron"], want["crane"] = 5, 90, 45, 45
 	totals(t, b, want)
 	closeStreams(t, second)

@@ -29,8 +29,8 @@ func checked(p *oauthtest.Provider) []string {
 	}
 }
 
-// tokenOf returns the client settings for a login with a token of the provider. The secret of each
-// user is his name.
+// tokenOf returns the client settings for authenticating with a token from the provider. Each user's secret is the same
+// as the user name.
 func tokenOf(p *oauthtest.Provider, client, user, secret string) []string {
 	all := []string{"security.protocol=SASL_PLAINTEXT", "sasl.mechanism=OAUTHBEARER"}
 	if !strings.HasPrefix(client, "java") {
@@ -47,7 +47,7 @@ func allowTokenURL(p *oauthtest.Provider) string {
 	return "JAVA_TOOL_OPTIONS=-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=" + p.TokenURL()
 }
 
-// franzToken logs franz-go in with tokens of the provider.
+// franzToken returns a franz-go SASL mechanism that uses tokens from the provider.
 func franzToken(p *oauthtest.Provider, user string) sasl.Mechanism {
 	return oauth.Oauth(func(ctx context.Context) (oauth.Auth, error) {
 		token, err := p.Sign(p.Claims(user))
@@ -55,8 +55,8 @@ func franzToken(p *oauthtest.Provider, user string) sasl.Mechanism {
 	})
 }
 
-// TestClientsWithTokens: tools and clients log in with tokens of an identity provider. Whoever has none, or one for another
-// cluster, is refused.
+// TestClientsWithTokens verifies that tools and clients can authenticate with tokens from an identity provider, and
+// that a missing token or one for another cluster is rejected.
 func TestClientsWithTokens(t *testing.T) {
 	t.Parallel()
 	p := oauthtest.Start(t, time.Hour)
@@ -97,10 +97,10 @@ func TestClientsWithTokens(t *testing.T) {
 	}
 }
 
-// TestClientsLogInAgain: clients stay connected when their login ends, because they repeat it on the
-// same connection (KIP-368): tokens end by themselves, passwords by connections.max.reauth.ms. A
-// token is accepted for as long again as it is valid, so that a slow machine gets new ones in time.
-func TestClientsLogInAgain(t *testing.T) {
+// TestClientsReauthenticate verifies that clients stay connected across session expiry by re-authenticating on the same
+// connection (KIP-368). Token sessions expire with the token, and password sessions after connections.max.reauth.ms.
+// Tokens are accepted for twice their lifetime, so that a slow machine can refresh them in time.
+func TestClientsReauthenticate(t *testing.T) {
 	t.Parallel()
 	const life = 4 * time.Second
 	p := oauthtest.Start(t, life)

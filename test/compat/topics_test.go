@@ -108,7 +108,7 @@ func TestCreatePartitions(t *testing.T) {
 	}
 }
 
-// hasPartitions uses a new connection, because clients cache metadata.
+// hasPartitions checks a topic's partition count. It uses a new connection, because clients cache metadata.
 func hasPartitions(t *testing.T, address, topic string, want int) error {
 	t.Helper()
 	topics, err := harness.Admin(t, address).ListTopics(t.Context())
@@ -121,7 +121,7 @@ func hasPartitions(t *testing.T, address, topic string, want int) error {
 	return nil
 }
 
-// A topic that was deleted and created again is a different topic.
+// TestDeleteTopics verifies that a topic that is deleted and recreated is a different topic.
 func TestDeleteTopics(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
@@ -159,8 +159,7 @@ func TestDeleteTopics(t *testing.T) {
 	}
 }
 
-// With every client, writing to a topic that does not exist creates it with the broker's
-// defaults.
+// TestAutoCreation verifies that with every client, producing to a missing topic creates it with the broker's defaults.
 func TestAutoCreation(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t, "num.partitions=2")
@@ -263,8 +262,8 @@ func TestAlterConfigs(t *testing.T) {
 	}
 }
 
-// A changed limit takes effect immediately.
-func TestAlteredLimitCounts(t *testing.T) {
+// TestAlteredLimitTakesEffect verifies that a changed limit takes effect immediately.
+func TestAlteredLimitTakesEffect(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)
 	admin := harness.Admin(t, b.Address)

@@ -10,9 +10,9 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// Every client copies a topic in transactions, some of which are aborted, and every client
-// reads each copy exactly once. librdkafka, kafkajs and sarama use the old protocol, the
-// others that of KIP-890.
+// TestExactlyOnce has every client copy a topic in transactions, some of which are aborted, and verifies that every
+// client reads each copy exactly once. librdkafka, kafkajs and sarama use the old transaction protocol; the others use
+// that of KIP-890.
 func TestExactlyOnce(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)

@@ -14,16 +14,15 @@ import (
 type composeFile struct {
 	name    string
 	broker  string // the service in which commands are run
-	inside  string // bootstrap there
+	inside  string // bootstrap address inside that container
 	outside string // bootstrap address on the host
 	volume  bool
 	log     string // a line that the broker logs once
 }
 
-// Existing compose files work when only the image name is changed. All containers become
-// healthy, and the lab's commands work inside and through the published port. Topics survive
-// down and up or, for files without volumes, stop and start. Files that publish different
-// ports run at the same time.
+// TestComposeFiles verifies that existing Compose files work when only the image name is changed. All containers become
+// healthy, and the lab's commands work both inside a container and through the published port. Topics survive down and
+// up or, for files without volumes, stop and start. Files that publish different ports run concurrently.
 func TestComposeFiles(t *testing.T) {
 	const started = "started (kafka.server.KafkaServer)"
 	for ports, files := range map[string][]composeFile{
@@ -40,13 +39,13 @@ func TestComposeFiles(t *testing.T) {
 		t.Run(ports, func(t *testing.T) {
 			t.Parallel()
 			for _, f := range files {
-				t.Run(f.name, f.comesUp)
+				t.Run(f.name, f.run)
 			}
 		})
 	}
 }
 
-func (f composeFile) comesUp(t *testing.T) {
+func (f composeFile) run(t *testing.T) {
 	p := upAs(t, f.name, "test/docker/testdata/compose/"+f.name+".yml")
 	p.awaitAll()
 	in := func(stdin string, words ...string) result {
@@ -83,7 +82,7 @@ func (f composeFile) comesUp(t *testing.T) {
 	}
 }
 
-// awaitClusterPage waits until the page shows the cluster that its environment variables name.
+// awaitClusterPage waits until the console lists the cluster defined by its environment variables.
 func awaitClusterPage(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, limit, func() error {

@@ -20,7 +20,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// limit is the timeout for everything that a test waits for, on a busy machine.
+// limit is the timeout for all waits. It allows for a busy machine.
 const limit = 60 * time.Second
 
 func TestMain(m *testing.M) {
@@ -59,7 +59,7 @@ type result struct {
 	code           int
 }
 
-// run runs a command to its end.
+// run runs a command to completion.
 func run(t *testing.T, stdin string, words ...string) result {
 	t.Helper()
 	const most = 5 * time.Minute // enough to build from source on a busy machine
@@ -141,7 +141,7 @@ func (p *project) removeVolumes() {
 	}
 }
 
-// useFile continues the project with another compose file.
+// useFile switches the project to another Compose file.
 func (p *project) useFile(name string) { p.compose[len(p.compose)-1] = name }
 
 func (p *project) do(words ...string) string {
@@ -149,8 +149,7 @@ func (p *project) do(words ...string) string {
 	return must(p.T, append(append([]string{}, p.compose...), words...)...)
 }
 
-// awaitHealthy waits for the image's own health check. It returns the time from the start of
-// the container to the log line that it has started.
+// awaitHealthy waits until the image's health check passes for each container.
 func awaitHealthy(t *testing.T, containers ...string) {
 	t.Helper()
 	for _, c := range containers {
@@ -168,8 +167,7 @@ func health(t *testing.T, container string) string {
 	return strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.State.Status}} {{.State.Health.Status}}", container))
 }
 
-// stop runs docker stop. The process must end within two seconds after SIGTERM, not counting
-// the time that the engine needs.
+// stop runs docker stop. The process must exit within two seconds of SIGTERM, excluding the engine's own overhead.
 func stop(t *testing.T, container string) {
 	t.Helper()
 	begun := time.Now()
@@ -186,8 +184,7 @@ func stop(t *testing.T, container string) {
 	}
 }
 
-// stopTimes returns when the engine sent SIGTERM to a container and when the container had
-// ended.
+// stopTimes returns the times at which the engine sent SIGTERM to a container and at which the container exited.
 func stopTimes(t *testing.T, container string, since time.Time) (signalled, ended time.Time) {
 	t.Helper()
 	events := must(t, "docker", "events", "--since", fmt.Sprintf("%d", since.Unix()), "--until", fmt.Sprintf("%d", time.Now().Unix()+1),
@@ -210,7 +207,7 @@ func stopTimes(t *testing.T, container string, since time.Time) (signalled, ende
 	return signalled, ended
 }
 
-// page requests the web page.
+// page fetches a console page.
 func page(t *testing.T, url string) string {
 	t.Helper()
 	var body string

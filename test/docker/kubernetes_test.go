@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// Kubernetes would accept the manifest: each object matches the schema of its kind and has no
-// unknown properties.
+// TestKubernetesManifest verifies that each object in the manifest matches the schema of its kind and has no unknown
+// properties.
 func TestKubernetesManifest(t *testing.T) {
 	const validate = "test/compat/python/venv/bin/kubernetes-validate"
 	needFile(t, validate)

@@ -13,8 +13,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// A mounted server.properties is used wherever Kafka images have it, whether the file or its
-// directory is mounted.
+// TestMountedProperties verifies that a server.properties mounted at any path used by Kafka images is picked up,
+// whether the file or its directory is mounted.
 func TestMountedProperties(t *testing.T) {
 	dir := t.TempDir()
 	const text = "process.roles=broker,controller\nnode.id=7\ncontroller.quorum.voters=7@localhost:9093\n" +
@@ -24,7 +24,7 @@ func TestMountedProperties(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chmod(dir, 0o755); err != nil { // another user has to read it
+	if err := os.Chmod(dir, 0o755); err != nil { // the container runs as a different user
 		t.Fatal(err)
 	}
 	containers := map[string]string{}

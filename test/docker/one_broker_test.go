@@ -35,7 +35,7 @@ func (l lab) prints(pattern, tool string, args ...string) {
 	}
 }
 
-// Parts A, C and D: one broker with its web page.
+// TestOneBroker runs parts A, C and D with one broker and its console.
 func TestOneBroker(t *testing.T) {
 	p := up(t, "docker-compose.yml")
 	awaitHealthy(t, "kafka1")
@@ -65,8 +65,8 @@ func TestOneBroker(t *testing.T) {
 	}
 }
 
-// start is part A: the container's status, the end of its log, and the address that clients
-// get on each listener.
+// start runs part A, which checks the container's status, the end of its log, and the address advertised on each
+// listener.
 func start(l lab) {
 	logs := must(l.T, "docker", "logs", "kafka1")
 	const ready = `started \(kafka\.server\.KafkaServer\)(?s:.*)Ready as a single node; advertised listeners: ` +
@@ -93,7 +93,7 @@ func start(l lab) {
 	}
 }
 
-// commandLine is part C.
+// commandLine runs part C.
 func commandLine(l lab) {
 	for _, tool := range []string{"kafka-topics", "kafka-topics.sh", "/opt/kafka/bin/kafka-topics.sh"} {
 		if r := runInContainer(l.T, l.container, "", tool); !strings.Contains(r.stdout+r.stderr, "Create, delete, describe, or change a topic.") {
@@ -124,7 +124,7 @@ func commandLine(l lab) {
 	}
 }
 
-// committedOffsets is part D.
+// committedOffsets runs part D.
 func committedOffsets(l lab) {
 	l.prints(`^first\nsecond\nthird\n(?s:.*)Processed a total of 3 messages`,
 		"kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--from-beginning", "--max-messages", "3")

@@ -14,8 +14,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// Three controllers replace three ZooKeepers. One of them is the leader, any of them may be
-// lost, and a broker without a configured id gets one.
+// TestThreeZooKeepers verifies that three controllers can replace three ZooKeeper nodes: one becomes the leader, any
+// one may fail, and a broker without a configured ID is assigned one.
 func TestThreeZooKeepers(t *testing.T) {
 	up(t, "test/docker/testdata/three-zookeepers.yml")
 	awaitHealthy(t, "zoo1", "zoo2", "zoo3", "kafka1")
@@ -46,8 +46,8 @@ func TestThreeZooKeepers(t *testing.T) {
 	awaitHealthy(t, leader)
 }
 
-// Testcontainers starts the image with a command that waits for a script. It then asks for the
-// mapped port, copies the script into the container, and waits for a log line.
+// TestTestcontainers reproduces how Testcontainers starts the image: it runs a command that waits for a script, queries
+// the mapped port, copies the script into the container, and waits for a log line.
 func TestTestcontainers(t *testing.T) {
 	const script = "/tmp/testcontainers_start.sh"
 	for _, c := range []struct{ image, run string }{{"apache", "/etc/kafka/docker/run"}, {"confluent", "/etc/confluent/docker/run"}} {
@@ -100,8 +100,8 @@ func TestTestcontainers(t *testing.T) {
 	}
 }
 
-// Settings that cannot be supported are rejected at once, with a single sentence.
-func TestRefusals(t *testing.T) {
+// TestUnsupportedSettingsAreRejected verifies that unsupported settings are rejected at startup with a one-line error.
+func TestUnsupportedSettingsAreRejected(t *testing.T) {
 	for _, c := range []struct {
 		env  []string
 		want string

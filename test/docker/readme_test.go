@@ -16,8 +16,8 @@ var (
 	placement = regexp.MustCompile(`(Leader: )[12](\tReplicas: )(\S+)(\tIsr: )(\S+)`)
 )
 
-// removeVariable removes what differs between clusters: topic ids, and the first replica of a
-// partition. The number and set of in-sync replicas is kept.
+// removeVariable removes the values that vary between clusters: topic IDs and the first replica of each partition. The
+// set of in-sync replicas is kept.
 func removeVariable(text string) string {
 	text = topicID.ReplaceAllString(harness.Tidied(text), "TopicId: x")
 	return placement.ReplaceAllStringFunc(text, func(s string) string {
@@ -31,8 +31,8 @@ func removeVariable(text string) string {
 	})
 }
 
-// The Docker commands in the README produce the output shown there. As for a reader, each part
-// continues with the volumes of the one before.
+// TestReadme verifies that the Docker commands in the README produce the output shown there. Each part reuses the
+// volumes of the previous one, as it would for a reader.
 func TestReadme(t *testing.T) {
 	p := up(t, "docker-compose.yml")
 	awaitHealthy(t, "kafka1")
@@ -43,7 +43,7 @@ func TestReadme(t *testing.T) {
 		}
 	}
 	for _, c := range harness.Readme(t, "Produce and consume") { // in the shell of docker exec -ti kafka1 bash
-		if c.CtrlC { // sent by other tests
+		if c.CtrlC { // Ctrl-C is covered by other tests
 			c.Words = append(c.Words, "--max-messages", "2")
 		}
 		shows(c, runInContainer(t, "kafka1", c.Typed, c.Words...))

@@ -19,7 +19,7 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// secrets returns a directory with what the secured compose files mount, readable by other users.
+// secrets returns a world-readable directory with the files that the secured Compose files mount.
 func secrets(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -62,8 +62,8 @@ Client { org.apache.zookeeper.server.auth.DigestLoginModule required username="x
 	return dir
 }
 
-// Compose files with TLS and SASL, written for each of the images, start with only the image name
-// changed. The topics of BROLGA_TOPICS are made without a plaintext listener.
+// TestSecuredComposeFiles verifies that Compose files with TLS and SASL, written for each of the images, start with
+// only the image name changed. The topics in BROLGA_TOPICS are created without a plaintext listener.
 func TestSecuredComposeFiles(t *testing.T) {
 	t.Setenv("SECRETS", secrets(t))
 	for _, name := range []string{"secured-confluent", "secured-apache", "secured-bitnami"} {
@@ -87,7 +87,8 @@ func TestSecuredComposeFiles(t *testing.T) {
 	}
 }
 
-// `brolga secure`, which needs nothing but the image, secures the compose files of this repository.
+// TestSecureComposeFile verifies that `brolga secure`, run from the image alone, secures this repository's Compose
+// files.
 func TestSecureComposeFile(t *testing.T) {
 	here := t.TempDir()
 	must(t, "docker", "run", "--rm", "--user", fmt.Sprint(os.Getuid()), "--volume", here+":"+here, "--workdir", here,
@@ -119,14 +120,14 @@ func TestSecureComposeFile(t *testing.T) {
 	}
 }
 
-// pod is what the manifest says of a container.
+// pod holds a container's specification from the manifest.
 type pod struct {
 	Command, Args []string
 	Env           []struct{ Name, Value string }
 }
 
-// The pods of deploy/kubernetes form a secured cluster. An engine runs them here, with the
-// manifest's own command and environment and with the names that Kubernetes gives them.
+// TestKubernetesPods verifies that the pods in deploy/kubernetes form a secured cluster. It runs them in a container
+// engine, with the manifest's command and environment and the names that Kubernetes would assign.
 func TestKubernetesPods(t *testing.T) {
 	const python = "test/compat/python/venv/bin/python"
 	needFile(t, python)

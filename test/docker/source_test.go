@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// The first start of a fresh clone: compose builds the image from source with Dockerfile. If
-// no registry is reachable, the two base images are built here. The image has a separate name,
-// so that other tests keep theirs.
+// TestBuildFromSource verifies that on a fresh clone, Compose builds the image from source using Dockerfile. If no
+// registry is reachable, the two base images are built locally. The image has a separate name, so that other tests are
+// unaffected.
 func TestBuildFromSource(t *testing.T) {
 	args := ""
 	for line := range strings.Lines(must(t, "scripts/docker.sh", "bases")) {
@@ -24,7 +24,7 @@ func TestBuildFromSource(t *testing.T) {
 	if err := os.WriteFile(override, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, "", "docker", "image", "rm", image) // of an earlier test
+	run(t, "", "docker", "image", "rm", image) // left over from an earlier test
 	up(t, "docker-compose.yml", override)
 	awaitHealthy(t, "kafka1")
 	if got := strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.Config.Image}}", "kafka1")); got != image {

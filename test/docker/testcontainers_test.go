@@ -9,10 +9,9 @@ import (
 	"testing"
 )
 
-// Testcontainers for Java, Python and Node.js, with all their ways to start Kafka: as Apache's
-// image (JVM or native), and as Confluent's with KRaft, an embedded ZooKeeper or an external
-// one. For Confluent's image, the libraries interpret the tag as a version, and start versions
-// before 7.4 differently.
+// TestTestcontainersLibraries runs Testcontainers for Java, Python and Node.js in every way that they start Kafka: as
+// Apache's image (JVM or native), and as Confluent's with KRaft, an embedded ZooKeeper or an external one. For
+// Confluent's image, the libraries interpret the tag as a version and start versions before 7.4 differently.
 func TestTestcontainersLibraries(t *testing.T) {
 	const image = "brolga/brolga"
 	for _, tag := range []string{":7.6.0", ":7.3.0"} {

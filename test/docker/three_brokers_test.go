@@ -18,16 +18,16 @@ import (
 
 const multiple = "docker-compose-multiple-kafka.yml"
 
-// Part E: one broker is stopped and another killed while a producer loop and a consumer run in
+// TestThreeBrokers runs part E: one broker is stopped and another is killed while a producer loop and a consumer run in
 // containers.
 func TestThreeBrokers(t *testing.T) {
 	up(t, multiple)
 	awaitHealthy(t, "kafka1", "kafka2", "kafka3")
-	loseBrokers(lab{t, "kafka1"})
+	failBrokers(lab{t, "kafka1"})
 	page(t, "http://127.0.0.1:8080/actuator/health")
 }
 
-func loseBrokers(l lab) {
+func failBrokers(l lab) {
 	l.prints(`^Created topic testreplicated\.$`, "kafka-topics", "--create", "--replication-factor", "3",
 		"--partitions", "2", "--topic", "testreplicated")
 	awaitISR(l, 3)
@@ -117,7 +117,7 @@ func awaitISR(l lab, want int) {
 	})
 }
 
-// checkStored reads everything and checks that it was stored once and in order.
+// checkStored reads the whole topic and checks that each record was stored once and in order.
 func checkStored(l lab, acked []string) {
 	l.Helper()
 	r := l.tool("", "kafka-console-consumer", "--topic", "testreplicated", "--from-beginning", "--timeout-ms", "10000",
@@ -128,7 +128,7 @@ func checkStored(l lab, acked []string) {
 		if m == nil {
 			l.Fatalf("the consumer printed %q", line)
 		}
-		n, _ := strconv.Atoi(m[2]) // digits
+		n, _ := strconv.Atoi(m[2]) // the pattern matches only digits
 		stored[m[2]]++
 		if n <= last[m[1]] {
 			l.Errorf("partition %s: line %d after line %d", m[1], n, last[m[1]])
@@ -150,7 +150,7 @@ type loop struct {
 	done chan struct{}
 }
 
-// begin runs a script in a container until it or the test ends.
+// begin starts a script in a container. The script runs until it exits or the test ends.
 func begin(l lab, script string) *loop {
 	l.Helper()
 	c := exec.CommandContext(l.T.Context(), "docker", "exec", l.container, "bash", "-c", script)
@@ -161,13 +161,13 @@ func begin(l lab, script string) *loop {
 	}
 	go func() {
 		defer close(p.done)
-		_ = c.Wait() // returns an error if the end of the test has ended it
+		_ = c.Wait() // fails if the script was killed at the end of the test
 	}()
 	l.T.Cleanup(func() { <-p.done })
 	return p
 }
 
-// await waits for this number of additional lines.
+// await waits for n more lines of output.
 func (p *loop) await(n int) {
 	p.Helper()
 	want := strings.Count(p.out.String(), "\n") + n
@@ -179,7 +179,7 @@ func (p *loop) await(n int) {
 	})
 }
 
-// awaitEnd waits for the end and returns the lines.
+// awaitEnd waits for the script to exit and returns its output lines.
 func (p *loop) awaitEnd() []string {
 	<-p.done
 	return strings.Fields(p.out.String())

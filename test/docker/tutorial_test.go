@@ -33,7 +33,7 @@ func upZooKeeper(t *testing.T, file string) *project {
 	return p
 }
 
-// The lab works with a ZooKeeper-based Compose file that has one broker and Kafka UI.
+// TestZooKeeperEra verifies that the lab works with a ZooKeeper-based Compose file that has one broker and Kafka UI.
 func TestZooKeeperEra(t *testing.T) {
 	upZooKeeper(t, "docker-compose.yml")
 	for word, want := range map[string]string{"ruok": "imok", "srvr": "Mode: standalone"} {
@@ -47,13 +47,13 @@ func TestZooKeeperEra(t *testing.T) {
 	page(t, "http://127.0.0.1:8080/actuator/health")
 }
 
-// With three brokers, no record is lost while two of them fail in turn.
+// TestZooKeeperEraThreeBrokers verifies that no record is lost while two of three brokers fail in turn.
 func TestZooKeeperEraThreeBrokers(t *testing.T) {
 	upZooKeeper(t, multiple)
-	loseBrokers(lab{t, tutorialContainer("kafka1")})
+	failBrokers(lab{t, tutorialContainer("kafka1")})
 }
 
-// The commands in the tutorial produce the output shown there.
+// TestTutorial verifies that the commands in the tutorial produce the output shown there.
 func TestTutorial(t *testing.T) {
 	p := upZooKeeper(t, "docker-compose.yml")
 	awaitClusterPage(t)

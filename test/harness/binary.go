@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// built is the executable of a test process that was not given one in BROLGA.
+// built holds the executable that is built on demand if BROLGA is not set.
 var built struct {
 	dir  string // set by Main
 	once sync.Once
@@ -54,8 +54,8 @@ func Binary(t testing.TB) string {
 
 // build compiles the checkout in root to path and creates the links next to it.
 func build(root, path string) error {
-	// go test caches a result until a file or directory that the test process has opened changes.
-	// It does not see what the compiler reads, so the process lists the sources itself.
+	// go test caches a result until a file or directory opened by the test process changes. It does not track the files
+	// that the compiler reads, so walk the sources here.
 	for _, sources := range []string{"cmd", "internal"} {
 		err := filepath.WalkDir(filepath.Join(root, sources), func(_ string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.Name() == "node_modules" {

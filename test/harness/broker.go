@@ -15,12 +15,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Broker is a broker in a separate process: brolga or, with COMPAT_TARGET=kafka, Apache Kafka.
-// Its data survives when it stops.
+// Broker is a broker in a separate process: brolga or, with COMPAT_TARGET=kafka, Apache Kafka. Its data is kept across
+// restarts.
 type Broker struct {
 	Address string // host:port of the client listener
 	Dir     string // directory for data and other files
-	// Wrapper is a command that runs the broker's, which is appended to it, from the next start on.
+	// Wrapper is a command prefix that is used to launch the broker, starting with the next restart.
 	Wrapper []string
 
 	target    target
@@ -29,19 +29,18 @@ type Broker struct {
 	log       string // output of earlier processes
 }
 
-// target knows how to run one kind of broker.
+// target abstracts how one kind of broker is run.
 type target interface {
 	// command returns the command that starts a broker with these properties and with data in dir,
 	// which it may format.
 	command(t testing.TB, dir string, props map[string]string) *exec.Cmd
-	startLimit() time.Duration
-	// stopLimit returns the time limit and the exit code for a stop with SIGTERM.
-	stopLimit() (limit time.Duration, code int)
+	startTimeout() time.Duration
+	// stopTimeout returns the timeout and the expected exit code for a shutdown with SIGTERM.
+	stopTimeout() (limit time.Duration, code int)
 }
 
-// Start starts a broker on loopback. Overrides are key=value broker configs. The defaults
-// differ from Kafka's as a single node requires: internal topics have one replica, and the
-// first rebalance of a group is not delayed.
+// Start starts a broker on the loopback interface. Overrides are key=value broker configs. The defaults are adapted to
+// a single node: internal topics have one replica, and the first rebalance of a group is not delayed.
 func Start(t testing.TB, overrides ...string) *Broker {
 	t.Helper()
 	if Kafka() {
@@ -79,7 +78,7 @@ func startTarget(t testing.TB, kind target, overrides []string) *Broker {
 		key, value := cut(o)
 		b.overrides[key] = value
 	}
-	// The test may ask for more listeners. The first one is used here.
+	// The test may configure several listeners. Address refers to the first.
 	_, first, _ := strings.Cut(b.overrides["listeners"], "://")
 	b.Address, _, _ = strings.Cut(first, ",")
 	b.run(t)
@@ -96,17 +95,17 @@ func (b *Broker) run(t testing.TB) {
 	b.process = start(t, cmd)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("the broker's log:\n%s", tail(b.Log(), 16<<10))
+			t.Logf("broker log:\n%s", tail(b.Log(), 16<<10))
 		}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), b.target.startLimit())
+	ctx, cancel := context.WithTimeout(t.Context(), b.target.startTimeout())
 	defer cancel()
 	for ping(ctx, b.Address) != nil {
 		select {
 		case <-b.process.Done():
-			t.Fatalf("the broker ended: %v", b.process.err)
+			t.Fatalf("the broker exited: %v", b.process.err)
 		case <-ctx.Done():
-			t.Fatal("the broker does not answer")
+			t.Fatal("timed out waiting for the broker to respond")
 		case <-time.After(10 * time.Millisecond):
 		}
 	}
@@ -142,9 +141,9 @@ func (b *Broker) Kill() {
 func (b *Broker) Stop(t testing.TB) {
 	t.Helper()
 	b.process.Signal(syscall.SIGTERM)
-	limit, want := b.target.stopLimit()
+	limit, want := b.target.stopTimeout()
 	if code := b.process.Wait(t, limit); code != want {
-		t.Fatalf("the broker ended with %d", code)
+		t.Fatalf("the broker exited with code %d", code)
 	}
 	b.Kill()
 }
@@ -163,9 +162,9 @@ func (b *Broker) Restart(t testing.TB, overrides ...string) {
 // brolga runs the built executable.
 type brolga struct{}
 
-func (brolga) startLimit() time.Duration { return time.Minute }
+func (brolga) startTimeout() time.Duration { return time.Minute }
 
-func (brolga) stopLimit() (time.Duration, int) { return 20 * time.Second, 0 }
+func (brolga) stopTimeout() (time.Duration, int) { return 20 * time.Second, 0 }
 
 func (brolga) command(t testing.TB, dir string, props map[string]string) *exec.Cmd {
 	t.Helper()
@@ -192,7 +191,7 @@ func cut(override string) (key, value string) {
 	return key, value
 }
 
-// tail returns the end of a long text.
+// tail returns the last n bytes of s.
 func tail(s string, n int) string {
 	if len(s) <= n {
 		return s

@@ -10,10 +10,10 @@ import (
 // key=value, with the library's own names.
 type Client interface {
 	Name() string
-	// Produce sends the records to each target in turn and returns the results: an Ack for each
-	// record or, if the library does not report more, for each batch or failed target.
+	// Produce sends the records to each target in turn. It returns an Ack for each record or, if the library reports
+	// less detail, for each batch or failed target.
 	Produce(t testing.TB, address string, to []Target, records []Record, props ...string) []Ack
-	// Consume reads count records from the start of all partitions, in a group unless that is "".
+	// Consume reads count records from the start of all partitions. It joins group unless that is empty.
 	Consume(t testing.TB, address, group string, topics []string, count int, props ...string) []Record
 	// Transform copies records from one topic to another exactly once.
 	Transform(t testing.TB, address string, w Transformation, props ...string)
@@ -44,15 +44,15 @@ type Ack struct {
 	Err       string // the library's name of the error
 }
 
-// clientLimit is the timeout for a call of a client.
-const clientLimit = 90 * time.Second
+// clientTimeout is the timeout for a client operation.
+const clientTimeout = 90 * time.Second
 
 // Clients returns a Sample of franz-go, the Java clients, librdkafka, kafkajs, and the Java
 // clients of Kafka 3.1.
 func Clients() []Client { return Sample(Franz{}, Java(), Librdkafka(), KafkaJS(), OldJava()) }
 
-// Sample returns the clients of a test matrix. Unless Full, it leaves out the Java clients of
-// Kafka 3.1, because starting JVMs is most of what these tests cost.
+// Sample returns the clients for a test matrix. Unless Full is true, it omits the Kafka 3.1 Java clients, because JVM
+// startup dominates the cost of these tests.
 func Sample(clients ...Client) []Client {
 	return slices.DeleteFunc(clients, func(c Client) bool { return !Full() && c.Name() == OldJava().Name() })
 }
@@ -63,7 +63,7 @@ func Send(t testing.TB, c Client, address string, to []Target, records []Record,
 	acks := c.Produce(t, address, to, records, props...)
 	for _, a := range acks {
 		if a.Err != "" {
-			t.Fatalf("%s: refused: %s", c.Name(), a.Err)
+			t.Fatalf("%s: produce failed: %s", c.Name(), a.Err)
 		}
 	}
 	if len(acks) == 0 {

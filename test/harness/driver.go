@@ -9,37 +9,34 @@ import (
 	"testing"
 )
 
-// driver is a client in another language: a program in test/compat that knows
-// five commands.
+// driver is a client in another language: a program in test/compat that implements these commands.
 //
 //	produce ADDRESS [-P key=value]… TOPIC:CODEC…
-//	  sends the records on standard input (Record.input) to each topic and
-//	  prints topic, partition and offset of each, or error, name and text
+//	  produces the records on standard input (see Record.input) to each topic;
+//	  prints the topic, partition and offset of each, or "error", a name and a message
 //	consume ADDRESS [-P key=value]… COUNT GROUP|- TOPIC…
-//	  prints the first COUNT records (parseRecord)
+//	  prints the first COUNT records (see parseRecord)
 //	transform ADDRESS [-P key=value]… COUNT GROUP FROM TO ID
-//	  copies COUNT records from one topic to another in transactions of the
-//	  transactional id, with the offsets of the group; each is aborted once before
+//	  copies COUNT records between topics in transactions that include the
+//	  group's offsets; each transaction is aborted once before it is committed
 //	relay ADDRESS [-P key=value]… GROUP FROM TO ID
-//	  transforms until standard input ends, whatever happens to the brokers
+//	  like transform, but survives broker failures and runs until standard input is closed
 //	join ADDRESS [-P key=value]… GROUP TOPIC…
-//	  is a member until standard input ends; prints assigned, revoked and
-//	  record lines
-//
+//	  consumes in a group until standard input is closed; prints "assigned",
+//	  "revoked" and "record" lines
 //	admin ADDRESS [-P key=value]… TOPIC NEW-TOPIC GROUP
-//	  does what AdminLines tells
+//	  performs the operations described at AdminLines
 //
-// Fields are separated by tabs.
+// Output fields are separated by tabs.
 type driver struct {
 	name string
 	cmd  func(t testing.TB, args ...string) *exec.Cmd
 }
 
-// Java is the Java client of the pinned release. Env has additional environment variables for
-// its JVM, as KEY=value.
+// Java returns the Java client of the pinned release. env holds additional KEY=value environment variables for its JVM.
 func Java(env ...string) Client { return javaDriver("java", "broker", env...) }
 
-// OldJava is the Java client of Kafka 3.1.
+// OldJava returns the Java client of Kafka 3.1.
 func OldJava() Client { return javaDriver("java-3.1", "old") }
 
 func javaDriver(name, profile string, env ...string) driver {
@@ -51,7 +48,7 @@ func javaDriver(name, profile string, env ...string) driver {
 	}}
 }
 
-// Librdkafka is librdkafka with its Python binding.
+// Librdkafka returns librdkafka, driven through its Python binding.
 func Librdkafka() Client {
 	return driver{"librdkafka", func(t testing.TB, args ...string) *exec.Cmd {
 		python := file(t, "python/venv/bin/python", "librdkafka's Python binding")
@@ -60,7 +57,7 @@ func Librdkafka() Client {
 	}}
 }
 
-// KafkaJS is kafkajs on Node.js.
+// KafkaJS returns kafkajs, running on Node.js.
 func KafkaJS() Client {
 	return driver{"kafkajs", func(t testing.TB, args ...string) *exec.Cmd {
 		file(t, "kafkajs/node_modules/kafkajs", "kafkajs")
@@ -69,8 +66,8 @@ func KafkaJS() Client {
 	}}
 }
 
-// Relay starts a client that copies new records of a topic in transactions, each of which is
-// aborted once first. It continues in spite of any broker failures until stop is called.
+// Relay starts a client that copies the new records of a topic in transactions, each of which is aborted once first. It
+// keeps running through broker failures until stop is called.
 func Relay(t testing.TB, c Client, address string, w Transformation) (stop func()) {
 	t.Helper()
 	d, ok := c.(driver)
@@ -80,28 +77,27 @@ func Relay(t testing.TB, c Client, address string, w Transformation) (stop func(
 	p := d.start(t, "relay", address, nil, w.Group, w.From, w.To, w.TransactionalID)
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Logf("%s said:\n%s", d.name, tail(p.Stderr.String(), 8000))
+			t.Logf("%s stderr:\n%s", d.name, tail(p.Stderr.String(), 8000))
 		}
 	})
 	return func() {
 		t.Helper()
 		p.Stdin.Close()
-		if code := p.Wait(t, clientLimit); code != 0 {
-			t.Errorf("%s ended with %d", d.name, code)
+		if code := p.Wait(t, clientTimeout); code != 0 {
+			t.Errorf("%s exited with code %d", d.name, code)
 		}
 	}
 }
 
-// KafkaGo is segmentio/kafka-go. It only sends values, ignores props, and supports produce and
-// join.
+// KafkaGo returns segmentio/kafka-go. It sends only values, ignores props, and supports the produce and join commands.
 func KafkaGo() Client { return goDriver("kafka-go") }
 
-// Sarama is IBM/sarama. It is like KafkaGo but also supports transform.
+// Sarama returns IBM/sarama. It is like KafkaGo but also supports transform.
 func Sarama() Client { return goDriver("sarama") }
 
 func goDriver(name string) driver {
 	return driver{name, func(t testing.TB, args ...string) *exec.Cmd {
-		program := file(t, "golang/target/driver", "the driver of the Go clients")
+		program := file(t, "golang/target/driver", "the Go client driver")
 		return exec.CommandContext(context.WithoutCancel(t.Context()), program, append([]string{name}, args...)...)
 	}}
 }
@@ -127,7 +123,7 @@ func (d driver) Produce(t testing.TB, address string, to []Target, records []Rec
 		partition, err := strconv.ParseInt(f[1], 10, 32)
 		offset, err2 := strconv.ParseInt(f[2], 10, 64)
 		if err != nil || err2 != nil {
-			t.Fatalf("%s: not an acknowledgement: %q", d.name, f)
+			t.Fatalf("%s: invalid acknowledgement: %q", d.name, f)
 		}
 		acks = append(acks, Ack{Topic: f[0], Partition: int32(partition), Offset: offset})
 	}
@@ -156,7 +152,7 @@ func (d driver) Transform(t testing.TB, address string, w Transformation, props 
 	d.run(t, "", "transform", address, props, strconv.Itoa(w.Count), w.Group, w.From, w.To, w.TransactionalID)
 }
 
-// run runs a command to its end and returns the fields of its output.
+// run runs a command to completion and returns the fields of each output line.
 func (d driver) run(t testing.TB, stdin, command, address string, props []string, args ...string) [][]string {
 	t.Helper()
 	p := d.start(t, command, address, props, args...)
@@ -164,8 +160,8 @@ func (d driver) run(t testing.TB, stdin, command, address string, props []string
 		fmt.Fprint(p.Stdin, stdin)
 		p.Stdin.Close()
 	}()
-	if code := p.Wait(t, clientLimit); code != 0 {
-		t.Fatalf("%s %s ended with %d:\n%s\n%s", d.name, command, code, tail(p.Stdout.String(), 2000), tail(p.Stderr.String(), 4000))
+	if code := p.Wait(t, clientTimeout); code != 0 {
+		t.Fatalf("%s %s exited with code %d:\n%s\n%s", d.name, command, code, tail(p.Stdout.String(), 2000), tail(p.Stderr.String(), 4000))
 	}
 	var lines [][]string
 	for line := range strings.Lines(p.Stdout.String()) {

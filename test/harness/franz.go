@@ -57,7 +57,7 @@ func (Franz) Produce(t testing.TB, address string, to []Target, records []Record
 
 func franzProduce(t testing.TB, address string, to Target, records []Record) []Ack {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	codecs := map[string]kgo.CompressionCodec{
 		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
@@ -85,7 +85,7 @@ func franzProduce(t testing.TB, address string, to Target, records []Record) []A
 // Consume reads without a group or, if one is given, as its member.
 func (Franz) Consume(t testing.TB, address, group string, topics []string, count int, props ...string) []Record {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	opts := []kgo.Opt{kgo.ConsumeTopics(topics...), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart())}
 	if group != "" {

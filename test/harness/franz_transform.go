@@ -13,7 +13,7 @@ import (
 // committed position and reads the records again.
 func (Franz) Transform(t testing.TB, address string, w Transformation, props ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	s, err := newSession(address, w)
 	if err != nil {
@@ -43,8 +43,7 @@ func newSession(address string, w Transformation) (*kgo.GroupTransactSession, er
 	return kgo.NewGroupTransactSession(kgo.SeedBrokers(strings.Split(address, ",")...), kgo.TransactionalID(w.TransactionalID),
 		kgo.ConsumerGroup(w.Group), kgo.ConsumeTopics(w.From), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.RecordPartitioner(kgo.ManualPartitioner()),
-		// How long a new session waits for the member and the transaction that a failed one has
-		// left behind.
+		// These timeouts bound how long a new session waits for the member and the transaction of a failed one.
 		kgo.SessionTimeout(6*time.Second), kgo.TransactionTimeout(8*time.Second))
 }
 
@@ -63,8 +62,8 @@ func transact(ctx context.Context, s *kgo.GroupTransactSession, to string, recor
 	return s.End(ctx, kgo.TransactionEndTry(commit))
 }
 
-// franzRelay implements Relay for franz-go. After an error, a new session ends the open
-// transaction and continues after the last committed one.
+// franzRelay implements Relay for franz-go. After an error, a new session aborts the open transaction and resumes from
+// the last committed one.
 func franzRelay(t testing.TB, address string, w Transformation) (stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// apacheKafka runs the pinned release of Apache Kafka as a combined node, in a JVM that is
-// small enough to run besides the tests.
+// apacheKafka runs the pinned release of Apache Kafka as a combined node, in a JVM small enough to run alongside the
+// tests.
 type apacheKafka struct {
 	port int // port of the controller listener
 }
@@ -23,10 +23,10 @@ const brokerClass = "kafka.Kafka"
 // clusterID can be any valid id, because the directory is always new.
 const clusterID = "MkU3OEVBNTcwNTJENDM2Qg"
 
-func (apacheKafka) startLimit() time.Duration { return time.Minute }
+func (apacheKafka) startTimeout() time.Duration { return time.Minute }
 
-// stopLimit implements target. 143 is the exit code of a JVM after SIGTERM.
-func (apacheKafka) stopLimit() (time.Duration, int) { return 30 * time.Second, 143 }
+// stopTimeout implements target. 143 is the exit code of a JVM after SIGTERM.
+func (apacheKafka) stopTimeout() (time.Duration, int) { return 30 * time.Second, 143 }
 
 func (k apacheKafka) command(t testing.TB, dir string, props map[string]string) *exec.Cmd {
 	t.Helper()

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Member is a client that is in a consumer group.
+// Member is a client that has joined a consumer group.
 type Member struct {
 	Name string
 	p    *Process
@@ -17,7 +17,7 @@ func Join(t testing.TB, c Client, address, group string, topics []string, props 
 	t.Helper()
 	d, ok := c.(driver)
 	if !ok {
-		t.Fatalf("%s has no driver to join with", c.Name())
+		t.Fatalf("%s does not support joining a group", c.Name())
 	}
 	return &Member{d.name, d.start(t, "join", address, props, append([]string{group}, topics...)...)}
 }
@@ -59,16 +59,16 @@ func (m *Member) Records(t testing.TB) []Record {
 	return records
 }
 
-// Leave closes the client properly.
+// Leave closes the client gracefully, so that it leaves the group.
 func (m *Member) Leave(t testing.TB) {
 	t.Helper()
 	m.p.Stdin.Close()
 	if code := m.p.Wait(t, 20*time.Second); code != 0 {
-		t.Fatalf("%s ended with %d:\n%s", m.Name, code, tail(m.p.Stderr.String(), 4000))
+		t.Fatalf("%s exited with code %d:\n%s", m.Name, code, tail(m.p.Stderr.String(), 4000))
 	}
 }
 
-// Events returns how often the member's assignment has changed.
+// Events returns the number of times that the member's assignment has changed.
 func (m *Member) Events() int {
 	n := 0
 	for line := range strings.Lines(m.p.Stdout.String()) {
@@ -79,11 +79,11 @@ func (m *Member) Events() int {
 	return n
 }
 
-// Ended waits until the client ends by itself and returns its output.
+// Ended waits for the client to exit with an error and returns its standard error.
 func (m *Member) Ended(t testing.TB, limit time.Duration) string {
 	t.Helper()
 	if code := m.p.Wait(t, limit); code == 0 {
-		t.Fatalf("%s ended without complaint", m.Name)
+		t.Fatalf("%s exited with code 0, want a failure", m.Name)
 	}
 	return m.p.Stderr.String()
 }

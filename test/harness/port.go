@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-// The range of FreePort lies below the ephemeral ports of Linux (from 32768), so the kernel
-// does not give one to a client connection while its server is down.
+// FreePort picks from a range below Linux's ephemeral ports, which start at 32768, so the kernel cannot assign a
+// stopped server's port to a client connection.
 const (
 	firstPort = 20000
 	portCount = 12000
 )
 
-// FreePort returns a free TCP port of 127.0.0.1 that is reserved until the end of the test,
-// also against tests in other processes.
+// FreePort returns a free TCP port on 127.0.0.1. The port is reserved until the test ends, even against tests in other
+// processes.
 func FreePort(t testing.TB) int {
 	t.Helper()
 	return FreePorts(t, 1)
@@ -32,7 +32,7 @@ func FreePorts(t testing.TB, n int) int {
 			return first
 		}
 	}
-	t.Fatalf("no %d free ports from %d to %d", n, firstPort, firstPort+portCount-1)
+	t.Fatalf("failed to find %d consecutive free ports between %d and %d", n, firstPort, firstPort+portCount-1)
 	return 0
 }
 

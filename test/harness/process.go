@@ -17,8 +17,8 @@ type Process struct {
 	Stdin          io.WriteCloser
 	Stdout, Stderr *Output
 	cmd            *exec.Cmd
-	done           chan struct{} // closed when the program has ended
-	err            error         // how, after done
+	done           chan struct{} // closed when the program has exited
+	err            error         // result of Wait; valid once done is closed
 }
 
 // start starts a program. It is killed at the end of the test.
@@ -36,8 +36,8 @@ func start(t testing.TB, cmd *exec.Cmd) *Process {
 	return p
 }
 
-// launch starts the program. The kernel kills it when the thread that started it ends, so this
-// thread is kept until the program has ended.
+// launch starts the program. The kernel kills it when the starting thread exits, so that thread stays locked until the
+// program has exited.
 func (p *Process) launch(t testing.TB) {
 	t.Helper()
 	if p.cmd.SysProcAttr == nil {
@@ -65,17 +65,17 @@ func (p *Process) Signal(s os.Signal) { p.cmd.Process.Signal(s) }
 // Pid returns the process id.
 func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
-// Kill kills the program and waits for its end.
+// Kill kills the program and waits for it to exit.
 func (p *Process) Kill() {
 	p.Signal(syscall.SIGKILL)
 	<-p.done
 }
 
-// Done returns a channel that is closed when the program has ended.
+// Done returns a channel that is closed when the program has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Wait waits for the end of the program and returns its exit code, or -1 if a signal has ended
-// it. After limit the test fails.
+// Wait waits for the program to exit and returns its exit code, or -1 if it was killed by a signal. It fails the test
+// if that takes longer than limit.
 func (p *Process) Wait(t testing.TB, limit time.Duration) int {
 	t.Helper()
 	select {
@@ -83,7 +83,7 @@ func (p *Process) Wait(t testing.TB, limit time.Duration) int {
 		return p.cmd.ProcessState.ExitCode()
 	case <-time.After(limit):
 		p.Kill()
-		t.Fatalf("%s did not end within %s; it wrote\n%s%s", p.cmd.Path, limit, p.Stdout, p.Stderr)
+		t.Fatalf("%s did not exit within %s; output:\n%s%s", p.cmd.Path, limit, p.Stdout, p.Stderr)
 		return -1
 	}
 }
@@ -123,7 +123,7 @@ func (o *Output) change() <-chan struct{} {
 	return o.changed
 }
 
-// Until waits until the output satisfies cond. After limit the test fails.
+// Until waits until the output satisfies cond. It fails the test if that takes longer than limit.
 func (o *Output) Until(t testing.TB, limit time.Duration, what string, cond func(text string) bool) {
 	t.Helper()
 	end := time.After(limit)
@@ -135,12 +135,12 @@ func (o *Output) Until(t testing.TB, limit time.Duration, what string, cond func
 		select {
 		case <-more:
 		case <-end:
-			t.Fatalf("no %s within %s in\n%s", what, limit, o)
+			t.Fatalf("timed out waiting for %s after %s; output:\n%s", what, limit, o)
 		}
 	}
 }
 
-// Eventually calls cond until it returns nil. After limit the test fails with its last error.
+// Eventually calls cond until it returns nil. If that takes longer than limit, it fails the test with the last error.
 func Eventually(t testing.TB, limit time.Duration, cond func() error) {
 	t.Helper()
 	end := time.After(limit)
@@ -153,7 +153,7 @@ func Eventually(t testing.TB, limit time.Duration, cond func() error) {
 		}
 		select {
 		case <-end:
-			t.Fatalf("not within %s: %v", limit, err)
+			t.Fatalf("timed out after %s: %v", limit, err)
 		case <-again.C:
 		}
 	}

@@ -12,8 +12,8 @@ import (
 type Shown struct {
 	Words []string
 	Typed string // lines entered after a prompt
-	Text  string // what it prints
-	CtrlC bool   // ended with Ctrl-C
+	Text  string // expected output
+	CtrlC bool   // the command is stopped with Ctrl-C
 }
 
 // Readme returns the commands below a heading of the README.
@@ -41,7 +41,7 @@ func documentedCommands(t testing.TB, file, heading string) []Shown {
 	}
 	part, _, _ = strings.Cut(part, "\n## ")
 	var commands []Shown
-	inside := false // the code block of a command
+	inside := false // within the code block of a command
 	blank := ""     // blank lines that may belong to the code block
 	for line := range strings.Lines(part) {
 		shown, code := strings.CutPrefix(line, "    ")
@@ -76,8 +76,8 @@ func documentedCommands(t testing.TB, file, heading string) []Shown {
 	return commands
 }
 
-// Tidied removes spaces at the ends of lines, which a README does not show, and sorts lines
-// that come from two streams.
+// Tidied normalizes output for comparison with a document. It removes trailing spaces and blank lines, and moves stderr
+// notices to the end.
 func Tidied(text string) string {
 	text = regexp.MustCompile(`(?m)[ \t]+$`).ReplaceAllString(text, "")
 	notice := regexp.MustCompile(`(?m)^Consumer group '.*' has no active members\.\n`)

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Record is a record as used by the tests. A nil key, value or header value is null, unlike an
-// empty one.
+// Record is a Kafka record as used by the tests. A nil key, value or header value is null, which is distinct from
+// empty.
 type Record struct {
 	Topic     string
 	Partition int32 // -1 lets the client choose when sending
@@ -39,7 +39,7 @@ func Lines(values ...string) []Record {
 	return records
 }
 
-// String formats everything that a consumer can compare, which excludes topic and offset.
+// String formats the fields that a consumer can compare, omitting the topic and offset.
 func (r Record) String() string {
 	return fmt.Sprintf("%d@%d %s=%s %s", r.Partition, r.Timestamp, encode(r.Key), encode(r.Value), headerText(r.Headers))
 }
@@ -57,7 +57,7 @@ func (r Record) input() string {
 func parseRecord(line string) (Record, error) {
 	f := strings.Split(line, "\t")
 	if len(f) != 7 {
-		return Record{}, fmt.Errorf("not a record: %q", line)
+		return Record{}, fmt.Errorf("invalid record line: %q", line)
 	}
 	partition, err1 := strconv.ParseInt(f[1], 10, 32)
 	offset, err2 := strconv.ParseInt(f[2], 10, 64)
@@ -67,7 +67,7 @@ func parseRecord(line string) (Record, error) {
 	headers, err6 := parseHeaders(f[6])
 	for _, err := range []error{err1, err2, err3, err4, err5, err6} {
 		if err != nil {
-			return Record{}, fmt.Errorf("not a record: %q: %w", line, err)
+			return Record{}, fmt.Errorf("invalid record line %q: %w", line, err)
 		}
 	}
 	return Record{f[0], int32(partition), offset, timestamp, key, value, headers}, nil

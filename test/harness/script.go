@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// RunScript runs a program in Python (with confluent-kafka), JavaScript (with kafkajs) or Go
-// (with franz-go), which its file name tells.
+// RunScript runs a program in Python (with confluent-kafka), JavaScript (with kafkajs) or Go (with franz-go), depending
+// on its file extension.
 func RunScript(t testing.TB, path string) Result {
 	t.Helper()
 	return Tools{"script", func(t testing.TB, path string, _ ...string) *exec.Cmd {
@@ -23,10 +23,10 @@ func RunScript(t testing.TB, path string) Result {
 			return cmd
 		case ".go":
 			cmd := exec.CommandContext(ctx, command(t, "go"), "run", path)
-			cmd.Dir = Root(t) // whose go.mod has franz-go
+			cmd.Dir = Root(t) // the root go.mod provides franz-go
 			return cmd
 		}
-		t.Fatalf("nobody runs %s", path)
+		t.Fatalf("unsupported script type: %s", path)
 		return nil
 	}}.Run(t, "", path)
 }

@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// StartOnTerminal starts a tool with a terminal as its standard input, output and error. Text
-// written to Stdin is typed, and Stdout contains the screen.
+// StartOnTerminal starts a tool with a pseudo-terminal as its standard input, output and error. Writes to Stdin act as
+// keyboard input, and Stdout receives the screen output.
 func (s Tools) StartOnTerminal(t testing.TB, tool string, args ...string) *Process {
 	t.Helper()
 	screen, tty := terminal(t)
@@ -25,7 +25,7 @@ func (s Tools) StartOnTerminal(t testing.TB, tool string, args ...string) *Proce
 		defer close(read)
 		buf := make([]byte, 4096)
 		for {
-			n, err := screen.Read(buf) // ends with an error when the tool ends
+			n, err := screen.Read(buf) // fails once the tool exits
 			p.Stdout.Write(buf[:n])
 			if err != nil {
 				return

@@ -16,7 +16,7 @@ type Tools struct {
 	cmd  func(t testing.TB, tool string, args ...string) *exec.Cmd
 }
 
-// BrolgaTools are the links next to the built executable.
+// BrolgaTools returns brolga's tools, which are links next to the built executable.
 func BrolgaTools() Tools {
 	return Tools{"brolga", func(t testing.TB, tool string, args ...string) *exec.Cmd {
 		path := filepath.Join(filepath.Dir(Binary(t)), tool)
@@ -24,7 +24,7 @@ func BrolgaTools() Tools {
 	}}
 }
 
-// JavaTools are Apache Kafka's own tools.
+// JavaTools returns Apache Kafka's own tools.
 func JavaTools() Tools {
 	return Tools{"java", func(t testing.TB, tool string, args ...string) *exec.Cmd {
 		class, ok := toolClasses[strings.TrimSuffix(tool, ".sh")]
@@ -61,10 +61,10 @@ type Result struct {
 	Code           int
 }
 
-// toolLimit is the timeout for a tool. The slowest ones wait a minute for a broker.
-const toolLimit = 90 * time.Second
+// toolTimeout is the timeout for a tool. The slowest ones wait a minute for a broker.
+const toolTimeout = 90 * time.Second
 
-// Run runs a tool to its end.
+// Run runs a tool to completion.
 func (s Tools) Run(t testing.TB, stdin, tool string, args ...string) Result {
 	t.Helper()
 	cmd := s.cmd(t, tool, args...)
@@ -73,7 +73,7 @@ func (s Tools) Run(t testing.TB, stdin, tool string, args ...string) Result {
 	if e := cmd.Start(); e != nil {
 		t.Fatalf("%s: %v", tool, e)
 	}
-	timer := time.AfterFunc(toolLimit, func() { cmd.Process.Kill() })
+	timer := time.AfterFunc(toolTimeout, func() { cmd.Process.Kill() })
 	defer timer.Stop()
 	cmd.Wait() // Wait's error is only the exit code
 	return Result{out.String(), err.String(), cmd.ProcessState.ExitCode()}
@@ -85,7 +85,7 @@ func (s Tools) Start(t testing.TB, tool string, args ...string) *Process {
 	return start(t, s.cmd(t, tool, args...))
 }
 
-// Kcat runs kcat to its end.
+// Kcat runs kcat to completion.
 func Kcat(t testing.TB, stdin string, args ...string) Result {
 	t.Helper()
 	return Tools{"kcat", func(t testing.TB, tool string, args ...string) *exec.Cmd {
@@ -93,7 +93,7 @@ func Kcat(t testing.TB, stdin string, args ...string) Result {
 	}}.Run(t, stdin, "kcat", args...)
 }
 
-// RunServer runs `brolga server` with these arguments in a directory. It may end immediately.
+// RunServer starts `brolga server` with these arguments in a directory. The process may exit immediately.
 func RunServer(t testing.TB, dir string, args ...string) *Process {
 	t.Helper()
 	return Server{}.Run(t, dir, args...)
@@ -105,7 +105,7 @@ type Server struct {
 	Env    []string // KEY=value, added to the test's environment
 }
 
-// Run starts the server with these arguments in a directory. It may end immediately.
+// Run starts the server with these arguments in a directory. The process may exit immediately.
 func (s Server) Run(t testing.TB, dir string, args ...string) *Process {
 	t.Helper()
 	if s.Binary == "" {

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) { harness.Main(m) }
 // runPartsCAndD runs the command line and consumer group parts on a new broker and returns the
 // transcript.
 func runPartsCAndD(t *testing.T, tools harness.Tools) []step {
-	d := &desk{T: t, broker: harness.Start(t, "log.retention.ms=-1"), tools: tools}
+	d := &session{T: t, broker: harness.Start(t, "log.retention.ms=-1"), tools: tools}
 	commandLine(d)
 	committedOffsets(d)
 	resets(d)

@@ -10,15 +10,15 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// commandLine is part C.
-func commandLine(d *desk) {
+// commandLine runs part C.
+func commandLine(d *session) {
 	topics(d)
 	producer(d)
 	consumer(d)
 }
 
-// topics is C1 to C3.
-func topics(d *desk) {
+// topics runs steps C1 to C3.
+func topics(d *session) {
 	help := d.tools.Run(d, "", "kafka-topics") // the text is in a golden file of internal/cli
 	d.expect("help", help.Stderr, `^--replication-factor <Integer: `)
 
@@ -36,8 +36,8 @@ func topics(d *desk) {
 	d.expect("replication", r.Stdout, `only 1 broker\(s\) are registered`)
 }
 
-// producer is C4.
-func producer(d *desk) {
+// producer runs step C4.
+func producer(d *session) {
 	text := strings.Join(lines(0), "\n") + "\n"
 	if r := d.run(text, "kafka-console-producer", "--topic", "mailbox"); r.Code != 0 || r.Stdout != "" {
 		d.Errorf("the producer printed %q, exit %d", r.Stdout, r.Code)
@@ -60,8 +60,8 @@ func producer(d *desk) {
 	}
 }
 
-// consumer is C5 and C6.
-func consumer(d *desk) {
+// consumer runs steps C5 and C6.
+func consumer(d *session) {
 	want := append(lines(0), "typed by hand")
 	all := d.start("kafka-console-consumer", "--topic", "mailbox", "--from-beginning")
 	all.Stdout.Until(d, limit, "whole text", func(s string) bool { return strings.Count(s, "\n") >= len(want) })
@@ -89,7 +89,7 @@ func consumer(d *desk) {
 }
 
 // interrupt sends Ctrl-C and checks the summary. A negative n accepts any number.
-func interrupt(d *desk, p *harness.Process, n int) {
+func interrupt(d *session, p *harness.Process, n int) {
 	d.Helper()
 	p.Signal(syscall.SIGINT)
 	p.Wait(d, limit)
@@ -100,8 +100,8 @@ func interrupt(d *desk, p *harness.Process, n int) {
 	d.expect("Ctrl-C", p.Stdout.String()+p.Stderr.String(), `^Processed a total of `+number+` messages$`)
 }
 
-// probe writes lines until a consumer that only shows new records prints one.
-func probe(d *desk, p *harness.Process, topic string) {
+// probe produces lines until a consumer that shows only new records prints one.
+func probe(d *session, p *harness.Process, topic string) {
 	d.Helper()
 	again := time.NewTicker(500 * time.Millisecond)
 	defer again.Stop()

@@ -9,8 +9,8 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// committedOffsets is part D: a group remembers its position.
-func committedOffsets(d *desk) {
+// committedOffsets runs part D, in which a group resumes from its committed offsets.
+func committedOffsets(d *session) {
 	idle := d.run("", "kafka-consumer-groups", "--describe", "--group", "Pizza")
 	d.expect("idle group", idle.Stdout+idle.Stderr, `^Consumer group 'Pizza' has no active members\.$`)
 	d.expect("idle group", idle.Stdout, `^GROUP +TOPIC +PARTITION +CURRENT-OFFSET +LOG-END-OFFSET +LAG +CONSUMER-ID +HOST +CLIENT-ID *$`)
@@ -34,8 +34,7 @@ func committedOffsets(d *desk) {
 	d.expect("a live group stays", refused.Stdout+refused.Stderr, `not empty`)
 	interrupt(d, live, -1)
 
-	// While no consumer is running, the lag grows. When the group is back, it reads these records
-	// first.
+	// While no consumer is running, the lag grows. When the group resumes, it reads these records first.
 	missed := []string{"missed one", "missed two", "missed three"}
 	harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("menu"), harness.Lines(missed...))
 	lag := d.tools.Run(d, "", "kafka-consumer-groups", "--describe", "--group", "Margherita", "--bootstrap-server", d.broker.Address)
@@ -56,7 +55,7 @@ func committedOffsets(d *desk) {
 }
 
 // awaitStable waits until a group is stable and has one member.
-func awaitStable(d *desk, group string) {
+func awaitStable(d *session, group string) {
 	d.Helper()
 	admin := harness.Admin(d, d.broker.Address)
 	harness.Eventually(d, limit, func() error {
@@ -73,7 +72,7 @@ func awaitStable(d *desk, group string) {
 
 // resets resets the offsets of group Pizza, which has no members. The golden files of
 // internal/cli cover all options and errors.
-func resets(d *desk) {
+func resets(d *session) {
 	for i := range 5 {
 		harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("dated"),
 			[]harness.Record{{Timestamp: 1_600_000_000_000 + int64(i)*86_400_000, Value: fmt.Append(nil, "day ", i)}})
@@ -105,7 +104,7 @@ func resets(d *desk) {
 }
 
 // fromFile applies an exported plan.
-func fromFile(d *desk, path, plan string) {
+func fromFile(d *session, path, plan string) {
 	d.Helper()
 	if err := os.WriteFile(path, []byte(plan), 0o600); err != nil {
 		d.Fatal(err)

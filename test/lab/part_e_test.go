@@ -17,21 +17,22 @@ import (
 
 const replicated = "testreplicated"
 
-// lossWatch is part E on the host: three brokers, the producer loop and a consumer.
-type lossWatch struct {
+// failoverLab is the state of part E on the host: three brokers, the producer loop and a consumer.
+type failoverLab struct {
 	*testing.T
 	fleet *fleet.Fleet
 	tools harness.Tools
 	loop  *producerLoop
 }
 
-// Part E on the host: replication, and a broker that is lost in various ways and comes back.
+// TestReplicationAndHighAvailability runs part E on the host, in which a broker fails in various ways and then
+// recovers.
 func TestReplicationAndHighAvailability(t *testing.T) {
 	t.Parallel()
 	if harness.Kafka() {
 		t.Skip("three processes of brolga")
 	}
-	w := &lossWatch{T: t, tools: harness.BrolgaTools(), fleet: fleet.Start(t, 3,
+	w := &failoverLab{T: t, tools: harness.BrolgaTools(), fleet: fleet.Start(t, 3,
 		"offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0")}
 	created := w.run("kafka-topics", "--create", "--replication-factor", "3", "--partitions", "2", "--topic", replicated)
 	if created.Stdout != "Created topic testreplicated.\n" || created.Code != 0 {
@@ -39,7 +40,7 @@ func TestReplicationAndHighAvailability(t *testing.T) {
 	}
 	before := w.describe()
 	w.expectHealthy(before)
-	w.controllerIsTold()
+	w.expectControllerReported()
 
 	w.loop = startLoop(t, w.tools, w.fleet.Node(1).Address)
 	reader := w.tools.Start(t, "kafka-console-consumer", "--topic", replicated, "--group", "Pizza", "--from-beginning",
@@ -53,22 +54,22 @@ func TestReplicationAndHighAvailability(t *testing.T) {
 		{"kill -9", func(n *fleet.Node) { n.Kill() }, func(n *fleet.Node) { n.Start(t) }},
 		{"SIGSTOP", func(n *fleet.Node) { n.Freeze(t) }, func(n *fleet.Node) { n.Signal(syscall.SIGCONT) }},
 	} {
-		w.lose(fault.name, fault.begin, fault.mended)
+		w.failBroker(fault.name, fault.begin, fault.mended)
 	}
 	acked := w.loop.end()
 	w.storedOnceInOrder(acked)
 	w.seen(reader, acked)
 }
 
-// run runs a tool with the first broker.
-func (w *lossWatch) run(tool string, args ...string) harness.Result {
+// run runs a tool against the first broker.
+func (w *failoverLab) run(tool string, args ...string) harness.Result {
 	w.Helper()
 	return w.tools.Run(w, "", tool, append(args, "--bootstrap-server", w.fleet.Node(1).Address)...)
 }
 
-// lose takes down a leader other than the broker that the tools use, checks that the others
+// failBroker takes down a leader other than the broker that the tools use, checks that the others
 // continue, and restarts it.
-func (w *lossWatch) lose(name string, begin, mend func(*fleet.Node)) {
+func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) {
 	w.Helper()
 	victim := 0
 	for _, p := range w.describe() {
@@ -92,7 +93,7 @@ func (w *lossWatch) lose(name string, begin, mend func(*fleet.Node)) {
 		Stdout; strings.Count(under, "Topic: "+replicated+"\t") != 2 {
 		w.Errorf("%s: under-replicated: %s", name, under)
 	}
-	mend(w.fleet.Node(int32(victim)))
+	restore(w.fleet.Node(int32(victim)))
 	harness.Eventually(w, limit, func() error {
 		for _, p := range w.describe() {
 			if len(p.isr) != 3 || p.leader != p.replicas[0] {
@@ -112,12 +113,12 @@ type partition struct {
 
 var described = regexp.MustCompile(`(?m)^\tTopic: testreplicated\tPartition: \d+\tLeader: (\d+|none)\tReplicas: ([\d,]+)\tIsr: ([\d,]*)`)
 
-func (w *lossWatch) describe() []partition {
+func (w *failoverLab) describe() []partition {
 	w.Helper()
 	r := w.run("kafka-topics", "--describe", "--topic", replicated)
 	var all []partition
 	for _, m := range described.FindAllStringSubmatch(r.Stdout, -1) {
-		leader, _ := strconv.Atoi(m[1]) // none is 0
+		leader, _ := strconv.Atoi(m[1]) // "none" parses as 0
 		all = append(all, partition{leader, ids(m[2]), ids(m[3])})
 	}
 	if len(all) != 2 {
@@ -136,9 +137,9 @@ func ids(list string) []int {
 	return all
 }
 
-// expectHealthy is E2: each partition has three replicas, all of them in sync, and the leaders
-// are distributed.
-func (w *lossWatch) expectHealthy(all []partition) {
+// expectHealthy checks step E2: each partition has three replicas, all in sync, and the leaders are spread across the
+// brokers.
+func (w *failoverLab) expectHealthy(all []partition) {
 	w.Helper()
 	for _, p := range all {
 		if len(p.replicas) != 3 || len(p.isr) != 3 || p.leader != p.replicas[0] {
@@ -150,8 +151,8 @@ func (w *lossWatch) expectHealthy(all []partition) {
 	}
 }
 
-// controllerIsTold: users want to know which broker is the controller.
-func (w *lossWatch) controllerIsTold() {
+// expectControllerReported checks that the tools report which broker is the controller.
+func (w *failoverLab) expectControllerReported() {
 	w.Helper()
 	r := w.tools.Run(w, "", "kafka-metadata-quorum", "--bootstrap-server", w.fleet.Node(1).Address, "describe", "--status")
 	if !regexp.MustCompile(`(?m)^LeaderId: +[123]$`).MatchString(r.Stdout) {
@@ -161,9 +162,9 @@ func (w *lossWatch) controllerIsTold() {
 
 var printed = regexp.MustCompile(`^Partition:(\d+)\tYour string message (\d+)$`)
 
-// storedOnceInOrder reads everything. Each acknowledged line exists once, and in each
-// partition in the order in which it was sent.
-func (w *lossWatch) storedOnceInOrder(acked []int) {
+// storedOnceInOrder reads the whole topic and checks that each acknowledged line is stored once, in send order within
+// its partition.
+func (w *failoverLab) storedOnceInOrder(acked []int) {
 	w.Helper()
 	r := w.run("kafka-console-consumer", "--topic", replicated, "--from-beginning", "--timeout-ms", "5000",
 		"--formatter-property", "print.partition=true")
@@ -188,9 +189,8 @@ func (w *lossWatch) storedOnceInOrder(acked []int) {
 	w.Logf("%d acknowledged lines, %d stored", len(acked), len(stored))
 }
 
-// seen checks that the consumer, which was running all the time, has printed every
-// acknowledged line.
-func (w *lossWatch) seen(reader *harness.Process, acked []int) {
+// seen checks that the long-running consumer has printed every acknowledged line.
+func (w *failoverLab) seen(reader *harness.Process, acked []int) {
 	w.Helper()
 	harness.Eventually(w, limit, func() error {
 		out := reader.Stdout.String()

@@ -8,13 +8,13 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// The commands in the README's tour produce the output shown there.
+// TestReadme verifies that the commands in the README's tour produce the output shown there.
 func TestReadme(t *testing.T) {
 	t.Parallel()
 	runDocumentedCommands(t, "localhost:9092", harness.Readme(t, "Produce and consume"))
 }
 
-// The tutorial's single-broker commands produce the output shown there.
+// TestTutorial verifies that the tutorial's single-broker commands produce the output shown there.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	runDocumentedCommands(t, "localhost:19092",
@@ -23,7 +23,7 @@ func TestTutorial(t *testing.T) {
 
 // runDocumentedCommands runs commands against a new broker, whose address replaces bootstrap.
 func runDocumentedCommands(t *testing.T, bootstrap string, commands []harness.Shown) {
-	d := &desk{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
+	d := &session{T: t, broker: harness.Start(t), tools: harness.BrolgaTools()}
 	for _, c := range commands {
 		for i, w := range c.Words {
 			c.Words[i] = strings.ReplaceAll(w, bootstrap, d.broker.Address)

@@ -14,8 +14,8 @@ import (
 // limit is the timeout for the output of a tool. A JVM on a busy machine is slow.
 const limit = 60 * time.Second
 
-// desk is a user's workplace: a broker, a set of tools, and a transcript of their output.
-type desk struct {
+// session is a lab session: a broker, a set of tools, and a transcript of their output.
+type session struct {
 	*testing.T
 	broker *harness.Broker
 	tools  harness.Tools
@@ -27,8 +27,8 @@ type desk struct {
 // step is a command with its output.
 type step struct{ command, printed string }
 
-// run runs a command to its end, adds it to the transcript and returns its output.
-func (d *desk) run(stdin, tool string, args ...string) harness.Result {
+// run runs a command to completion, adds it to the transcript and returns its output.
+func (d *session) run(stdin, tool string, args ...string) harness.Result {
 	d.Helper()
 	r := d.tools.Run(d, stdin, tool, append(args, "--bootstrap-server", d.broker.Address)...)
 	d.note(tool+" "+strings.Join(args, " "), fmt.Sprintf("%s%sexit %d\n", r.Stdout, r.Stderr, r.Code))
@@ -36,13 +36,13 @@ func (d *desk) run(stdin, tool string, args ...string) harness.Result {
 }
 
 // start starts a command that runs until it is interrupted.
-func (d *desk) start(tool string, args ...string) *harness.Process {
+func (d *session) start(tool string, args ...string) *harness.Process {
 	d.Helper()
 	return d.tools.Start(d, tool, append(args, "--bootstrap-server", d.broker.Address)...)
 }
 
 // note adds a step to the transcript.
-func (d *desk) note(command, printed string) {
+func (d *session) note(command, printed string) {
 	printed = d.plain(printed)
 	if d.unordered {
 		sorted := strings.SplitAfter(printed, "\n")
@@ -53,17 +53,16 @@ func (d *desk) note(command, printed string) {
 }
 
 // expect fails the test unless the text matches a pattern, which may span several lines.
-func (d *desk) expect(what, text, pattern string) {
+func (d *session) expect(what, text, pattern string) {
 	d.Helper()
 	if !regexp.MustCompile(`(?m)` + pattern).MatchString(text) {
 		d.Errorf("%s: no match for %s in\n%s", what, pattern, text)
 	}
 }
 
-// plain replaces what differs from run to run. It also removes what only Java prints: stack
-// traces, advertisements for a new protocol, and the columns for eligible leader replicas,
-// which brolga only prints if there are any.
-func (d *desk) plain(text string) string {
+// plain replaces run-specific values. It also removes output that only Java prints: stack traces, the notice about the
+// new consumer protocol, and the eligible leader replica columns, which brolga prints only if they are non-empty.
+func (d *session) plain(text string) string {
 	text = strings.ReplaceAll(text, d.broker.Address, "BROKER")
 	for _, r := range []struct{ pattern, with string }{
 		{`TopicId: [A-Za-z0-9_-]{22}`, "TopicId: ID"},

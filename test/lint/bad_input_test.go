@@ -16,7 +16,8 @@ const lastBadInput = 140
 // untestedBadInput lists the rows that depend on features that brolga does not have yet.
 var untestedBadInput = []int{80}
 
-// Every row of testdata/bad-input.md must appear exactly once and name existing tests.
+// TestBadInputRowsAreTested verifies that every row of testdata/bad-input.md appears exactly once and names existing
+// tests.
 func TestBadInputRowsAreTested(t *testing.T) {
 	text := readTracked(t, "test/lint/testdata/bad-input.md")
 	tests := allTests(t)

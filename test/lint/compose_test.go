@@ -25,8 +25,8 @@ func TestComposeFilesPublishOnLoopback(t *testing.T) {
 	}
 }
 
-// The lab's docker exec command depends on the project name and on default container names.
-// The image is not published, so Compose must build it instead of pulling it.
+// TestTutorialComposeFiles verifies the project name and default container names, on which the lab's docker exec
+// command depends. It also verifies that Compose builds the image, which is not published.
 func TestTutorialComposeFiles(t *testing.T) {
 	const command = "docker exec -ti tp-docker-kafka-kafka1-1 bash"
 	if !strings.Contains(readTracked(t, "docs/tutorial.md"), command) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A panic always means a bug of ours, and its message must say so.
+// TestPanicsAreBugs verifies that every panic message identifies the panic as a bug.
 func TestPanicsAreBugs(t *testing.T) {
 	for _, s := range sources(t) {
 		if s.test() {
@@ -43,9 +43,9 @@ func firstString(call *ast.CallExpr) string {
 	return found
 }
 
-// Tests must wait for events. A fixed pause is too long on one machine and too short on
-// another. In a synctest bubble it is exact and takes no time, so packages with such tests may
-// use it.
+// TestNoSleepingTests verifies that tests wait for events instead of sleeping, because a fixed delay is too long on one
+// machine and too short on another. Packages that use synctest are exempt, since a sleep in a bubble is exact and takes
+// no real time.
 func TestNoSleepingTests(t *testing.T) {
 	all := sources(t)
 	bubbles := map[string]bool{}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Every row of testdata/cves.md must name existing tests.
+// TestKnownVulnerabilitiesAreTested verifies that every row of testdata/cves.md names existing tests.
 func TestKnownVulnerabilitiesAreTested(t *testing.T) {
 	text := readTracked(t, "test/lint/testdata/cves.md")
 	tests := allTests(t)

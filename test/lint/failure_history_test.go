@@ -18,8 +18,8 @@ var requiredBugs = []string{
 	"hashicorp/raft 212", "hashicorp/raft 477", "hashicorp/raft 308",
 }
 
-// Every bug in testdata/failure-history.md must name existing tests, and every test that is
-// named after such a bug must be listed there.
+// TestFailureHistoryIsTested verifies that every bug in testdata/failure-history.md names existing tests, and that
+// every test named after such a bug is listed there.
 func TestFailureHistoryIsTested(t *testing.T) {
 	text := readTracked(t, "test/lint/testdata/failure-history.md")
 	tests := allTests(t)

@@ -17,7 +17,7 @@ func TestNoLargeFiles(t *testing.T) {
 	}
 }
 
-// Lock files and scripts must work on every machine.
+// TestNoLocalPathsOrRegistryHosts verifies that lock files and scripts contain nothing specific to one machine.
 func TestNoLocalPathsOrRegistryHosts(t *testing.T) {
 	// Each pattern begins with a literal, which keeps the search fast. The brackets keep it from matching itself.
 	var forbidden []*regexp.Regexp

@@ -78,8 +78,8 @@ func TestImportsMatchArchitecture(t *testing.T) {
 	}
 }
 
-// Nothing under cmd/ or internal/ imports test/, not even a test file. Test helpers under
-// internal/, such as shard/shardtest, are imported by tests only.
+// TestProductImportsNoTests verifies that nothing under cmd/ or internal/ imports test/, not even a test file, and that
+// test helpers under internal/, such as shard/shardtest, are imported only by tests.
 func TestProductImportsNoTests(t *testing.T) {
 	for _, s := range sources(t) {
 		if !strings.HasPrefix(s.path, "cmd/") && !strings.HasPrefix(s.path, "internal/") {
@@ -97,7 +97,7 @@ func TestProductImportsNoTests(t *testing.T) {
 	}
 }
 
-// Only modules whose purpose is explained in ARCHITECTURE.md may be used.
+// TestDependenciesAreListed verifies that every module in use has its purpose explained in ARCHITECTURE.md.
 func TestDependenciesAreListed(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "ARCHITECTURE.md"))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 )
 
 var (
-	// markdownLink matches a link or a picture: [text](target).
+	// markdownLink matches a link or an image: [text](target).
 	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	// fencedCode matches code blocks, which contain no links.
 	fencedCode = regexp.MustCompile("(?ms)^```.*?^```")
@@ -21,7 +21,7 @@ var (
 	namedDocument = regexp.MustCompile(`docs/[A-Za-z0-9_./-]+\.[a-z]+`)
 )
 
-// TestLinks: the targets of all links in documents exist, including headings.
+// TestLinks verifies that the target of every link in the documents exists, including heading anchors.
 func TestLinks(t *testing.T) {
 	links := 0
 	for _, file := range tracked(t) {
@@ -50,8 +50,8 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestNamedFilesExist: every source file that a document mentions exists, and so does every
-// document that any file mentions. If you move or rename a file, change the text too.
+// TestNamedFilesExist verifies that every source file mentioned in a document exists, as does every document mentioned
+// in any file.
 func TestNamedFilesExist(t *testing.T) {
 	files := tracked(t)
 	exists := func(name string) bool {
@@ -87,7 +87,7 @@ func isDocument(file string) bool {
 	return strings.HasSuffix(file, ".md") && file != "CHANGELOG.md" && !strings.Contains(file, "/testdata/")
 }
 
-// anchors returns the names with which headings can be linked to.
+// anchors returns the link anchors of a document's headings.
 func anchors(text string) []string {
 	var names []string
 	for line := range strings.Lines(fencedCode.ReplaceAllString(text, "")) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestTargetsAreThere: if a declared target has no rule, make reports that nothing has to be
-// done, and succeeds.
-func TestTargetsAreThere(t *testing.T) {
+// TestMakeTargetsHaveRules verifies that every declared target has a rule. Without one, make would report that there is
+// nothing to do, and succeed.
+func TestMakeTargetsHaveRules(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "Makefile"))
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,8 @@ func TestTargetsAreThere(t *testing.T) {
 	}
 }
 
-// go test succeeds if -run matches nothing, so a renamed test would silently leave its target.
+// TestMakefileNamesExistingTests verifies that the tests named in the Makefile exist. go test succeeds if -run matches
+// nothing, so a renamed test would silently stop running.
 func TestMakefileNamesExistingTests(t *testing.T) {
 	var tests []string
 	for name := range allTests(t) {

@@ -101,7 +101,7 @@ func runKeys(ctx context.Context, root string, keys []string, out io.Writer) err
 		})
 	}
 	running.Wait()
-	fmt.Fprintf(out, "%d tests of keys: %d caught, %d validated only, %d survived, %d errors in %v\n", len(tests),
+	fmt.Fprintf(out, "%d key tests: %d caught, %d validated only, %d survived, %d errors in %v\n", len(tests),
 		counts["caught"], counts["validated"], counts["SURVIVED"], counts["ERROR"], time.Since(start).Round(time.Second))
 	if missed := counts["SURVIVED"] + counts["ERROR"]; missed > 0 {
 		return fmt.Errorf("%d of %d tests do not detect that their key is ignored", missed, len(tests))
@@ -133,7 +133,7 @@ func (r keyRunner) prepare(ctx context.Context, keys []string) ([]keyTest, error
 	build := exec.CommandContext(ctx, "go", args...)
 	build.Dir = r.root
 	if output, err := build.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("building the tests: %w\n%s", err, output)
+		return nil, fmt.Errorf("failed to build the tests: %w\n%s", err, output)
 	}
 	output, err := r.baseline(ctx, everyKey)
 	if err != nil {

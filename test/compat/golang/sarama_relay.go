@@ -12,11 +12,11 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// relaySarama copies records in transactions that include the group's offsets, until done is
-// closed or count records are copied. Each transaction is aborted once before it is committed.
+// relaySarama copies records in transactions that include the group's offsets, until done is closed or count records
+// are copied. Each transaction is aborted once before it is committed.
 //
-// After an error, a new producer with the same transactional id ends the open transaction. The
-// group then continues after the last committed one.
+// After an error, a new producer with the same transactional ID aborts the open transaction, and the group resumes from
+// the last committed one.
 func relaySarama(address string, w transformation, count int, done <-chan struct{}) error {
 	config := saramaConfig()
 	config.Consumer.IsolationLevel = sarama.ReadCommitted
@@ -57,8 +57,7 @@ func transactionalSarama(address, id string) (sarama.SyncProducer, error) {
 	return sarama.NewSyncProducer(strings.Split(address, ","), config)
 }
 
-// saramaRelay has a single producer for all partitions, so their transactions are written one
-// after the other.
+// saramaRelay uses a single producer for all partitions, so their transactions run sequentially.
 type saramaRelay struct {
 	transformation
 	end context.CancelFunc // called when all records are copied
@@ -66,7 +65,7 @@ type saramaRelay struct {
 	mu       sync.Mutex
 	producer sarama.SyncProducer
 	left     int
-	failed   error // the producer cannot be used any more
+	failed   error // once set, the producer is unusable
 }
 
 func (r *saramaRelay) Setup(sarama.ConsumerGroupSession) error   { return nil }

@@ -21,18 +21,18 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// verdicts lists what a response says about rights: the error codes that do, the bits of allowed
-// operations and how much is in a list. Any other error is that of somebody who was let in.
-func verdicts(v reflect.Value) []string {
+// authzOutcomes extracts the authorization-related parts of a response: authorization error codes, authorized-operations
+// bits and array lengths. Any other error implies that the request was authorized.
+func authzOutcomes(v reflect.Value) []string {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if !v.IsNil() {
-			return verdicts(v.Elem())
+			return authzOutcomes(v.Elem())
 		}
 	case reflect.Slice:
 		var all []string
 		for i := range v.Len() {
-			all = append(all, verdicts(v.Index(i))...)
+			all = append(all, authzOutcomes(v.Index(i))...)
 		}
 		return all
 	case reflect.Struct:
@@ -48,7 +48,7 @@ func verdicts(v reflect.Value) []string {
 			case strings.HasSuffix(name, "AuthorizedOperations"):
 				all = append(all, fmt.Sprintf("%s %x", name, uint32(f.Int())))
 			case v.Type().Field(i).IsExported():
-				all = append(all, verdicts(f)...)
+				all = append(all, authzOutcomes(f)...)
 			}
 		}
 		return all
@@ -56,7 +56,7 @@ func verdicts(v reflect.Value) []string {
 	return nil
 }
 
-// listed counts what a response lists for somebody who has not named it.
+// listed counts the resources that a response lists without the request having named them.
 func listed(resp kmsg.Response) string {
 	switch r := resp.(type) {
 	case *kmsg.MetadataResponse:
@@ -77,27 +77,27 @@ type rule struct {
 	permission kmsg.ACLPermissionType
 }
 
-// underTest is a broker with an authorizer, its admin, and alice by the newest and by the oldest
-// versions of all APIs.
-type underTest struct {
+// authzBroker is a broker with an authorizer, an admin client, and two clients for alice that use the newest and the
+// oldest API versions.
+type authzBroker struct {
 	name           string
 	admin          *kgo.Client
 	newest, oldest *kgo.Client
 	names          names
 }
 
-const rightsUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" ` +
+const authzUsers = `org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" ` +
 	`password="a" user_admin="a" user_alice="p";`
 
-func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) *harness.Broker, oldest *kversion.Versions) *underTest {
+func startAuthz(t *testing.T, name string, run func(testing.TB, ...string) *harness.Broker, oldest *kversion.Versions) *authzBroker {
 	login := fmt.Sprintf("127.0.0.1:%d", harness.FreePort(t))
 	b := run(t, fmt.Sprintf("listeners=PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://%s", harness.FreePort(t), login),
 		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT", "sasl.enabled.mechanisms=PLAIN",
-		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+rightsUsers,
+		"listener.name.sasl_plaintext.plain.sasl.jaas.config="+authzUsers,
 		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:admin;User:ANONYMOUS")
 	harness.CreateTopic(t, b.Address, "t", 1)
 	alice := kgo.SASL(plain.Auth{User: "alice", Pass: "p"}.AsMechanism())
-	u := &underTest{
+	u := &authzBroker{
 		name: name, admin: harness.NewFranz(t, b.Address), newest: harness.NewFranz(t, login, alice, kgo.ClientID("newest")),
 		oldest: harness.NewFranz(t, login, alice, kgo.ClientID("oldest"), kgo.MaxVersions(oldest)),
 	}
@@ -106,8 +106,8 @@ func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) 
 		t.Fatal(err)
 	}
 	u.names = names{"t", "g", "x", known["t"].ID}
-	// The coordinators' topics, the transaction and the share group are there before anybody is asked how many there are.
-	for _, a := range asksOf(10, u.names) {
+	// Create the internal topics, the transaction and the share group first, so that later listings are stable.
+	for _, a := range authzRequests(10, u.names) {
 		harness.Eventually(t, time.Minute, func() error {
 			resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), a.Request)
 			if err != nil {
@@ -117,14 +117,14 @@ func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) 
 		})
 	}
 	harness.Eventually(t, time.Minute, func() error {
-		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), asksOf(22, u.names)[0].Request)
+		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), authzRequests(22, u.names)[0].Request)
 		if err != nil {
 			return err
 		}
 		return kerr.ErrorForCode(resp.(*kmsg.InitProducerIDResponse).ErrorCode)
 	})
 	harness.Eventually(t, time.Minute, func() error {
-		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), asksOf(91, u.names)[0].Request)
+		resp, err := u.admin.SeedBrokers()[0].Request(t.Context(), authzRequests(91, u.names)[0].Request)
 		if err != nil {
 			return err
 		}
@@ -133,8 +133,8 @@ func startWithRights(t *testing.T, name string, run func(testing.TB, ...string) 
 	return u
 }
 
-// set has a broker know these rules and no others, and returns when it does.
-func (u *underTest) set(t *testing.T, rules []rule) {
+// setACLs replaces the broker's ACLs with rules and waits until they take effect.
+func (u *authzBroker) setACLs(t *testing.T, rules []rule) {
 	clear := kmsg.NewPtrDeleteACLsRequest()
 	every := kmsg.NewDeleteACLsRequestFilter()
 	every.ResourceType, every.ResourcePatternType, every.Operation, every.PermissionType = 1, 1, 1, 1
@@ -172,13 +172,13 @@ func (u *underTest) set(t *testing.T, rules []rule) {
 	})
 }
 
-// answers asks everything as alice.
-func (u *underTest) answers(t *testing.T, keys []int16, n names) map[string]string {
+// outcomes sends all requests as alice and returns the outcomes.
+func (u *authzBroker) outcomes(t *testing.T, keys []int16, n names) map[string]string {
 	got := map[string]string{}
 	for age, client := range map[string]*kgo.Client{"newest": u.newest, "oldest": u.oldest} {
 		seed := client.SeedBrokers()[0]
 		for _, key := range keys {
-			for _, a := range asksOf(key, n) {
+			for _, a := range authzRequests(key, n) {
 				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 				resp, err := seed.Request(ctx, a.Request)
 				cancel()
@@ -187,7 +187,7 @@ func (u *underTest) answers(t *testing.T, keys []int16, n names) map[string]stri
 					got[what] = err.Error()
 					continue
 				}
-				all := verdicts(reflect.ValueOf(resp))
+				all := authzOutcomes(reflect.ValueOf(resp))
 				slices.Sort(all)
 				got[what] = strings.Join(slices.Compact(all), ", ") + " " + listed(resp)
 			}
@@ -196,13 +196,13 @@ func (u *underTest) answers(t *testing.T, keys []int16, n names) map[string]stri
 	return got
 }
 
-// TestRightsBesideKafka asks brolga and Apache Kafka for everything that brolga serves, under the
-// same ACLs: none, each one alone, and each one taken back from somebody who may do all else.
-func TestRightsBesideKafka(t *testing.T) {
+// TestAuthorizationMatchesKafka compares the authorization of every supported API between brolga and Apache Kafka under the
+// same ACLs: no ACLs, each ACL alone, and each ACL denied to a principal that is allowed everything else.
+func TestAuthorizationMatchesKafka(t *testing.T) {
 	harness.NightlyOnly(t)
 	t.Parallel()
 	keys, oldest := servedToClients(t)
-	sides := []*underTest{startWithRights(t, "brolga", harness.Start, oldest), startWithRights(t, "kafka", harness.StartKafka, oldest)}
+	sides := []*authzBroker{startAuthz(t, "brolga", harness.Start, oldest), startAuthz(t, "kafka", harness.StartKafka, oldest)}
 	everything := []rule{
 		{kmsg.ACLResourceTypeTopic, "t", 2, 3}, {kmsg.ACLResourceTypeGroup, "g", 2, 3},
 		{kmsg.ACLResourceTypeTransactionalId, "x", 2, 3}, {kmsg.ACLResourceTypeCluster, "kafka-cluster", 2, 3},
@@ -217,7 +217,7 @@ func TestRightsBesideKafka(t *testing.T) {
 		}
 	}
 	compare := func(what string, change func(names) names) {
-		ours, theirs := sides[0].answers(t, keys, change(sides[0].names)), sides[1].answers(t, keys, change(sides[1].names))
+		ours, theirs := sides[0].outcomes(t, keys, change(sides[0].names)), sides[1].outcomes(t, keys, change(sides[1].names))
 		for _, question := range slices.Sorted(maps.Keys(theirs)) {
 			if ours[question] != theirs[question] {
 				t.Errorf("%s: %s: brolga %q, Kafka %q", what, question, ours[question], theirs[question])
@@ -226,18 +226,17 @@ func TestRightsBesideKafka(t *testing.T) {
 	}
 	for _, rules := range cases {
 		for _, u := range sides {
-			u.set(t, rules)
+			u.setACLs(t, rules)
 		}
 		compare(fmt.Sprint(rules), func(n names) names { return n })
 		if rules == nil {
-			// What is not there answers as what is forbidden does.
+			// A missing resource must yield the same response as a forbidden one.
 			compare("missing", func(names) names { return names{"missing", "missing", "missing", [16]byte{1}} })
 		}
 	}
 }
 
-// servedToClients returns the APIs of a broker, without those that come before rights, and their
-// oldest versions.
+// servedToClients returns a broker's APIs, except those that precede authorization, and their oldest versions.
 func servedToClients(t *testing.T) ([]int16, *kversion.Versions) {
 	resp, err := kmsg.NewPtrApiVersionsRequest().RequestWith(t.Context(), harness.NewFranz(t, harness.Start(t).Address))
 	if err != nil {
@@ -252,7 +251,7 @@ func servedToClients(t *testing.T) ([]int16, *kversion.Versions) {
 		keys = append(keys, k.ApiKey)
 		oldest.SetMaxKeyVersion(k.ApiKey, k.MinVersion)
 		if k.ApiKey == 0 {
-			oldest.SetMaxKeyVersion(0, 3) // those before are listed for the sake of old clients, and refused
+			oldest.SetMaxKeyVersion(0, 3) // earlier versions are advertised for old clients, but rejected
 		}
 	}
 	return keys, oldest

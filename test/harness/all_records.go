@@ -12,7 +12,7 @@ import (
 // leave gaps, but not at the end of a partition.
 func AllRecords(t testing.TB, address, topic string) []Record {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	client := NewFranz(t, address)
 	defer client.Close()
@@ -38,7 +38,7 @@ func AllRecords(t testing.TB, address, topic string) []Record {
 // partitionRecords reads a partition from its start up to the record before end.
 func partitionRecords(t testing.TB, address, topic string, partition int32, end int64) []Record {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), clientLimit)
+	ctx, cancel := context.WithTimeout(t.Context(), clientTimeout)
 	defer cancel()
 	client := NewFranz(t, address, kgo.KeepControlRecords(), kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{
 		topic: {partition: kgo.NewOffset().AtStart()},

@@ -11,29 +11,29 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// names are what the requests of the rights matrix are about.
+// names holds the resource names used by the requests of the authorization matrix.
 type names struct {
 	topic, group, txn string
 	topicID           [16]byte
 }
 
-// rightsAsk is a request with what makes it another one than the first of its API.
-type rightsAsk struct {
+// authzRequest is a request together with a label that distinguishes it from other requests of the same API.
+type authzRequest struct {
 	what string
 	kmsg.Request
 }
 
-// asksOf returns requests of an API about a topic, a group and a transactional id. Whoever may have
-// what he asks for gets it, or an error that is not about rights; nothing that a later request asks
-// for goes away by it.
-func asksOf(key int16, n names) []rightsAsk {
-	build := func(what string, change func(kmsg.Request)) rightsAsk {
+// authzRequests returns requests of an API that refer to a topic, a group and a transactional ID. For an authorized principal,
+// each either succeeds or fails with an error unrelated to authorization. None removes anything that a later request
+// needs.
+func authzRequests(key int16, n names) []authzRequest {
+	build := func(what string, change func(kmsg.Request)) authzRequest {
 		req := kmsg.RequestForKey(key)
 		n.fill(reflect.ValueOf(req).Elem())
 		change(req)
-		return rightsAsk{what, req}
+		return authzRequest{what, req}
 	}
-	var all []rightsAsk
+	var all []authzRequest
 	add := func(what string, change func(kmsg.Request)) { all = append(all, build(what, change)) }
 	switch key {
 	case 0:
@@ -71,21 +71,21 @@ func asksOf(key int16, n names) []rightsAsk {
 		add("by name", func(r kmsg.Request) { r.(*kmsg.MetadataRequest).Topics[0].TopicID = [16]byte{} })
 		add("of all", func(r kmsg.Request) { r.(*kmsg.MetadataRequest).Topics = nil })
 	default:
-		add("", func(r kmsg.Request) { n.tame(r) })
+		add("", func(r kmsg.Request) { n.makeHarmless(r) })
 	}
 	return all
 }
 
-// tame gives a request values that change nothing.
-func (n names) tame(r kmsg.Request) {
+// makeHarmless sets request fields so that the request has no side effects.
+func (n names) makeHarmless(r kmsg.Request) {
 	gone, member := n.topic+"-gone", "AAAAAAAAAAAAAAAAAAAAAg"
 	switch r := r.(type) {
 	case *kmsg.JoinGroupRequest:
-		r.SessionTimeoutMillis = 1 // refused at once
+		r.SessionTimeoutMillis = 1 // rejected immediately
 	case *kmsg.DeleteGroupsRequest:
 		r.Groups = []string{n.group + "-gone"}
 	case *kmsg.SyncGroupRequest:
-		r.Protocol = &n.group // without one it is no valid request
+		r.Protocol = &n.group // the request is invalid without a protocol
 	case *kmsg.OffsetCommitRequest:
 		r.Generation = -1
 	case *kmsg.CreateTopicsRequest:
@@ -112,7 +112,7 @@ func (n names) tame(r kmsg.Request) {
 	case *kmsg.DescribeClientQuotasRequest:
 		r.Components = nil
 	case *kmsg.DescribeUserSCRAMCredentialsRequest:
-		r.Users[0].Name = "nobody" // Kafka never answers who is refused them all
+		r.Users[0].Name = "nobody" // Kafka never responds to an unauthorized request for all users
 	case *kmsg.AlterUserSCRAMCredentialsRequest:
 		r.Upsertions, r.Deletions[0].Name, r.Deletions[0].Mechanism = nil, "nobody", 1
 	case *kmsg.ListGroupsRequest:
@@ -128,11 +128,11 @@ func (n names) tame(r kmsg.Request) {
 	case *kmsg.AlterReplicaLogDirsRequest:
 		r.Dirs[0].Dir = "/nowhere"
 	case *kmsg.ConsumerGroupHeartbeatRequest:
-		r.MemberID, r.MemberEpoch = member, 5 // nobody knows it
+		r.MemberID, r.MemberEpoch = member, 5 // an unknown member
 	case *kmsg.ShareGroupHeartbeatRequest:
 		r.MemberID, r.MemberEpoch = member, 5
 	case *kmsg.ShareFetchRequest:
-		r.MemberID, r.Topics[0].Partitions[0].AcknowledgementBatches = &member, nil // nothing was delivered yet
+		r.MemberID, r.Topics[0].Partitions[0].AcknowledgementBatches = &member, nil // no records have been delivered yet
 		r.MaxRecords, r.BatchSize = 10, 10
 	case *kmsg.ShareAcknowledgeRequest:
 		r.MemberID, r.ShareSessionEpoch = &member, 1
@@ -144,7 +144,7 @@ func (n names) tame(r kmsg.Request) {
 	}
 }
 
-// fill sets the fields of a request by what they are called, with one element in each list.
+// fill sets the fields of a request based on their names, with one element in each array.
 func (n names) fill(v reflect.Value) {
 	if m := v.Addr().MethodByName("Default"); m.IsValid() {
 		m.Call(nil)

@@ -11,12 +11,12 @@ import (
 	"github.com/brolga-io/brolga/test/harness"
 )
 
-// startsEarly are clients that can join a group before the topic exists, and how often to try
-// each. kafka-go never consumes a topic that is created between two of its metadata requests.
+// startsEarly lists the clients that can join a group before the topic exists, with the number of attempts for each.
+// kafka-go never consumes a topic that is created between two of its metadata requests.
 var startsEarly = []struct {
 	client harness.Client
 	times  int
-	props  []string // look for new topics more often than every few minutes
+	props  []string // refresh metadata more often than the default of several minutes
 }{
 	{harness.KafkaGo(), 4, nil},
 	{harness.Sarama(), 2, nil},
@@ -26,8 +26,7 @@ var startsEarly = []struct {
 	{harness.KafkaJS(), 1, nil},
 }
 
-// TestConsumerBeforeTopic: a consumer that starts before its topic exists still gets the
-// records.
+// TestConsumerBeforeTopic verifies that a consumer started before its topic exists still receives the records.
 func TestConsumerBeforeTopic(t *testing.T) {
 	t.Parallel()
 	if harness.Kafka() {
@@ -50,8 +49,8 @@ func TestConsumerBeforeTopic(t *testing.T) {
 	}
 }
 
-// checkJoined reports whether a member has an assignment, or was told that the topic does not
-// exist. In the latter case librdkafka waits without joining.
+// checkJoined returns nil if a member has an assignment or has received an unknown topic error. In the latter case,
+// librdkafka waits without joining.
 func checkJoined(t *testing.T, b *harness.Broker, m *harness.Member, group string) error {
 	if m.Events() > 0 {
 		return nil
@@ -63,7 +62,7 @@ func checkJoined(t *testing.T, b *harness.Broker, m *harness.Member, group strin
 	return err
 }
 
-// TestProducerBeforeTopic: the first record creates the topic and is not lost.
+// TestProducerBeforeTopic verifies that the first record auto-creates the topic and is not lost.
 func TestProducerBeforeTopic(t *testing.T) {
 	t.Parallel()
 	b := harness.Start(t)

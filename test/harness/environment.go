@@ -20,7 +20,7 @@ func Root(t testing.TB) string {
 			return dir
 		}
 		if dir == filepath.Dir(dir) {
-			t.Fatal("no go.mod above the test")
+			t.Fatal("no go.mod found in any parent directory")
 		}
 		dir = filepath.Dir(dir)
 	}
@@ -32,10 +32,10 @@ func Missing(t testing.TB, what string) {
 	t.Fatalf("%s is not installed; run make deps", what)
 }
 
-// Full reports whether slow tests and full matrices run: BROLGA_TEST_FULL=1, as in make nightly.
+// Full reports whether slow tests and full matrices are enabled by BROLGA_TEST_FULL=1, as in make nightly.
 func Full() bool { return os.Getenv("BROLGA_TEST_FULL") == "1" }
 
-// NightlyOnly skips a test that is too slow for CI, unless Full.
+// NightlyOnly skips a test that is too slow for CI, unless Full is true.
 func NightlyOnly(t testing.TB) {
 	t.Helper()
 	if !Full() {
