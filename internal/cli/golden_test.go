@@ -76,7 +76,7 @@ func TestGolden(t *testing.T) {
 	}
 	for _, file := range files {
 		if goldenVersions[strings.TrimSuffix(file.Name(), ".txt")] == "" {
-			t.Errorf("the scenario %s never runs, want it listed in goldenOf", file.Name())
+			t.Errorf("scenario %s never runs, want it listed in goldenVersions", file.Name())
 		}
 	}
 	for name, version := range goldenVersions {

@@ -149,7 +149,7 @@ func silentResolver(t *testing.T) []string {
 	const address = "127.9.9.9"
 	server, err := net.ListenPacket("udp", address+":53")
 	if err != nil {
-		t.Skipf("no name server of our own: %v", err)
+		t.Skipf("cannot run a private DNS server: %v", err)
 	}
 	t.Cleanup(func() { server.Close() })
 	conf := filepath.Join(t.TempDir(), "resolv.conf")
@@ -158,7 +158,7 @@ func silentResolver(t *testing.T) []string {
 	}
 	within := []string{"unshare", "--mount", "sh", "-c", "mount --bind " + conf + ` /etc/resolv.conf && exec "$@"`, "sh"}
 	if out, err := exec.Command(within[0], append(within[1:], "true")...).CombinedOutput(); err != nil {
-		t.Skipf("no name server of our own: %v: %s", err, out)
+		t.Skipf("cannot run a private DNS server: %v: %s", err, out)
 	}
 	return within
 }
@@ -186,7 +186,7 @@ func startSingleBrokerAt(t *testing.T, address string, overrides ...string) *os.
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 		if t.Failed() {
-			t.Logf("the broker's log:\n%s", clitest.LastLines(log.String(), 20))
+			t.Logf("broker log:\n%s", clitest.LastLines(log.String(), 20))
 		}
 	})
 	clitest.AwaitPort(t, address)
@@ -220,7 +220,7 @@ func TestEveryToolStops(t *testing.T) {
 					late = slowToStop(t, late, signal, begin)
 				}
 				for _, line := range late {
-					t.Errorf("brolga %s did not end within %s", line, stopLimit)
+					t.Errorf("brolga %s did not exit within %s", line, stopLimit)
 				}
 			})
 		}
@@ -311,10 +311,10 @@ func (s *stoppedTool) check(t *testing.T, signal syscall.Signal) {
 	case server && code == 0:
 	case s.before: // ended before the signal
 	default:
-		t.Errorf("brolga %s ended with %d\n%s%s", s.line, code, &s.stdout, &s.stderr)
+		t.Errorf("brolga %s exited with %d\n%s%s", s.line, code, &s.stdout, &s.stderr)
 	}
 	if s.begun && strings.HasPrefix(s.line, "kafka-console-consumer") && !strings.Contains(s.stderr.String(), "Processed a total of ") {
-		t.Errorf("brolga %s does not say how many records it read:\n%s%s", s.line, &s.stdout, &s.stderr)
+		t.Errorf("brolga %s did not print the record count:\n%s%s", s.line, &s.stdout, &s.stderr)
 	}
 }
 
@@ -397,7 +397,7 @@ func toolWaits(t *testing.T, s *stoppedTool, begun time.Time) {
 			t.Errorf("%s gave up:\n%s%s", s.line, &s.stdout, &s.stderr)
 			return
 		case <-limit:
-			t.Errorf("%s does not say that it waits:\n%s%s", s.line, &s.stdout, &s.stderr)
+			t.Errorf("%s did not log that it is waiting:\n%s%s", s.line, &s.stdout, &s.stderr)
 			_ = s.cmd.Process.Kill()
 		case <-time.After(20 * time.Millisecond):
 		}
@@ -435,7 +435,7 @@ func TestConsumerTimeout(t *testing.T) {
 				select {
 				case <-s.ended:
 				case <-end:
-					t.Errorf("brolga %s did not end within %s", s.line, limit)
+					t.Errorf("brolga %s did not exit within %s", s.line, limit)
 					_ = s.cmd.Process.Kill()
 					<-s.ended
 				}

@@ -118,7 +118,7 @@ func TestRecordsAreDecodedInPieces(t *testing.T) {
 		}
 		for i, m := range page.Messages {
 			if int(m.Offset) != max(first-i, i-first) || m.Compression != "zstd" || m.Value.Size != 200<<10 {
-				t.Fatalf("%s: message %d has offset %d, %s, %d bytes", position, i, m.Offset, m.Compression, m.Value.Size)
+				t.Fatalf("%s: record %d has offset %d, %s, %d bytes", position, i, m.Offset, m.Compression, m.Value.Size)
 			}
 		}
 	}

@@ -34,11 +34,11 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 	}
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?position=oldest", nil)
 	if len(page.Messages) != len(nasty) {
-		t.Fatalf("got %d messages, want %d", len(page.Messages), len(nasty))
+		t.Fatalf("got %d records, want %d", len(page.Messages), len(nasty))
 	}
 	for i, m := range page.Messages {
 		if m.Key.Data != nasty[i] || m.Value.Data != nasty[i] || m.Headers[0].Name != nasty[i] || m.Headers[0].Value.Data != nasty[i] {
-			t.Errorf("%q came back as %+v", nasty[i], m)
+			t.Errorf("%q was returned as %+v", nasty[i], m)
 		}
 	}
 	for _, path := range []string{"/", "/api/v1/clusters/fake/topics/t/messages", "/nowhere"} {
@@ -51,7 +51,7 @@ func TestMessageContentIsReturnedAsData(t *testing.T) {
 	big := strings.Repeat(`{"a":`, 1000) + strings.Repeat("x", 10<<20)
 	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &big}}, Compression: "zstd"})
 	if _, text := w.send("GET", "topics/t/messages?limit=1", nil); len(text) > 4<<10 {
-		t.Errorf("a page with a message of 10 MB has %d bytes", len(text))
+		t.Errorf("a page with a 10 MB record has %d bytes", len(text))
 	}
 }
 
@@ -119,7 +119,7 @@ func TestCrossSiteWritesAreRejected(t *testing.T) {
 	get[view.Topic](w, "GET", "topics/t", nil)
 	for _, r := range w.rows() {
 		if r.Method == "GET" && r.Changes {
-			t.Errorf("%s changes something by GET", r.ID)
+			t.Errorf("%s is a mutating GET route", r.ID)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func TestEveryRouteEnforcesLoginAndReadOnlyRole(t *testing.T) {
 		}
 	}
 	if writes < 15 {
-		t.Errorf("only %d routes change something", writes)
+		t.Errorf("found only %d mutating routes", writes)
 	}
 	shown := newWorld(t, func(o *Options) { o.ReadOnly = true })
 	shown.refused("POST", "topics", view.NewTopic{Name: "x"}, 403, "READ_ONLY")
@@ -375,7 +375,7 @@ func TestLoginLimitsAttemptsAndRotatesSession(t *testing.T) {
 	}
 	w.extra = http.Header{"X-Forwarded-Proto": {"https"}}
 	if _, h, _ := w.raw("POST", "/api/v1/login", `{"user":"ada","password":"s3cret"}`); !strings.Contains(h.Get("Set-Cookie"), "Secure") {
-		t.Error("behind TLS the cookie is not Secure")
+		t.Error("the cookie is not Secure behind a TLS proxy")
 	}
 	w.extra = http.Header{}
 	for range maxTries {
@@ -424,7 +424,7 @@ func TestInternalErrorsRevealNoDetails(t *testing.T) {
 		t.Errorf("problem %+v", p)
 	}
 	if log := w.log.String(); !strings.Contains(log, p.ID) || !strings.Contains(log, secret) {
-		t.Errorf("the log does not have the cause: %s", log)
+		t.Errorf("the log lacks the cause: %s", log)
 	}
 	for _, body := range []string{`{"name":`, `[]`, `{"name":1}`, `{"unknown":true}`, `{} {}`, "\x00"} {
 		if status, _, text := w.raw("POST", "/api/v1/clusters/fake/topics", body); status != 400 || strings.Contains(text, "view.") ||
@@ -480,7 +480,7 @@ func TestSessionsExpire(t *testing.T) {
 	}
 	now = now.Add(sessionTime + time.Second)
 	if s.find(n.token) != nil || n.ctx.Err() == nil {
-		t.Error("an old session lives on")
+		t.Error("the old session is still valid")
 	}
 	for range maxSessions + 10 {
 		s.open("bob", nil)

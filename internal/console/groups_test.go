@@ -79,7 +79,7 @@ func TestGroups(t *testing.T) {
 		t.Errorf("page %+v", page)
 	}
 	if of := get[view.GroupPage](w, "GET", "topics/t/groups", nil); of.Matched != 1 || of.Groups[0].Lag != 10 {
-		t.Errorf("of the topic %+v", of)
+		t.Errorf("topic: got %+v", of)
 	}
 	eventually(t, "the chart shows the lag", func() bool {
 		return slices.Contains(get[view.GroupHistory](w, "GET", "groups/Pizza/history", nil).Lag.Values, 10)

@@ -253,7 +253,7 @@ func eventually(t *testing.T, what string, blocking func() bool) {
 	for !blocking() {
 		select {
 		case <-deadline.C:
-			t.Fatalf("it never came that %s", what)
+			t.Fatalf("timed out waiting until %s", what)
 		case <-again.C:
 		}
 	}

@@ -41,7 +41,7 @@ func TestLabPartB(t *testing.T) {
 	}
 	for _, p := range keyless.Partitions {
 		if p.Count != 2 {
-			t.Errorf("%d messages in partition %d", p.Count, p.Partition)
+			t.Errorf("got %d records in partition %d", p.Count, p.Partition)
 		}
 	}
 	//  4. and 5. Ten records with the same key land in the partition that the Java partitioner selects.
@@ -63,6 +63,6 @@ func TestLabPartB(t *testing.T) {
 	}
 	facts := get[view.LearnFacts](w, "GET", "learn", nil)
 	if facts.Keyless != 10 || facts.WithKey != 10 || len(facts.KeyPartitions) != 1 || facts.KeyPartitions[0] != facts.Partitioner.Partition {
-		t.Errorf("the tour sees %+v", facts)
+		t.Errorf("tour facts: got %+v", facts)
 	}
 }

@@ -57,11 +57,11 @@ func TestPagesShowEverythingOnce(t *testing.T) {
 		for i := len(pages) - 2; i >= 0; i-- {
 			last = get[view.MessagePage](w, "GET", query+"&cursor="+last.Previous, nil)
 			if fmt.Sprint(last.Messages) != fmt.Sprint(pages[i].Messages) {
-				t.Fatalf("%s: going back to page %d shows something else", position, i)
+				t.Fatalf("%s: paging back to page %d returned different records", position, i)
 			}
 		}
 		if last.Previous != "" {
-			t.Error("there is something before the first page")
+			t.Error("the first page has a previous cursor")
 		}
 	}
 }
@@ -99,7 +99,7 @@ func TestPositions(t *testing.T) {
 	}
 	page := get[view.MessagePage](w, "GET", "topics/t/messages?position=oldest&until=1700000003000&limit=100", nil)
 	if len(page.Messages) != 3 {
-		t.Errorf("until the third second there are %d messages", len(page.Messages))
+		t.Errorf("got %d records before the third second", len(page.Messages))
 	}
 	for _, query := range []string{
 		"position=offset", "position=time", "position=nowhere", "partitions=7", "partitions=x", "cursor=abc", "cursor=e30",
@@ -123,7 +123,7 @@ func TestScanTellsProgress(t *testing.T) {
 		if e.Message != nil {
 			found++
 			if !strings.Contains(e.Message.Value.Data, "90071992547415") {
-				t.Errorf("digits are lost: %s", e.Message.Value.Data)
+				t.Errorf("precision was lost: %s", e.Message.Value.Data)
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func TestScanTellsProgress(t *testing.T) {
 	}
 	_, text = w.send("POST", "topics/t/messages/scan", view.MessageQuery{Limit: 5, Cursor: end.Next})
 	if next := readLines[view.ScanEvent](t, text); next[len(next)-2].Message.Timestamp >= events[len(events)-2].Message.Timestamp {
-		t.Error("the cursor of a scan does not go on")
+		t.Error("the scan cursor does not resume the scan")
 	}
 }
 
@@ -157,7 +157,7 @@ func TestBigMessages(t *testing.T) {
 	}
 	full := get[view.Message](w, "GET", "topics/t/messages/0/0?maxBytes=8000000", nil)
 	if full.Value.Data != big || full.Value.Truncated {
-		t.Errorf("in full there are %d bytes", len(full.Value.Data))
+		t.Errorf("the full record has %d bytes", len(full.Value.Data))
 	}
 	_, h, text := w.raw("GET", "/api/v1/clusters/fake/topics/t/messages/0/0/value", "")
 	if text != big || h.Get("Content-Type") != "application/octet-stream" || !strings.HasPrefix(h.Get("Content-Disposition"), "attachment") {
@@ -239,7 +239,7 @@ func TestProduceChecks(t *testing.T) {
 	})
 	m := get[view.Message](w, "GET", "topics/t/messages/1/"+strconv.FormatInt(int64(got.Records[0].Offset), 10), nil)
 	if !m.Key.Null || !m.Value.Null || !m.Headers[0].Value.Null || m.Timestamp != 1234 {
-		t.Errorf("a tombstone came back as %+v", m)
+		t.Errorf("a tombstone was returned as %+v", m)
 	}
 }
 
@@ -264,11 +264,11 @@ func TestResendAndCopy(t *testing.T) {
 	page := get[view.MessagePage](w, "GET",
 		"topics/b/messages?position=oldest&filter="+url.QueryEscape(`headers["brolga-origin-topic"] == "a"`), nil)
 	if len(page.Messages) != 10 || page.Messages[0].Timestamp != 1_700_000_050_000 || page.Messages[0].Value.Data != "50" {
-		t.Errorf("in b there are %d", len(page.Messages))
+		t.Errorf("topic b has %d records", len(page.Messages))
 	}
 	in.To = "a"
 	if status, text := w.send("POST", "topics/a/messages/copy", in); status != 400 {
-		t.Errorf("a topic is copied onto itself: %s", text)
+		t.Errorf("a topic was copied to itself: %s", text)
 	}
 }
 
@@ -293,7 +293,7 @@ func TestTail(t *testing.T) {
 		read()
 	}
 	if fmt.Sprint(seen) != "[7 8 9]" {
-		t.Errorf("of the past it shows %v", seen)
+		t.Errorf("got past records %v", seen)
 	}
 	live := "live"
 	get[view.Produced](w, "POST", "topics/t/messages", view.Produce{Messages: []view.NewMessage{{Value: &live}}})
@@ -315,7 +315,7 @@ func TestTail(t *testing.T) {
 		read()
 	}
 	if status.Seen != 501 {
-		t.Errorf("paused, it saw %d", status.Seen)
+		t.Errorf("the paused tail saw %d records", status.Seen)
 	}
 	get[view.Done](w, "POST", "/api/v1/tails/"+id, view.TailControl{})
 	for status.Seen < 502 {
@@ -395,7 +395,7 @@ func TestTransactions(t *testing.T) {
 		}
 	}
 	if m := get[view.Message](w, "GET", "topics/t/messages/0/2", nil); m.Outcome != view.OutcomeAborted {
-		t.Errorf("alone it is %q", m.Outcome)
+		t.Errorf("single cluster: got %q", m.Outcome)
 	}
 	if p := w.refused("POST", "topics/t/messages/resend", view.Resend{Messages: []view.RecordRef{{Offset: 1}}}, 400,
 		"INVALID_REQUEST"); !strings.Contains(p.Message, "marker") {

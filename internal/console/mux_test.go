@@ -73,10 +73,10 @@ func TestNamesInPaths(t *testing.T) {
 		t.Errorf("%+v", to)
 	}
 	if to, _ := find("GET", "/clusters/c/topics/bulk"); to.row == nil || to.row.ID != "getTopic" || to.vars("topic") != "bulk" {
-		t.Errorf("a topic of the name of a route: %+v", to)
+		t.Errorf("topic named like a route: %+v", to)
 	}
 	if to, known := find("PATCH", "/meta"); to.row != nil || !known {
-		t.Error("the address of another method is not known")
+		t.Error("a path with a route for another method is reported as unknown")
 	}
 	for _, path := range []string{strings.Repeat("/a", 1000), "/lab", "//meta", "/x/../meta", "/meta/", "/clusters/a%00/topics", ""} {
 		if _, known := find("GET", path); known {

@@ -45,7 +45,7 @@ func TestLab(t *testing.T) {
 	}
 	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabStop})
 	if len(stub.done) != 1 {
-		t.Error("nothing was done")
+		t.Error("no action was performed")
 	}
 	w.refused("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: view.LabKill}, 409, "NOT_AVAILABLE")
 	w.refused("POST", "/api/v1/lab/brokers/1", view.LabAction{Action: "burn"}, 400, "INVALID_REQUEST")
@@ -53,7 +53,7 @@ func TestLab(t *testing.T) {
 	none := newWorld(t)
 	none.refused("GET", "/api/v1/lab", nil, 404, "NOT_FOUND")
 	if get[view.Meta](none, "GET", "/api/v1/meta", nil).Lab {
-		t.Error("it says it is a lab")
+		t.Error("the console reports lab mode")
 	}
 }
 
@@ -162,7 +162,7 @@ func TestClustersAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := New(Options{StateFile: file, Log: w.log.logger()}); err == nil || !strings.Contains(err.Error(), "version 9") {
-		t.Errorf("a file of the future: %v", err)
+		t.Errorf("file with a newer version: %v", err)
 	}
 }
 
@@ -216,7 +216,7 @@ func TestAddressCanBeOpened(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !regexp.MustCompile(want).MatchString(where) {
-			t.Errorf("%s is told as %s", listener, where)
+			t.Errorf("%s is reported as %s", listener, where)
 		}
 		resp, err := http.Get(where)
 		if err != nil {
@@ -285,6 +285,6 @@ func TestBasePath(t *testing.T) {
 	}
 	w.extra = http.Header{"X-Forwarded-Prefix": {`/"><script>`}}
 	if _, _, text := w.raw("GET", "/kafka/", ""); strings.Contains(text, "script") {
-		t.Errorf("a header got into the page: %s", text)
+		t.Errorf("a request header was injected into the page: %s", text)
 	}
 }

@@ -164,7 +164,7 @@ func TestSessionsEnd(t *testing.T) {
 	}
 	now = now.Add(time.Second)
 	if s.find(busy.token) != nil {
-		t.Error("a session has no end")
+		t.Error("a session never expires")
 	}
 }
 
@@ -273,6 +273,6 @@ func TestWhoStopsBrokers(t *testing.T) {
 	w.login("root", "pw")
 	get[view.Done](w, "POST", "/api/v1/lab/brokers/1", stop)
 	if len(lab.done) != 1 {
-		t.Errorf("the lab was told %v", lab.done)
+		t.Errorf("the lab received the actions %v", lab.done)
 	}
 }

@@ -64,13 +64,13 @@ func TestRedrive(t *testing.T) {
 
 	page := get[view.MessagePage](w, "GET", "topics/orders/messages?limit=100", nil)
 	if len(page.Messages) != 8 {
-		t.Fatalf("%d messages came back", len(page.Messages))
+		t.Fatalf("got %d records", len(page.Messages))
 	}
 	for _, m := range page.Messages {
 		var i int32
 		fmt.Sscanf(m.Key.Data, "k%d", &i)
 		if m.Partition != i%3 || m.Value.Data != fmt.Sprintf("v%d", i) || len(m.Headers) != 1 || m.Headers[0].Name != "trace" {
-			t.Errorf("came back as %+v", m)
+			t.Errorf("got %+v", m)
 		}
 	}
 	letters := get[view.DeadLetterPage](w, "GET", "topics/orders-dlq/dead-letters", nil)

@@ -35,7 +35,7 @@ func TestSearchesAreKept(t *testing.T) {
 	}
 	get[view.Done](again, "DELETE", "topics/t/searches/late", nil)
 	if got := get[view.SavedSearches](again, "GET", "topics/t/searches", nil).Searches; len(got) != 1 || got[0].Name != "big" {
-		t.Errorf("one is removed: %v", got)
+		t.Errorf("after removing one: %v", got)
 	}
 	if other := get[view.SavedSearches](again, "GET", "topics/u/searches", nil).Searches; len(other) != 0 {
 		t.Errorf("another topic has %v", other)

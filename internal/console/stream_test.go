@@ -89,7 +89,7 @@ func TestDiffApplies(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := apply(t, copied, ops); !reflect.DeepEqual(got, now) && fmt.Sprint(got) != fmt.Sprint(now) {
-			t.Fatalf("%v became %v, not %v, by %v", was, got, now, ops)
+			t.Fatalf("%v became %v, want %v, with operations %v", was, got, now, ops)
 		}
 	})
 }
@@ -188,7 +188,7 @@ func TestSlowReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	if want := int64(time.Second / pushEvery); ch.dropped != want {
-		t.Errorf("%d updates were left out, not %d", ch.dropped, want)
+		t.Errorf("%d updates were dropped, want %d", ch.dropped, want)
 	}
 	if text := w.Body.String(); !strings.Contains(text, `"snapshot"`) || !strings.Contains(text, `"dropped":{"events":"4"}`) {
 		t.Errorf("sent %s", text)

@@ -100,7 +100,7 @@ func TestTailWithoutARight(t *testing.T) {
 		}
 	}
 	if n := asked.Load(); told != 1 || n > 20 {
-		t.Errorf("told %d times, the broker was asked %d times", told, n)
+		t.Errorf("reported %d times, with %d requests to the broker", told, n)
 	}
 }
 
@@ -117,12 +117,12 @@ func TestAllowance(t *testing.T) {
 	}
 	at = at.Add(time.Hour)
 	if n := a.Available(); n != 1000 {
-		t.Errorf("after an hour %d", n)
+		t.Errorf("after one hour: got %d", n)
 	}
 	a.Take(0)
 	at = time.UnixMilli(0)
 	if n := a.Available(); n != 1000 {
-		t.Errorf("after the clock went back %d", n)
+		t.Errorf("after the clock moved backward: got %d", n)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestOpenTransactions(t *testing.T) {
 	w.fill("t", 3, 30, func(int) string { return "x" })
 	w.consume("Pizza", "t", 30) // the consumer remains a member of the group
 	if page := get[view.TransactionPage](w, "GET", "transactions", nil); page.Total != 0 || len(page.Transactions) != 0 {
-		t.Errorf("before there was one: %+v", page)
+		t.Errorf("before the first transaction: %+v", page)
 	}
 	producer := w.begin("shop", "t", 0, 2)
 	w.begin("shop-2", "other", 0)
@@ -55,7 +55,7 @@ func TestOpenTransactions(t *testing.T) {
 	}
 	eventually(t, "both are open", func() bool { return list("").Total == 2 })
 	if blocking := list("?topic=t").Transactions[0].PartitionList[0].HoldsUp; blocking {
-		t.Error("a transaction that has just begun holds nobody up")
+		t.Error("a transaction that has just started must not block any group")
 	}
 	clock.forward(3 * time.Minute)
 	var shop view.Transaction
@@ -95,7 +95,7 @@ func TestOpenTransactions(t *testing.T) {
 		t.Errorf("trial %+v", trial)
 	}
 	if list("").Total != 2 {
-		t.Error("the trial ended it")
+		t.Error("the dry run aborted the transaction")
 	}
 	w.refused("POST", at+"/abort", view.AbortTransaction{Epoch: shop.Epoch + 1, Began: shop.Began}, 409, "INVALID_TXN_STATE")
 	earlier := *shop.Began - 1
@@ -107,7 +107,7 @@ func TestOpenTransactions(t *testing.T) {
 		t.Errorf("after it %+v", now)
 	}
 	if last := get[view.Transaction](w, "GET", at, nil); last.ID != "shop" || last.State != "Empty" {
-		t.Errorf("the one that has ended %+v", last)
+		t.Errorf("completed transaction: got %+v", last)
 	}
 	if err := producer.EndTransaction(t.Context(), kgo.TryCommit); err == nil {
 		t.Error("the producer was not fenced")
@@ -162,7 +162,7 @@ func TestHangingTransaction(t *testing.T) {
 	eventually(t, "it hangs", func() bool {
 		open := list()
 		if len(open) != 0 && clock.now().Sub(begun) < 5*time.Second {
-			t.Errorf("its coordinator had no time to explain: %+v", open)
+			t.Errorf("reported as hanging before its coordinator could account for it: %+v", open)
 		}
 		clock.forward(time.Second)
 		return len(open) == 1
@@ -174,7 +174,7 @@ func TestHangingTransaction(t *testing.T) {
 	at := "transactions/" + text(found.ProducerID) + "/abort"
 	abort := view.AbortTransaction{Epoch: found.Epoch}
 	if young := get[view.AbortedTransaction](w, "POST", at, abort); !strings.Contains(young.Blocked, "less than 15 minutes ago") {
-		t.Errorf("it may live: %+v", young)
+		t.Errorf("transaction may still be active: %+v", young)
 	}
 	clock.forward(15 * time.Minute)
 	eventually(t, "it can be aborted", func() bool {

@@ -174,7 +174,7 @@ func awaitInSync(t *testing.T, f *fleet.Fleet) {
 		for _, topic := range topics.Sorted() {
 			for _, p := range topic.Partitions.Sorted() {
 				if len(p.ISR) != len(p.Replicas) {
-					return fmt.Errorf("%s-%d: in sync are %v of %v", topic.Topic, p.Partition, p.ISR, p.Replicas)
+					return fmt.Errorf("%s-%d: ISR is %v, replicas are %v", topic.Topic, p.Partition, p.ISR, p.Replicas)
 				}
 			}
 		}
@@ -207,7 +207,7 @@ func committed(t *testing.T, f *fleet.Fleet, topic string) []*kgo.Record {
 	for len(open) > 0 {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
-			t.Fatalf("%s is not read to its end: %v left after %d records", topic, open, len(records))
+			t.Fatalf("%s was not fully read: %v left after %d records", topic, open, len(records))
 		}
 		fetches.EachRecord(func(r *kgo.Record) {
 			stable, reading := open[r.Partition]

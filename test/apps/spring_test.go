@@ -28,7 +28,7 @@ func TestSpring(t *testing.T) {
 	harness.Eventually(t, 90*time.Second, func() error { return checkOnceEach(t, f, "invoices", n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
-		t.Errorf("the program ended with %d:\n%s", code, p.Stderr)
+		t.Errorf("the program exited with %d:\n%s", code, p.Stderr)
 	}
 	for _, topic := range []string{"invoices", "parcels"} {
 		if err := checkOnceEach(t, f, topic, n); err != nil {

@@ -38,7 +38,7 @@ func TestStreams(t *testing.T) {
 	harness.Eventually(t, 60*time.Second, func() error { return checkBalances(t, f, n) })
 	p.Stdin.Close()
 	if code := p.Wait(t, 30*time.Second); code != 0 {
-		t.Errorf("Streams ended with %d:\n%s", code, p.Stderr)
+		t.Errorf("Streams exited with %d:\n%s", code, p.Stderr)
 	}
 	if err := checkBalances(t, f, n); err != nil {
 		t.Error(err)
@@ -68,7 +68,7 @@ func checkBalances(t *testing.T, f *fleet.Fleet, n int) error {
 		}
 		account := string(r.Key)
 		if numbers[account]++; number != numbers[account] || seen[id] {
-			t.Fatalf("%s at %d-%d: posting %d, number %d, is the account's %d. one; seen before: %v",
+			t.Fatalf("%s at %d-%d: posting %d has number %d but is at position %d in its account; seen before: %v",
 				account, r.Partition, r.Offset, id, number, numbers[account], seen[id])
 		}
 		seen[id] = true

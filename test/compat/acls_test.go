@@ -45,7 +45,7 @@ func TestClientsNeedACLs(t *testing.T) {
 		harness.CreateTopic(t, b.Address, topic, 1)
 		r := refused[c.Name()](topic)
 		if text := strings.ToLower(r.Stdout + r.Stderr); !strings.Contains(text, "authoriz") {
-			t.Errorf("%s writes without a right: %+v", c.Name(), r)
+			t.Errorf("%s produced without permission: %+v", c.Name(), r)
 		}
 		must("kafka-acls", "--add", "--producer", "--consumer", "--topic", topic, "--group", "readers-",
 			"--resource-pattern-type", "prefixed", "--allow-principal", "User:alice")

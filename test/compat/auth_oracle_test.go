@@ -43,11 +43,11 @@ func mustAgree(t *testing.T, checks []comparison) int {
 	}
 	oracle.Stdin.Close()
 	if code := oracle.Wait(t, 2*time.Minute); code != 0 {
-		t.Fatalf("the oracle ended with %d: %s", code, oracle.Stderr)
+		t.Fatalf("the oracle exited with %d: %s", code, oracle.Stderr)
 	}
 	answers := strings.Split(strings.TrimSuffix(oracle.Stdout.String(), "\n"), "\n")
 	if len(answers) != len(asked) {
-		t.Fatalf("%d answers to %d questions", len(answers), len(asked))
+		t.Fatalf("got %d results for %d checks", len(answers), len(asked))
 	}
 	different := 0
 	for i, a := range answers {
@@ -81,7 +81,7 @@ func TestACLOracle(t *testing.T) {
 		seed := first + uint64(round)
 		asked += mustAgree(t, randomDecisions(rand.New(rand.NewPCG(seed, 0))))
 		if t.Failed() {
-			t.Fatalf("with the seed %d", seed)
+			t.Fatalf("seed %d", seed)
 		}
 	}
 	t.Logf("%d decisions", asked)

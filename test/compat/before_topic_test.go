@@ -30,7 +30,7 @@ var startsEarly = []struct {
 func TestConsumerBeforeTopic(t *testing.T) {
 	t.Parallel()
 	if harness.Kafka() {
-		t.Skip("Kafka has the topic some time after it answered; kafka-go and kafkajs do not always read there")
+		t.Skip("Kafka creates the topic shortly after responding, so kafka-go and kafkajs do not always consume from it")
 	}
 	b := harness.Start(t)
 	for _, c := range startsEarly {

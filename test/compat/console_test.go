@@ -97,7 +97,7 @@ func TestConsole(t *testing.T) {
 	}
 	request[view.Done](a, "DELETE", "topics/mytopic", nil)
 	if page := request[view.TopicPage](a, "GET", "topics", nil); page.Total != 0 {
-		t.Errorf("after deleting there are %+v", page.Topics)
+		t.Errorf("after deletion: got %+v", page.Topics)
 	}
 }
 
@@ -174,6 +174,6 @@ func consoleCluster(t *testing.T, a *api) {
 	request[view.ProducerList](a, "GET", "topics/mytopic/producers", nil)
 	request[view.Elected](a, "POST", "topics/mytopic/elect-leaders", view.Election{})
 	if f := request[view.LearnFacts](a, "GET", "learn", nil); f.WithKey != 10 || f.Keyless != 15 {
-		t.Errorf("the tour sees %+v", f)
+		t.Errorf("tour facts: got %+v", f)
 	}
 }

@@ -171,16 +171,16 @@ func TestStaticConsumers(t *testing.T) {
 		javas: "UnreleasedInstanceId", librdkafkas: "instance ID is still used by another member",
 	} {
 		if said := usurper.Ended(t, time.Minute); !strings.Contains(said, want) {
-			t.Errorf("%s took the name of a living member and said %s", usurper.Name, said)
+			t.Errorf("%s took the instance ID of a live member; output: %s", usurper.Name, said)
 		}
 	}
 	two.Leave(t)
 	again := join(harness.Java(), "two")
 	awaitShares(t, []*harness.Member{one, again}, 2, 2)
 	if after, _ := again.Assigned(); !slices.Equal(after, before) {
-		t.Errorf("two had %v and came back to %v", before, after)
+		t.Errorf("member two had %v and rejoined with %v", before, after)
 	}
 	if one.Events() != events {
-		t.Error("the return of a static member disturbed the other one")
+		t.Error("the return of a static member caused a rebalance of the other member")
 	}
 }

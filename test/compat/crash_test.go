@@ -97,7 +97,7 @@ func TestAcknowledgedRecordsSurviveKill(t *testing.T) {
 		select {
 		case <-promised.afterMore(2000 + rand.IntN(3000)):
 		case <-time.After(60 * time.Second):
-			t.Fatal("nothing is acknowledged any more")
+			t.Fatal("no more records are being acknowledged")
 		}
 		<-time.After(rand.N(200 * time.Millisecond))
 		b.Kill()
@@ -142,7 +142,7 @@ func TestAcknowledgedRecordsSurviveKill(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d acknowledged, %d stored, %d lost, %d twice", len(promised.acked), len(stored), lost, twice)
+	t.Logf("%d acknowledged, %d stored, %d lost, %d duplicated", len(promised.acked), len(stored), lost, twice)
 }
 
 // readAll returns all records of the topics by their position.

@@ -134,7 +134,7 @@ func deleteRecords(t *testing.T, b *harness.Broker, topic string, before int64) 
 	first := filepath.Join(b.Dir, "data", topic+"-0", "00000000000000000000.log")
 	harness.Eventually(t, 20*time.Second, func() error {
 		if len(glob(t, first+"*")) > 0 {
-			return fmt.Errorf("%s is still there", first)
+			return fmt.Errorf("%s still exists", first)
 		}
 		return nil
 	})

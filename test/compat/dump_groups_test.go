@@ -170,9 +170,9 @@ func dumpedGroup(t *testing.T, records map[string]groupRecord, want kadm.Describ
 		t.Errorf("the member is %+v, was described as %+v", m, d)
 	}
 	if !slices.Equal(m.Subscription.Topics, []string{"read"}) {
-		t.Errorf("it subscribed to %v", m.Subscription.Topics)
+		t.Errorf("got subscription %v", m.Subscription.Topics)
 	}
 	if a := m.Assignment.AssignedPartitions; len(a) != 1 || a[0].Topic != "read" || len(a[0].Partitions) != 3 {
-		t.Errorf("it was assigned %+v", a)
+		t.Errorf("got assignment %+v", a)
 	}
 }

@@ -27,7 +27,7 @@ func dumpLog(t *testing.T, files []string, args ...string) string {
 	r := harness.JavaTools().Run(t, "", "kafka-dump-log", append(args, "--files", strings.Join(files, ","))...)
 	said := gapLines.ReplaceAllString(r.Stderr, "")
 	if r.Code != 0 || said != "" {
-		t.Fatalf("kafka-dump-log ended with %d: %s", r.Code, r.Stderr)
+		t.Fatalf("kafka-dump-log exited with %d: %s", r.Code, r.Stderr)
 	}
 	for _, finding := range []string{"isvalid: false", "ismatch", "out of order", "corrupt", "has incomplete"} {
 		if i := strings.Index(r.Stdout, finding); i >= 0 {

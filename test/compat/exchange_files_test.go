@@ -149,7 +149,7 @@ func continueTopics(t *testing.T, b *harness.Broker, d writtenData) {
 	fillMixed(t, b, 5, "zstd")
 	after := harness.AllRecords(t, b.Address, "mixed")
 	if len(after) != len(before)+120 || after[len(before)].Offset != before[len(before)-1].Offset+1 {
-		t.Errorf("%d records in mixed after 120 more, were %d", len(after), len(before))
+		t.Errorf("got %d records in mixed after producing 120 more, had %d", len(after), len(before))
 	}
 	compactionLag(t, b, 0)
 	fillCompacted(t, b)

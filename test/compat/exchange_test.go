@@ -48,7 +48,7 @@ func TestKafkaOpensOurDirectories(t *testing.T) {
 		}
 	}
 	if !strings.Contains(said, "Loading producer state till offset") {
-		t.Errorf("Kafka does not tell how it loaded the logs:\n%s", said)
+		t.Errorf("Kafka did not log how it loaded the logs:\n%s", said)
 	}
 	continueTopics(t, to, d)
 }
@@ -83,7 +83,7 @@ func exchange(t *testing.T, from, to *harness.Broker, topics []string) string {
 		}
 		for i := range min(len(after), len(before[topic])) {
 			if after[i] != before[topic][i] {
-				t.Errorf("%s: look %d is %.300s, was %.300s", topic, i, after[i], before[topic][i])
+				t.Errorf("%s: observation %d is %.300s, want %.300s", topic, i, after[i], before[topic][i])
 				break
 			}
 		}

@@ -73,7 +73,7 @@ func groupOffsets(t *testing.T, admin *kadm.Client) {
 		t.Fatal(err)
 	}
 	if o, _ := never.Lookup("read", 0); o.At != -1 || o.LeaderEpoch != -1 || o.Metadata != "" || o.Err != nil {
-		t.Errorf("a group that never was has committed %+v", o)
+		t.Errorf("a nonexistent group has committed offsets %+v", o)
 	}
 	var commit kadm.Offsets
 	commit.Add(kadm.Offset{Topic: "read", Partition: 0, At: 3, LeaderEpoch: 0, Metadata: "by hand"})
@@ -99,7 +99,7 @@ func groupOffsets(t *testing.T, admin *kadm.Client) {
 		t.Errorf("fetched back %+v", o)
 	}
 	if err := admin.CommitAllOffsets(ctx, "live", commit); !errors.Is(err, kerr.UnknownMemberID) {
-		t.Errorf("commit past the live member: %v", err)
+		t.Errorf("commit from outside a group with a live member: %v", err)
 	}
 	var gone kadm.TopicsSet
 	gone.Add("read", 0)

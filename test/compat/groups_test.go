@@ -150,15 +150,15 @@ func TestStaticMembers(t *testing.T) {
 			again := join("two")
 			awaitShares(t, []*harness.Member{one, again}, 2, 2)
 			if after, _ := again.Assigned(); !slices.Equal(after, before) {
-				t.Errorf("two had %v and came back to %v", before, after)
+				t.Errorf("member two had %v and rejoined with %v", before, after)
 			}
 			if one.Events() != events {
-				t.Error("the return of a static member disturbed the other one")
+				t.Error("the return of a static member caused a rebalance of the other member")
 			}
 
 			usurper := join("two")
 			if said := again.Ended(t, 30*time.Second); !strings.Contains(said, fenced[c.Name()]) {
-				t.Errorf("the fenced member said %s", said)
+				t.Errorf("fenced member output: %s", said)
 			}
 			awaitShares(t, []*harness.Member{one, usurper}, 2, 2)
 		})

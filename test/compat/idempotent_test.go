@@ -38,7 +38,7 @@ func TestDuplicatesAreDetectedAfterRestart(t *testing.T) {
 		t.Helper()
 		got, err := produce(t, client, "once", batch(sequence{s.id, s.epoch, first}, "again", "again", "again"))
 		if !errors.Is(err, kerr.OutOfOrderSequenceNumber) && (err != nil || got != offset) {
-			t.Errorf("sequence %d: offset %d, %v; want %d or a refusal", first, got, err, offset)
+			t.Errorf("sequence %d: offset %d, %v; want %d or a rejection", first, got, err, offset)
 		}
 	}
 	write(0, 0)
@@ -117,7 +117,7 @@ func TestIdempotentClients(t *testing.T) {
 		got := harness.Values(harness.Franz{}.Consume(t, b.Address, "", []string{topic}, len(values)))
 		slices.Sort(got)
 		if !slices.Equal(got, values) {
-			t.Errorf("%s: %d records, not those that were sent", c.Name(), len(got))
+			t.Errorf("%s: got %d records that differ from those sent", c.Name(), len(got))
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := fmt.Sprintf("%s:%d", metadata.Brokers[0].Host, metadata.Brokers[0].Port); got != want || len(metadata.Brokers) != 1 {
-			t.Errorf("Metadata on %d tells %s", tt.port, got)
+			t.Errorf("Metadata on port %d returned %s", tt.port, got)
 		}
 
 		cluster, err := kmsg.NewPtrDescribeClusterRequest().RequestWith(t.Context(), client)
@@ -45,7 +45,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := fmt.Sprintf("%s:%d", cluster.Brokers[0].Host, cluster.Brokers[0].Port); got != want {
-			t.Errorf("DescribeCluster on %d tells %s", tt.port, got)
+			t.Errorf("DescribeCluster on port %d returned %s", tt.port, got)
 		}
 
 		find := kmsg.NewPtrFindCoordinatorRequest()
@@ -57,7 +57,7 @@ func TestAdvertisedAddressPerListener(t *testing.T) {
 			}
 			c := resp.(*kmsg.FindCoordinatorResponse).Coordinators[0]
 			if got := fmt.Sprintf("%s:%d", c.Host, c.Port); got != want {
-				return fmt.Errorf("FindCoordinator on %d tells %s (error %d)", tt.port, got, c.ErrorCode)
+				return fmt.Errorf("FindCoordinator on port %d returned %s (error %d)", tt.port, got, c.ErrorCode)
 			}
 			return nil
 		})

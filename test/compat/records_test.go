@@ -64,7 +64,7 @@ func TestRecordsRoundTrip(t *testing.T) {
 					t.Fatalf("%s: more records than were sent", r.Topic)
 				}
 				if r.String() != want[i].String() {
-					t.Errorf("%s: record %d came back as %.200s, sent was %.200s", r.Topic, i, r, want[i])
+					t.Errorf("%s: record %d is %.200s, want %.200s", r.Topic, i, r, want[i])
 				}
 				if r.Offset != int64(i) {
 					t.Errorf("%s: record %d has offset %d", r.Topic, i, r.Offset)
@@ -88,7 +88,7 @@ func TestNullHeader(t *testing.T) {
 		for _, reader := range []harness.Client{harness.Franz{}, harness.Java(), harness.Librdkafka()} {
 			got := reader.Consume(t, b.Address, "", []string{topic}, 1)
 			if got[0].String() != sent.String() {
-				t.Errorf("%s to %s: %s, sent was %s", writer.Name(), reader.Name(), got[0], sent)
+				t.Errorf("%s to %s: got %s, want %s", writer.Name(), reader.Name(), got[0], sent)
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func TestBigRecords(t *testing.T) {
 			}
 			got := c.Consume(t, b.Address, "", []string{topic}, 3, props[1]...)
 			if !slices.Equal(harness.Values(got), []string{"x", string(value), "y"}) {
-				t.Errorf("sizes %d %d %d came back", len(got[0].Value), len(got[1].Value), len(got[2].Value))
+				t.Errorf("got sizes %d %d %d", len(got[0].Value), len(got[1].Value), len(got[2].Value))
 			}
 		})
 	}

@@ -68,7 +68,7 @@ func (r *registry) close(t *testing.T) {
 	t.Helper()
 	r.Stdin.Close()
 	if code := r.Wait(t, 20*time.Second); code != 0 {
-		t.Fatalf("the store ended with %d: %s", code, r.Stderr)
+		t.Fatalf("the store exited with %d: %s", code, r.Stderr)
 	}
 }
 
@@ -160,7 +160,7 @@ func TestSchemaRegistryElection(t *testing.T) {
 		t.Fatalf("join: %v, code %d", err, joined.ErrorCode)
 	}
 	if len(joined.Members) != 1 || string(joined.Members[0].ProtocolMetadata) != string(identity) || joined.LeaderID != joined.MemberID {
-		t.Errorf("the leader is told %+v", joined)
+		t.Errorf("got leader %+v", joined)
 	}
 	elected := []byte(`{"version":1,"error":0,"master":"` + joined.MemberID + `","master_identity":` + string(identity) + `}`)
 	sync := kmsg.NewPtrSyncGroupRequest()

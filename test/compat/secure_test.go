@@ -66,14 +66,14 @@ func TestSecureCommand(t *testing.T) {
 		}
 	}
 	if r := harness.Kcat(t, "", "-b", address, "-L", "-m", "2"); r.Code == 0 {
-		t.Errorf("the broker answers who has neither TLS nor a login: %+v", r)
+		t.Errorf("the broker responded to a client without TLS or SASL: %+v", r)
 	}
 
 	server.Stdout.Until(t, 30*time.Second, "reload", func(log string) bool {
 		return strings.Contains(log, "Listener SASL_SSL has new certificates")
 	})
 	if serial() == before {
-		t.Error("the node shows the old certificate")
+		t.Error("the node still presents the old certificate")
 	}
 	if r := harness.Kcat(t, "", "-F", clients+"/kcat.conf", "-L"); r.Code != 0 {
 		t.Errorf("kcat with the new certificate: %+v", r)

@@ -169,6 +169,6 @@ func TestClientsAuthenticate(t *testing.T) {
 		}
 	}
 	if r := harness.Kcat(t, "", "-b", at["SASL_PLAINTEXT"], "-L", "-m", "2"); r.Code == 0 {
-		t.Errorf("the broker answers who has not logged in: %+v", r)
+		t.Errorf("the broker responded to an unauthenticated client: %+v", r)
 	}
 }

@@ -19,7 +19,7 @@ import (
 func onlyBrolga(t *testing.T) {
 	t.Helper()
 	if harness.Kafka() {
-		t.Skip("about brolga's own command line")
+		t.Skip("tests brolga's own command line")
 	}
 }
 
@@ -74,7 +74,7 @@ func TestServerToleratesUnknownKeys(t *testing.T) {
 		if strings.Contains(line, "jmx.port") {
 			lines++
 			if !strings.Contains(line, "confluent.support.customer.id") || !strings.Contains(line, "INFO") {
-				t.Errorf("unknown keys are told as %q", line)
+				t.Errorf("unknown keys are reported as %q", line)
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func TestServerLogsReadiness(t *testing.T) {
 		}
 	}
 	if !strings.Contains(b.Log(), b.Address) {
-		t.Errorf("the log does not say what clients are told: %s", b.Address)
+		t.Errorf("the log lacks the advertised listeners: %s", b.Address)
 	}
 	if !regexp.MustCompile(`(?m)^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}\] INFO `).MatchString(b.Log()) {
 		t.Errorf("lines are not in Kafka's form:\n%s", b.Log())

@@ -81,7 +81,7 @@ func TestShareGroupLimits(t *testing.T) {
 		said := worker.Stdout.String()
 		if held := strings.Count(said, "\thold\n"); held != 99 || strings.Count(said, "\t1\trenew\n") != 1 ||
 			!strings.Contains(said, "failed\tInvalidRecordStateException\n") {
-			return fmt.Errorf("%d records are held, and the member said\n%s", held, strings.ReplaceAll(said, "\thold\n", " "))
+			return fmt.Errorf("%d records are acquired; member output:\n%s", held, strings.ReplaceAll(said, "\thold\n", " "))
 		}
 		return nil
 	})

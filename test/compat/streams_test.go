@@ -32,7 +32,7 @@ func closeStreams(t *testing.T, p *harness.Process) {
 	t.Helper()
 	p.Stdin.Close()
 	if code := p.Wait(t, 40*time.Second); code != 0 || !strings.Contains(p.Stdout.String(), "state NOT_RUNNING") {
-		t.Fatalf("Streams ended with %d:\n%s%s", code, p.Stdout, p.Stderr)
+		t.Fatalf("Streams exited with %d:\n%s%s", code, p.Stdout, p.Stderr)
 	}
 }
 
@@ -98,7 +98,7 @@ func TestStreamsWordCount(t *testing.T) {
 	produceWords("second", 10)
 	totals(t, b, map[string]int{"first": 20, "second": 10, "the": 60, "heron": 30, "crane": 30})
 	if n := restored(p); n != 0 {
-		t.Errorf("%d records restored to a store that was there", n)
+		t.Errorf("%d records were restored to an existing store, want 0", n)
 	}
 	closeStreams(t, p)
 

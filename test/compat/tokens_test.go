@@ -93,7 +93,7 @@ func TestClientsWithTokens(t *testing.T) {
 	}
 	if log := b.Log(); !strings.Contains(log, `Failed authentication: {"status":"invalid_token"}`) ||
 		!strings.Contains(log, "invalid audience") {
-		t.Error("the log does not tell why a token was refused")
+		t.Error("the log lacks the reason why the token was rejected")
 	}
 }
 
@@ -138,7 +138,7 @@ func TestClientsReauthenticate(t *testing.T) {
 		log := b.Log()
 		for _, user := range users {
 			if !strings.Contains(log, "Principal = User:"+user+" logged in again from") {
-				return fmt.Errorf("%s has not logged in again", user)
+				return fmt.Errorf("%s has not re-authenticated", user)
 			}
 		}
 		return nil

@@ -191,7 +191,7 @@ func TestAutoCreationOff(t *testing.T) {
 	}
 	topics, err := kadm.NewClient(client).ListTopics(t.Context())
 	if err != nil || topics.Has("missing") {
-		t.Errorf("created in spite of auto.create.topics.enable=false: %v", err)
+		t.Errorf("topic created despite auto.create.topics.enable=false: %v", err)
 	}
 }
 

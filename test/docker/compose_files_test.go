@@ -52,17 +52,17 @@ func (f composeFile) run(t *testing.T) {
 		return run(t, stdin, append(append(append([]string{}, p.compose...), "exec", "-T", f.broker), words...)...)
 	}
 	if r := in("", "kafka-topics", "--create", "--topic", "mailbox", "--bootstrap-server", f.inside); r.stdout != "Created topic mailbox.\n" {
-		t.Errorf("kafka-topics --create ended with %d: %q %q", r.code, r.stdout, r.stderr)
+		t.Errorf("kafka-topics --create exited with %d: %q %q", r.code, r.stdout, r.stderr)
 	}
 	in("inside\n", "kafka-console-producer.sh", "--topic", "mailbox", "--bootstrap-server", f.inside)
 	run(t, "outside\n", "bin/kafka-console-producer", "--topic", "mailbox", "--bootstrap-server", f.outside)
 	r := in("", "kafka-console-consumer", "--topic", "mailbox", "--group", "Pizza", "--from-beginning", "--max-messages", "2",
 		"--timeout-ms", "30000", "--bootstrap-server", f.inside)
 	if r.stdout != "inside\noutside\n" {
-		t.Errorf("the consumer ended with %d: %q %q", r.code, r.stdout, r.stderr)
+		t.Errorf("the consumer exited with %d: %q %q", r.code, r.stdout, r.stderr)
 	}
 	if log := p.do("logs", "--no-color", f.broker); strings.Count(log, f.log) != 1 {
-		t.Errorf("%q is not once in the log:\n%s", f.log, log)
+		t.Errorf("want %q exactly once in the log:\n%s", f.log, log)
 	}
 	if f.name == "bitnami-page" {
 		awaitClusterPage(t)

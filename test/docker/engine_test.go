@@ -175,9 +175,9 @@ func stop(t *testing.T, container string) {
 	whole := time.Since(begun)
 	signalled, ended := stopTimes(t, container, begun)
 	took := ended.Sub(signalled)
-	t.Logf("%s was gone %s after SIGTERM; docker stop took %s", container, took.Round(time.Millisecond), whole.Round(time.Millisecond))
+	t.Logf("%s exited %s after SIGTERM; docker stop took %s", container, took.Round(time.Millisecond), whole.Round(time.Millisecond))
 	if most := 2 * time.Second; took > most || took < 0 {
-		t.Errorf("%s was gone %s after SIGTERM: %s", container, took, must(t, "docker", "logs", "--timestamps", "--tail", "10", container))
+		t.Errorf("%s exited %s after SIGTERM: %s", container, took, must(t, "docker", "logs", "--timestamps", "--tail", "10", container))
 	}
 	if code := strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.State.ExitCode}}", container)); code != "0" {
 		t.Errorf("%s ended with %s", container, code)

@@ -28,6 +28,6 @@ func TestKubernetesManifest(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := run(t, "", validate, "--strict", wrong); r.code == 0 {
-		t.Error("the check takes a manifest with a misspelled key")
+		t.Error("a manifest with a misspelled key passed validation")
 	}
 }

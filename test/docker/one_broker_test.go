@@ -31,7 +31,7 @@ func (l lab) prints(pattern, tool string, args ...string) {
 	l.Helper()
 	r := l.tool("", tool, args...)
 	if !regexp.MustCompile(`(?m)` + pattern).MatchString(r.stdout + r.stderr) {
-		l.Errorf("%s %v ended with %d and printed %q %q, want %s", tool, args, r.code, r.stdout, r.stderr, pattern)
+		l.Errorf("%s %v exited with %d and printed %q %q, want %s", tool, args, r.code, r.stdout, r.stderr, pattern)
 	}
 }
 
@@ -83,7 +83,7 @@ func start(l lab) {
 		l.Errorf("on the host the broker is %.100q %q", host.stdout, host.stderr)
 	}
 	if up := page(l.T, "http://127.0.0.1:8080/actuator/health"); !strings.Contains(up, `"UP"`) {
-		l.Errorf("the page says %q", up)
+		l.Errorf("the page contains %q", up)
 	}
 	who := runInContainer(l.T, "kafka1", "", "bash",
 		"-c", "id -un; pwd; ls -ld /etc/kafka/secrets /var/lib/kafka/data | wc -l; cub kafka-ready 1 10 -b "+inside+
@@ -106,10 +106,10 @@ func commandLine(l lab) {
 		"kafka-topics", "--describe", "--topic", "mailbox")
 	l.prints(`only 1 broker\(s\) are registered`, "kafka-topics", "--create", "--replication-factor", "3", "--topic", "testreplicated")
 	if r := l.tool("first\nsecond\n", "kafka-console-producer", "--topic", "mailbox"); r.code != 0 || r.stderr != "" {
-		l.Errorf("the producer ended with %d and %q", r.code, r.stderr)
+		l.Errorf("the producer exited with %d and %q", r.code, r.stderr)
 	}
 	if r := runInContainer(l.T, l.container, "third\n", "kafka-console-producer", "--topic", "mailbox", "--broker-list", inside); r.code != 0 {
-		l.Errorf("with --broker-list the producer ended with %d and %q", r.code, r.stderr)
+		l.Errorf("with --broker-list the producer exited with %d and %q", r.code, r.stderr)
 	}
 	l.prints(`^group is not a recognized option`, "kafka-console-producer", "--topic", "mailbox", "--group", "Pizza")
 	r := runInContainer(l.T, l.container, "", "timeout", "--signal", "INT", "8", "kafka-console-consumer",

@@ -123,7 +123,7 @@ func TestUnsupportedSettingsAreRejected(t *testing.T) {
 			args = append(args, "--env", e)
 		}
 		if r := run(t, "", append(args, "brolga/brolga")...); r.code != 1 || !strings.Contains(r.stderr, c.want) {
-			t.Errorf("%v: ended with %d and %q", c.env, r.code, r.stderr)
+			t.Errorf("%v: exited with %d and %q", c.env, r.code, r.stderr)
 		}
 	}
 }

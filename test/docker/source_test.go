@@ -28,7 +28,7 @@ func TestBuildFromSource(t *testing.T) {
 	up(t, "docker-compose.yml", override)
 	awaitHealthy(t, "kafka1")
 	if got := strings.TrimSpace(must(t, "docker", "inspect", "--format", "{{.Config.Image}}", "kafka1")); got != image {
-		t.Fatalf("kafka1 is of %s", got)
+		t.Fatalf("kafka1 uses image %s", got)
 	}
 	l := lab{t, "kafka1"}
 	l.prints(`^Created topic mailbox\.$`, "kafka-topics", "--create", "--topic", "mailbox")

@@ -89,7 +89,7 @@ func awaitPreferredLeaders(l lab) {
 	l.Logf("the preferred leaders were back %s after all replicas were in sync", time.Since(begun).Round(100*time.Millisecond))
 	r := l.tool("", "kafka-leader-election", "--election-type", "preferred", "--all-topic-partitions")
 	if r.code != 0 || r.stdout != "" { // as in Kafka, only the partitions with a new leader are listed
-		l.Errorf("with nothing left to elect kafka-leader-election ended with %d and printed %q %q", r.code, r.stdout, r.stderr)
+		l.Errorf("with nothing left to elect kafka-leader-election exited with %d and printed %q %q", r.code, r.stdout, r.stderr)
 	}
 }
 

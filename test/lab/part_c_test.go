@@ -49,7 +49,7 @@ func producer(d *session) {
 	p.Stdout.Until(d, limit, "second prompt", func(s string) bool { return strings.Count(s, ">") == 2 })
 	fmt.Fprint(p.Stdin, "\x04") // Ctrl-D
 	if code := p.Wait(d, limit); code != 0 {
-		d.Errorf("the producer ended with %d after Ctrl-D", code)
+		d.Errorf("the producer exited with %d after Ctrl-D", code)
 	}
 	r := d.run("", "kafka-console-producer", "--topic", "mailbox", "--group", "Pizza")
 	d.expect("a producer has no group", r.Stdout+r.Stderr, `^group is not a recognized option$`)
@@ -67,7 +67,7 @@ func consumer(d *session) {
 	all.Stdout.Until(d, limit, "whole text", func(s string) bool { return strings.Count(s, "\n") >= len(want) })
 	interrupt(d, all, len(want))
 	if got := strings.Split(strings.TrimSuffix(all.Stdout.String(), "\n"), "\n"); !slices.Equal(got, want) {
-		d.Errorf("--from-beginning printed %d lines, not the %d that were written, in their order", len(got), len(want))
+		d.Errorf("--from-beginning printed %d lines, want the %d that were written, in order", len(got), len(want))
 	}
 
 	harness.Send(d, harness.Franz{}, d.broker.Address, harness.To("news"), harness.Lines("old news"))
@@ -84,7 +84,7 @@ func consumer(d *session) {
 	}
 	next := d.run("", "kafka-console-consumer", "--topic", "mailbox", "--from-beginning", "--max-messages", "50", "--group", "Pizza")
 	if got := strings.Split(strings.TrimSuffix(next.Stdout, "\n"), "\n"); !slices.Equal(got, lines(150)[100:]) {
-		d.Errorf("the group went on with %q", got[0])
+		d.Errorf("the group resumed with %q", got[0])
 	}
 }
 

@@ -49,7 +49,7 @@ func committedOffsets(d *session) {
 	donuts := d.start("kafka-console-consumer", "--topic", "menu", "--group", "Donuts")
 	probe(d, donuts, "menu")
 	if strings.Contains(donuts.Stdout.String(), "missed") {
-		d.Error("a new group was shown what was there before")
+		d.Error("a new group received earlier records")
 	}
 	interrupt(d, donuts, -1)
 }

@@ -30,7 +30,7 @@ type failoverLab struct {
 func TestReplicationAndHighAvailability(t *testing.T) {
 	t.Parallel()
 	if harness.Kafka() {
-		t.Skip("three processes of brolga")
+		t.Skip("starts three brolga processes")
 	}
 	w := &failoverLab{T: t, tools: harness.BrolgaTools(), fleet: fleet.Start(t, 3,
 		"offsets.topic.replication.factor=3", "group.initial.rebalance.delay.ms=0")}
@@ -88,7 +88,7 @@ func (w *failoverLab) failBroker(name string, begin, restore func(*fleet.Node)) 
 		return nil
 	})
 	w.loop.await(w.T, 2)
-	w.Logf("%s of broker %d: described as gone and two more lines written after %s", name, victim, time.Since(begun).Round(time.Millisecond))
+	w.Logf("%s of broker %d: reported offline and two more lines written after %s", name, victim, time.Since(begun).Round(time.Millisecond))
 	if under := w.run("kafka-topics", "--describe", "--under-replicated-partitions").
 		Stdout; strings.Count(under, "Topic: "+replicated+"\t") != 2 {
 		w.Errorf("%s: under-replicated: %s", name, under)
@@ -203,7 +203,7 @@ func (w *failoverLab) seen(reader *harness.Process, acked []int) {
 	})
 	reader.Signal(syscall.SIGINT)
 	if code := reader.Wait(w, limit); code != 130 || !strings.Contains(reader.Stderr.String(), "Processed a total of") {
-		w.Errorf("the consumer ended with %d and %q", code, reader.Stderr)
+		w.Errorf("the consumer exited with %d and %q", code, reader.Stderr)
 	}
 }
 

@@ -39,14 +39,14 @@ func TestLinks(t *testing.T) {
 				to = path.Join(path.Dir(file), target)
 			}
 			if _, err := os.Stat(filepath.Join(root, to)); err != nil {
-				t.Errorf("%s: the link %s is dead", file, m[1])
+				t.Errorf("%s: broken link %s", file, m[1])
 			} else if heading != "" && !slices.Contains(anchors(readTracked(t, to)), heading) {
-				t.Errorf("%s: the link %s is dead: %s has no such heading", file, m[1], to)
+				t.Errorf("%s: broken link %s: %s has no such heading", file, m[1], to)
 			}
 		}
 	}
 	if links < 20 {
-		t.Errorf("only %d links were found", links)
+		t.Errorf("found only %d links", links)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestNamedFilesExist(t *testing.T) {
 		for _, m := range namedDocument.FindAllStringIndex(text, -1) {
 			name := text[m[0]:m[1]]
 			if _, err := os.Stat(filepath.Join(root, name)); err != nil && startsPath(text, m[0]) {
-				t.Errorf("%s names %s, which is not there", file, name)
+				t.Errorf("%s mentions %s, which does not exist", file, name)
 			}
 		}
 		if !isDocument(file) {
@@ -76,7 +76,7 @@ func TestNamedFilesExist(t *testing.T) {
 		}
 		for _, m := range quotedPath.FindAllStringSubmatch(text, -1) {
 			if !exists(m[1]) {
-				t.Errorf("%s names %s, which is not there", file, m[1])
+				t.Errorf("%s mentions %s, which does not exist", file, m[1])
 			}
 		}
 	}

@@ -31,17 +31,17 @@ func TestReconnects(t *testing.T) {
 			}
 		}
 		if took := time.Since(begun); reported != 10 || took < 4*time.Second || took > 8*time.Second {
-			t.Errorf("%d told in %v, want 10 in about 5 s", reported, took)
+			t.Errorf("%d warnings logged in %v, want 10 in about 5 s", reported, took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if r.wait(ctx, "a:1") == nil {
-			t.Error("a pause does not end with the tool")
+			t.Error("stopping the tool did not interrupt the pause")
 		}
 		r.succeeded("a:1")
 		at := time.Now()
 		if err := r.wait(t.Context(), "a:1"); err != nil || time.Since(at) > 0 {
-			t.Errorf("an address that has answered waits %v (%v)", time.Since(at), err)
+			t.Errorf("an address that connected successfully is still in backoff for %v (%v)", time.Since(at), err)
 		}
 	})
 }
@@ -87,7 +87,7 @@ func TestThirdTrySucceeds(t *testing.T) {
 		t.Fatalf("%d tries: %v", tries, err)
 	}
 	if stderr.Len() > 0 || !pause.IsZero() {
-		t.Errorf("next connection not before %v, and a warning:\n%s", pause, &stderr)
+		t.Errorf("want a backoff of at least %v and a warning:\n%s", pause, &stderr)
 	}
 }
 

@@ -50,7 +50,7 @@ func TestQuorumTimestamp(t *testing.T) {
 		}
 		_, err = tool.timestamp(env.Now().UnixMilli()+5, "last fetch")
 		if drift := err != nil && strings.Contains(err.Error(), "possible drift in system clock."); drift != strings.Contains(args, "human") {
-			t.Errorf("%s: a time to come: %v", args, err)
+			t.Errorf("%s: future time: %v", args, err)
 		}
 	}
 }

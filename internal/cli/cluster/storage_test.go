@@ -47,7 +47,7 @@ func TestFormatWritesIdentity(t *testing.T) {
 		t.Errorf("identity %+v, %v", meta, err)
 	}
 	if _, err := os.Stat(filepath.Join(data, bootstrapName)); err == nil {
-		t.Errorf("%s was written though nothing but defaults was asked for", bootstrapName)
+		t.Errorf("%s was written although only defaults were requested", bootstrapName)
 	}
 }
 

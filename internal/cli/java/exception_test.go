@@ -29,7 +29,7 @@ func TestExceptionOfCode(t *testing.T) {
 
 func TestBrokerError(t *testing.T) {
 	if err := BrokerError(0, nil); err != nil {
-		t.Errorf("no error is %v", err)
+		t.Errorf("error code 0 gave %v", err)
 	}
 	message := "Topic 'a' already exists."
 	for _, c := range []struct {

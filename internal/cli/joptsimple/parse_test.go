@@ -124,6 +124,6 @@ func TestOptionalNumber(t *testing.T) {
 	}
 	set, err := p.Parse([]string{"--s", "-1"})
 	if err == nil {
-		t.Errorf("-1 was taken as a text: %v", set.All(s))
+		t.Errorf("-1 was parsed as a string value: %v", set.All(s))
 	}
 }

@@ -15,7 +15,7 @@ import (
 func TestPositions(t *testing.T) {
 	p := newPositions()
 	if p.changed() != nil {
-		t.Error("something to commit before anything was read")
+		t.Error("there are positions to commit before any record was consumed")
 	}
 	p.set("t", 0, kgo.EpochOffset{Epoch: -1, Offset: 10})
 	p.advance(&kgo.Record{Topic: "t", Partition: 1, Offset: 4, LeaderEpoch: 2})

@@ -48,10 +48,10 @@ func TestRandomLetters(t *testing.T) {
 	source := randomLetters(1000, rand.New(rand.NewPCG(0, 0)))
 	first, second := source(0), source(1)
 	if len(first) != 1000 || bytes.Equal(first, second) {
-		t.Fatal("values of one run must differ and have the size asked for")
+		t.Fatal("values of one run must differ and have the requested size")
 	}
 	if i := bytes.IndexFunc(first, func(r rune) bool { return r < 'A' || r > 'Z' }); i >= 0 {
-		t.Errorf("%q is no capital letter", first[i])
+		t.Errorf("%q is not a capital letter", first[i])
 	}
 }
 
@@ -70,7 +70,7 @@ func TestCheckRecordSize(t *testing.T) {
 		t.Error(err)
 	}
 	if err := checkRecordSize(r, 2_000_088+3+1+1+1); err == nil {
-		t.Error("a byte too much is accepted")
+		t.Error("an input one byte over the limit was accepted")
 	}
 }
 
@@ -130,7 +130,7 @@ func TestThrottle(t *testing.T) {
 			time.Sleep(time.Microsecond)
 		}
 		if took := time.Since(start); took < 1900*time.Millisecond || took > 2100*time.Millisecond {
-			t.Errorf("200 rounds at 100 a second took %v", took)
+			t.Errorf("200 iterations at 100 per second took %v", took)
 		}
 		signals := make(chan os.Signal, 1)
 		env.Interrupts = func() (<-chan os.Signal, func()) { return signals, func() {} }
@@ -142,11 +142,11 @@ func TestThrottle(t *testing.T) {
 				return process.ExitCode(cmp.Or(pace.wait(), pace.wait()))
 			})
 			if code != 130 {
-				t.Errorf("a signal at %v a second ends with %v, want 130", perSecond, code)
+				t.Errorf("a signal at %v per second gave exit code %v, want 130", perSecond, code)
 			}
 		}
 		if newThrottle(env, -1).limiter.Take(math.MaxInt32) > 0 {
-			t.Error("no limit holds a loop back")
+			t.Error("an unlimited throttle delayed the loop")
 		}
 	})
 }

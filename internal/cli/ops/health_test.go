@@ -35,7 +35,7 @@ func TestHealth(t *testing.T) {
 	}
 	ready = false
 	if code, out := health(srv.URL); code != 1 || !strings.Contains(out, "the broker is fenced") {
-		t.Errorf("of a node that is not ready: %d %q", code, out)
+		t.Errorf("node that is not ready: %d %q", code, out)
 	}
 	srv.Close()
 	for what, args := range map[string][]string{
@@ -69,18 +69,18 @@ func TestHealthWatches(t *testing.T) {
 		return code, requests, time.Since(begin) >= watch
 	}
 	if code, questions, _ := health(); code != 0 || questions != 1 {
-		t.Errorf("the first good check: %d after %d questions", code, questions)
+		t.Errorf("first successful check: exit %d after %d requests", code, questions)
 	}
 	if code, questions, stayed := health(); code != 0 || questions < 2 || !stayed {
-		t.Errorf("the next one: %d after %d questions, stayed: %v", code, questions, stayed)
+		t.Errorf("next check: exit %d after %d requests, kept watching: %v", code, questions, stayed)
 	}
 	readyUntil = 2
 	if code, questions, _ := health(); code != 1 || questions != 3 {
-		t.Errorf("of a node that is fenced meanwhile: %d after %d questions", code, questions)
+		t.Errorf("node fenced during the watch: exit %d after %d requests", code, questions)
 	}
 	readyUntil = 1 << 20
 	if code, questions, _ := health(); code != 0 || questions != 1 {
-		t.Errorf("the first good check after a bad one: %d after %d questions", code, questions)
+		t.Errorf("first successful check after a failure: exit %d after %d requests", code, questions)
 	}
 }
 

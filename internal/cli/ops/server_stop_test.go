@@ -91,7 +91,7 @@ func TestServerProcesses(t *testing.T) {
 		}
 	}
 	if found := serverProcesses(proc, executable, 10); len(found) != 2 {
-		t.Errorf("the own process counts: %v", found)
+		t.Errorf("the tool's own process was included: %v", found)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestStartAndStop(t *testing.T) {
 	for deadline := time.Now().Add(20 * time.Second); len(serverProcesses("/proc", binary, os.Getpid())) > 0; <-time.After(
 		20 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatal("the server does not end")
+			t.Fatal("the server did not exit")
 		}
 	}
 	if code, out := run("kafka-server-stop"); code != 1 || out != "No kafka server to stop\n" {

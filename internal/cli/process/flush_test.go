@@ -27,7 +27,7 @@ func TestStopsWithoutReader(t *testing.T) {
 			return 0
 		})
 		if took := time.Since(start); code != 130 || took >= 2*time.Second {
-			t.Errorf("it ended with %d after %s", code, took)
+			t.Errorf("exited with %d after %s", code, took)
 		}
 	})
 }
@@ -43,7 +43,7 @@ func TestOutputIsFlushedWhileToolWaits(t *testing.T) {
 			<-time.After(time.Minute)
 			synctest.Wait()
 			if seen.String() != "Executing\n" {
-				t.Errorf("after a minute there is %q", seen.String())
+				t.Errorf("after one minute: got %q", seen.String())
 			}
 			return 0
 		})
@@ -69,7 +69,7 @@ func TestSignalSentTwice(t *testing.T) {
 				return 7
 			})
 			if code != c.code {
-				t.Errorf("with a second signal %s after the first it ended with %d, want %d", c.second, code, c.code)
+				t.Errorf("with a second signal %s after the first: exit code %d, want %d", c.second, code, c.code)
 			}
 			<-time.After(gracePeriod)
 		})

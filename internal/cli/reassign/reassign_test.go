@@ -59,7 +59,7 @@ func TestAssignmentJSON(t *testing.T) {
 	}
 	m, err := parseMoves(got)
 	if err != nil || len(m.partitions) != 2 || len(m.dirs) != 1 {
-		t.Errorf("what is written is read as %+v, %v", m, err)
+		t.Errorf("the encoded value decodes as %+v, %v", m, err)
 	}
 }
 
@@ -123,7 +123,7 @@ func TestProposedRoutes(t *testing.T) {
 
 func TestCheckFactor(t *testing.T) {
 	if checkFactor(3, 3) != nil || checkFactor(4, 3) == nil || checkFactor(1, 0) == nil {
-		t.Error("a factor of at most the number of brokers is possible, no other")
+		t.Error("want a replication factor to be valid only up to the number of brokers")
 	}
 }
 

@@ -37,7 +37,7 @@ func TestOrigin(t *testing.T) {
 		}
 	}
 	if o := Of(header("topic", "orders")); o != nil {
-		t.Errorf("a record like any other is %+v", o)
+		t.Errorf("regular record: got %+v", o)
 	}
 }
 

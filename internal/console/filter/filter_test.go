@@ -90,11 +90,11 @@ func TestMatch(t *testing.T) {
 		}
 		again, err := filter.Compile(strings.ReplaceAll(p.String(), "anywhere contains ", ""))
 		if err != nil {
-			t.Errorf("%s is understood as %s, which is wrong: %v", expression, p, err)
+			t.Errorf("%s was parsed as %s, which is invalid: %v", expression, p, err)
 			continue
 		}
 		if got, err := again.Match(record()); err != nil || got != want {
-			t.Errorf("%s and its meaning %s differ", expression, p)
+			t.Errorf("%s and its parsed form %s differ", expression, p)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestNotJSON(t *testing.T) {
 	r := record()
 	r.Value = []byte("hello")
 	if hit, err := or.Match(r); !hit || err != nil {
-		t.Errorf("the other side of or does not count: %v, %v", hit, err)
+		t.Errorf("the other operand of or was ignored: %v, %v", hit, err)
 	}
 }
 
@@ -213,7 +213,7 @@ func FuzzLooksLikeJSON(f *testing.F) {
 			t.Fatalf("%q is JSON", s)
 		}
 		if ours && !theirs && !strings.Contains(s, `\`) {
-			t.Fatalf("%q is no JSON", s)
+			t.Fatalf("%q is not valid JSON", s)
 		}
 	})
 }
@@ -255,7 +255,7 @@ func TestFields(t *testing.T) {
 	}
 	for _, src := range []string{"", "value.a == 1", "nothing", "value."} {
 		if _, err := filter.CompileField(src); err == nil {
-			t.Errorf("%q passes for a field", src)
+			t.Errorf("%q was accepted as a field", src)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func TestForms(t *testing.T) {
 		h := w.Header()
 		if c.kind == "" {
 			if ok {
-				t.Errorf("%s is answered with %q", c.path, w.Body)
+				t.Errorf("%s returned %q", c.path, w.Body)
 			}
 			continue
 		}
@@ -94,6 +94,6 @@ func TestEmbedded(t *testing.T) {
 		}
 	}
 	if _, err := Open("/does/not/exist"); err == nil {
-		t.Error("a directory that is not there is opened")
+		t.Error("a missing directory was opened")
 	}
 }

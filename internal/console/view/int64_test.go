@@ -22,7 +22,7 @@ func TestInt64(t *testing.T) {
 	for _, wrong := range []string{`"x"`, `1.5`, `"9223372036854775808"`, `""`, `true`, `{}`} {
 		var i view.Int64
 		if json.Unmarshal([]byte(wrong), &i) == nil {
-			t.Errorf("%s is taken as %d", wrong, i)
+			t.Errorf("%s was parsed as %d", wrong, i)
 		}
 	}
 }
