@@ -24,8 +24,8 @@ func TestResetPlan(t *testing.T) {
 		{"\"a,b\",0,5\n\n", []string{"g"}, "map[g:map[a,b-0:5]]"},
 		{"", []string{"g"}, "map[]"},
 		{"t,0,5\n", []string{"g", "h"}, "line 1: expected group,topic,partition,offset but found 3 fields"},
-		{"t,x,5\n", []string{"g"}, `line 1: "x" is not a partition`},
-		{"t,0,5\nt,0,y\n", []string{"g"}, `line 2: "y" is not an offset`},
+		{"t,x,5\n", []string{"g"}, `line 1: invalid partition "x"`},
+		{"t,0,5\nt,0,y\n", []string{"g"}, `line 2: invalid offset "y"`},
 	} {
 		path := filepath.Join(t.TempDir(), "plan.csv")
 		if err := os.WriteFile(path, []byte(c.text), 0o600); err != nil {
